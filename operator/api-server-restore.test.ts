@@ -1,7 +1,6 @@
 /** Reconciliation after the API server was restored from a backup. */
 import { afterAll, expect, test } from "vitest";
 import { createSwarmFixture } from "./apply/testing/swarm-fixture.ts";
-import { clusterPlatform } from "./cluster/platform.ts";
 import { systemClock } from "./kube/clock.ts";
 import { configMaps, validatorSwarms } from "./kube/kinds.ts";
 import { type Kind, keyOf, type ObjectKey, readObject } from "./kube/objects.ts";
@@ -9,7 +8,7 @@ import type { Writer } from "./kube/writer.ts";
 import { createReconciler } from "./reconciler.ts";
 import { createModelValidators, modelKey } from "./testing/model-validators.ts";
 
-const { fixture, spec, writer } = await createSwarmFixture("quickstart", configMaps);
+const { fixture, spec, writer, platform } = await createSwarmFixture("quickstart", configMaps);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
 test("a new leadership term stops waiting for a write that the backup lacks", async () => {
@@ -25,7 +24,7 @@ test("a new leadership term stops waiting for a write that the backup lacks", as
     return model.reports(key);
   };
   const reconcile = createReconciler({
-    platform: clusterPlatform("validator-swarm:test", "operators"),
+    platform,
     validators: { ...model, reports },
     clock: systemClock,
     seesNodes: false,

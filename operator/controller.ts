@@ -37,9 +37,7 @@ export function startOperator(options: OperatorOptions): Controller {
     return swarm === undefined ? undefined : objectKey(object.metadata.namespace, swarm);
   };
   const swarmKeysOf = (object: StoredObject) => [swarmKeyOf(object) ?? []].flat();
-  const checkpointOf = ({ metadata: { namespace }, spec }: StoredObject): ObjectKey | undefined =>
-    namespace === undefined ? textAt(spec, "swarm") : `${namespace}/${textAt(spec, "swarm")}`;
-  const ownCheckpoint = (object: StoredObject) => [checkpointOf(object) ?? []].flat();
+  const swarmOfCheckpoint = ({ metadata, spec }: StoredObject) => objectKey(metadata.namespace, textAt(spec, "swarm"));
   const childKinds = [
     pods,
     persistentVolumeClaims,
@@ -65,7 +63,7 @@ export function startOperator(options: OperatorOptions): Controller {
       },
     },
     ...managed,
-    { kind: swarmCheckpoints, keys: ownCheckpoint, part: checkpointOf },
+    { kind: swarmCheckpoints, keys: (object) => [swarmOfCheckpoint(object)], part: swarmOfCheckpoint },
     // Any swarm's pods may run on a node, so a node event enqueues every swarm.
     ...(seesNodes ? [{ kind: nodes, keys: () => [...swarms] }] : []),
   ];

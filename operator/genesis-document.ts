@@ -211,23 +211,18 @@ function isDelegate(wanted: ValidatorSwarmSpec["genesis"]["delegate"], began: Ge
 
 type GenesisAccount = NonNullable<GenesisDocument["accounts"]>[number];
 
-type ConvertedAccount =
-  | { readonly kind: "ok"; readonly account: GenesisAccount }
-  | { readonly kind: "invalid"; readonly reason: string };
+type ConvertedAccount = { readonly kind: "ok"; readonly account: GenesisAccount } | ReturnType<typeof invalid>;
 
 function convertAccount(account: Account): ConvertedAccount {
   const { institution, currency } = account;
   const digits = currencyOf(currency)?.digits;
   if (digits === undefined)
-    return {
-      kind: "invalid",
-      reason: `${institution} has an account in ${currency}, which is no ISO 4217 currency.`,
-    };
+    return invalid(`${institution} has an account in ${currency}, which is no ISO 4217 currency.`);
   const minor = (amount: string) => minorUnits(amount, digits);
   const amounts = [account.balance, account.debitCap, account.paymentLimit, account.dayLimit];
   const wrong = amounts.find((amount) => amount !== undefined && minor(amount) === undefined);
   if (wrong !== undefined)
-    return { kind: "invalid", reason: `${institution} ${currency}: ${wrong} has more than ${digits} decimals.` };
+    return invalid(`${institution} ${currency}: ${wrong} has more than ${digits} decimals.`);
   const limit = (amount: string | undefined) => (amount === undefined ? undefined : minor(amount));
   const perPaymentLimit = limit(account.paymentLimit);
   const perDayLimit = limit(account.dayLimit);

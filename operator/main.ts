@@ -36,13 +36,8 @@ async function run(settings: OperatorSettings, identity: string, log: OperatorLo
   const userAgent = `validatorswarm-operator/${packageJson.version}`;
   const api = createApiClient({ config: settings.config, clock, userAgent });
   const { lease, scope } = settings;
-  const certificates = createCertificates({
-    api,
-    clock,
-    signal: stop.signal,
-    secret: { namespace: lease.namespace, name: authoritySecret },
-    files: credentials?.current,
-  });
+  const secret = { namespace: lease.namespace, name: authoritySecret };
+  const certificates = createCertificates({ api, clock, signal: stop.signal, secret, files: credentials?.current });
   const validators = createValidatorClients({
     clock,
     random,

@@ -1,5 +1,6 @@
 /** Verifies settlement proofs offline, from a proof's bytes and a genesis document that the reader trusts. */
 import type { EpochConfig } from "../protocol/consensus/types.ts";
+import { tryParseJson } from "./kube/objects.ts";
 import { type MemberKeys, parseMemberKeys, verifyPossession } from "../protocol/crypto/bls.ts";
 import { verifyCertificate } from "../protocol/crypto/certificates.ts";
 import { parseGenesis } from "../protocol/ledger/genesis.ts";
@@ -22,12 +23,8 @@ export type TrustResult =
 
 /** Reads the document. Its members are the set of epoch 0, and handovers lead from there to later sets. */
 export function trustGenesis(text: string): TrustResult {
-  let document: unknown;
-  try {
-    document = JSON.parse(text);
-  } catch {
-    return { kind: "invalid", reason: "the genesis document is not JSON" };
-  }
+  const document = tryParseJson(text);
+  if (document === undefined) return { kind: "invalid", reason: "the genesis document is not JSON" };
   const parsed = parseGenesis(document);
   if (parsed.kind === "refused") return { kind: "invalid", reason: parsed.reasons.join("; ") };
   const { genesis, chainId } = parsed;
@@ -44,18 +41,9 @@ export function trustGenesis(text: string): TrustResult {
       !verifyPossession(bytes(blsKey), bytes(peerKey), bytes(proofOfPossession)),
   );
   if (impostor) return { kind: "invalid", reason: `${impostor.id} does not prove that it holds its key` };
-  return {
-    kind: "trusted",
-    genesis: {
-      anchor,
-      chainId,
-      chainName: genesis.chainName,
-      institutions: genesis.institutions.map(({ bic }) => bic),
-      accounts: genesis.accounts.map(({ institution }) =>
-        genesis.institutions.findIndex(({ bic }) => bic === institution),
-      ),
-    },
-  };
+  const institutions = genesis.institutions.map(({ bic }) => bic);
+  const accounts = genesis.accounts.map(({ institution }) => institutions.indexOf(institution));
+  return { kind: "trusted", genesis: { anchor, chainId, chainName: genesis.chainName, institutions, accounts } };
 }
 
 /** Checks every link of the proof from its receipt to the genesis set. */

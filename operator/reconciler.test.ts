@@ -1,7 +1,6 @@
 /** The quickstart from its creation to its deletion, over a real HTTP API. */
 import { randomBytes, randomUUID } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { ed25519Signer } from "../lib/keys/ed25519.ts";
 import { swarmConditions } from "./api/conditions.ts";
 import { readQuickstart } from "./api/testing/quickstart.ts";
 import type { ValidatorSwarm } from "./api/validator-swarm.ts";
@@ -16,10 +15,8 @@ import { createFixture, type Fixture } from "./kube/testing/fixture.ts";
 import { statusReply } from "./kube/testing/object-storage.ts";
 import { configAnnotation, seatLabel, swarmLabels } from "./objects/names.ts";
 import { startModelKubelet } from "./testing/model-kubelet.ts";
-import { createModelValidators, type ModelValidators } from "./testing/model-validators.ts";
+import { createModelValidators, type ModelValidators, modelKey } from "./testing/model-validators.ts";
 
-const seed = randomBytes(32);
-const publicKey = Buffer.from(ed25519Signer(seed).publicKey).toString("hex");
 const namespace = "bank";
 
 /** The model validators take no certificates. */
@@ -31,7 +28,7 @@ function quickstart(): ValidatorSwarm {
   const institutions = swarm.spec.genesis.institutions.map(withKey);
   const delegate = swarm.spec.genesis.delegate && withKey(swarm.spec.genesis.delegate);
   const regions = swarm.spec.regions.map((region) => ({ ...region, weight: 2 }));
-  const genesis = { ...swarm.spec.genesis, institutions, delegate, governance: { threshold: 1, keys: [publicKey] } };
+  const genesis = { ...swarm.spec.genesis, institutions, delegate, governance: { threshold: 1, keys: [modelKey.publicKey] } };
   const authority = { keySecretName: "quickstart-governance" };
   return {
     ...swarm,
@@ -63,7 +60,7 @@ beforeAll(async () => {
     keys: {
       operator: async ({ metadata: { name } }) => {
         if (name === "sick") throw new Error("unexpected failure");
-        return { kind: "ok", key: { seed, publicKey } };
+        return { kind: "ok", key: modelKey };
       },
       institutions: async () => ({ kind: "ok", keys: new Map() }),
       recovery: async () => ({ kind: "missing", reason: "nothing is restored here" }),
@@ -293,7 +290,7 @@ describe("a swarm that is reached from outside", () => {
     );
     expect(replicas()).toBe(3);
 
-    const asked = () =>
+    const countPatches = () =>
       fixture.server.requests.filter(({ verb, path }) => verb === "patch" && path.endsWith("/quickstart-gateway"))
         .length;
     const runReconciles = async (...allowed: readonly boolean[]) => {
@@ -305,9 +302,9 @@ describe("a swarm that is reached from outside", () => {
     // Replicas are applied once more after the StatefulSet has changed.
     await waitForObjects(() => isObserved(read(gateways)));
     await runReconciles(false, true);
-    const before = asked();
+    const before = countPatches();
     await runReconciles(false, true, false);
-    expect(asked()).toBe(before);
+    expect(countPatches()).toBe(before);
   });
 });
 

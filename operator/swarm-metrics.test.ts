@@ -51,8 +51,8 @@ const checkpoint = (name: string, completedAt: string, verified: string): Stored
 });
 
 function objectsWith(spec: object, checkpoints: readonly StoredObject[] = [], seats = status.seats): ObjectCache {
-  const said = { ...status, seats };
-  const swarm: StoredObject = { apiVersion: "v", kind: "k", metadata: metadata("one"), spec, status: said };
+  const current = { ...status, seats };
+  const swarm: StoredObject = { apiVersion: "v", kind: "k", metadata: metadata("one"), spec, status: current };
   const of = (kind: Kind) => (kind === validatorSwarms ? [swarm] : kind === swarmCheckpoints ? checkpoints : []);
   return { get: () => undefined, list: of, childrenOf: of, hasReached: () => true };
 }

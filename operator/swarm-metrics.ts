@@ -104,11 +104,8 @@ function updateZoneMetrics(
     const unavailable = powerOf(inside.filter(({ voting }) => voting !== "yes"));
     const heaviest = Math.max(...inside.map(({ power }) => power));
     if (heaviest > maxUnavailable) continue;
-    metrics.set(
-      "operator_swarm_spare_seats",
-      { swarm, zone },
-      Math.max(0, Math.floor((maxUnavailable - unavailable) / heaviest)),
-    );
+    const spare = Math.max(0, Math.floor((maxUnavailable - unavailable) / heaviest));
+    metrics.set("operator_swarm_spare_seats", { swarm, zone }, spare);
   }
 }
 

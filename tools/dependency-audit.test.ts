@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -8,23 +8,18 @@ import { expect, test } from "vitest";
 import { runProcess } from "../lib/testing/run-process.ts";
 
 /** Runs the audit against a registry that answers every request for vulnerabilities like this. */
-async function audit(status: number, faults: object): Promise<{ readonly code: number; readonly stdout: string }> {
-  const registry = createServer((request, response) => {
+async function audit(status: number, advisories: object): Promise<{ readonly code: number; readonly stdout: string }> {
+  await using registry = createServer((request, response) => {
     request.resume();
     response.writeHead(request.method === "POST" ? status : 404, { "content-type": "application/json" });
-    response.end(JSON.stringify(request.method === "POST" ? faults : {}));
+    response.end(JSON.stringify(request.method === "POST" ? advisories : {}));
   });
   await once(registry.listen(0, "127.0.0.1"), "listening");
   const { port } = registry.address() as AddressInfo;
   // npm caches the answers.
-  const cache = mkdtempSync(join(tmpdir(), "audit-"));
-  try {
-    const env = { ...process.env, npm_config_registry: `http://127.0.0.1:${port}/`, npm_config_cache: cache };
-    return await runProcess(process.execPath, [join(import.meta.dirname, "dependency-audit.ts")], { env });
-  } finally {
-    registry.close();
-    rmSync(cache, { recursive: true });
-  }
+  using cache = mkdtempDisposableSync(join(tmpdir(), "audit-"));
+  const env = { ...process.env, npm_config_registry: `http://127.0.0.1:${port}/`, npm_config_cache: cache.path };
+  return await runProcess(process.execPath, [join(import.meta.dirname, "dependency-audit.ts")], { env });
 }
 
 const vulnerability = (severity: string) => ({

@@ -2,7 +2,7 @@
 import { toHex } from "../protocol/codec/bytes.ts";
 import type { Digest } from "../protocol/consensus/types.ts";
 import { type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
-import { readFile, replaceFile } from "./storage/boot-marker.ts";
+import { readFile, replaceFile } from "./storage/files.ts";
 import type { Disk } from "./storage/disk.ts";
 
 export interface Chain {

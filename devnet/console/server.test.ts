@@ -2,6 +2,7 @@ import { request } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ConsoleEvent, ConsoleSnapshot, ConsoleSource } from "./data-source.ts";
 import { type ConsoleServer, startConsole } from "./server.ts";
+import { once } from "node:events";
 
 const snapshot: ConsoleSnapshot = {
   swarm: {
@@ -30,8 +31,8 @@ const source: ConsoleSource = {
     listeners.add(listener);
     return () => listeners.delete(listener);
   },
-  proof: async (asked) => ({ kind: "none", reason: `none for ${asked}` }),
-  proofBytes: async (asked) => (asked === uetr ? Uint8Array.of(1, 2, 3) : undefined),
+  proof: async (requested) => ({ kind: "none", reason: `none for ${requested}` }),
+  proofBytes: async (requested) => (requested === uetr ? Uint8Array.of(1, 2, 3) : undefined),
 };
 
 let server: ConsoleServer;
@@ -54,17 +55,11 @@ test("the page loads no external resources and has no inline scripts", async () 
 });
 
 describe("invalid and cross-site requests", () => {
-  const requestStatus = (path: string, options: { method?: string; host?: string; origin?: string } = {}) => {
-    const { promise, resolve, reject } = Promise.withResolvers<number | undefined>();
+  const requestStatus = async (path: string, options: { method?: string; host?: string; origin?: string } = {}) => {
     const url = new URL(path, server.url);
     const headers = { host: options.host ?? url.host, origin: options.origin ?? url.origin };
-    const call = request(url, { method: options.method ?? "GET", headers }, (response) => {
-      response.resume();
-      resolve(response.statusCode);
-    });
-    call.once("error", reject);
-    call.end();
-    return promise;
+    const [response] = await once(request(url, { method: options.method ?? "GET", headers }).end(), "response");
+    return response.resume().statusCode;
   };
 
   test.each<[string, string, { method?: string; host?: string; origin?: string }, number]>([
@@ -91,8 +86,8 @@ test("proof lookup is case-insensitive, and the download is the raw proof", asyn
 });
 
 test("the event stream starts with a snapshot, sends live updates, and ends on disconnect", async () => {
-  const leaving = new AbortController();
-  const response = await fetch(`${server.url}/events`, { signal: leaving.signal });
+  const disconnect = new AbortController();
+  const response = await fetch(`${server.url}/events`, { signal: disconnect.signal });
   expect(response.headers.get("content-type")).toContain("text/event-stream");
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   let text = "";
@@ -104,15 +99,15 @@ test("the event stream starts with a snapshot, sends live updates, and ends on d
   const block = { height: 7, view: 9, time: 1, hash: "cd", payments: 2, interval: 0 };
   for (const listener of listeners) listener({ kind: "block", block });
   await until(`data: ${JSON.stringify({ kind: "block", block })}\n\n`);
-  leaving.abort();
+  disconnect.abort();
   await expect.poll(() => listeners.size).toBe(0);
 });
 
 test("limits the number of concurrent event streams", async () => {
-  const leaving = new AbortController();
-  const open = () => fetch(`${server.url}/events`, { signal: leaving.signal });
+  const disconnect = new AbortController();
+  const open = () => fetch(`${server.url}/events`, { signal: disconnect.signal });
   const responses = await Promise.all(Array.from({ length: 32 }, open));
   expect(responses.every(({ status }) => status === 200)).toBe(true);
   expect((await open()).status).toBe(503);
-  leaving.abort();
+  disconnect.abort();
 });

@@ -49,8 +49,7 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
   const changes = createNotifier();
   const stop = new AbortController();
   const signal = AbortSignal.any([options.signal, stop.signal]);
-  const ended = (): void => changes.notify();
-  signal.addEventListener("abort", ended);
+  signal.addEventListener("abort", changes.notify);
   const refreshTimer = setInterval(() => changes.notify(), REFRESH_INTERVAL_MS);
   const streams = new Map<Validator, Promise<void>>();
   /** The last block that too few validators retain, and when that height last changed. */
@@ -70,8 +69,7 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
         await options.onGap(quorum.height + 1, last);
         quorum.skipTo(last);
       }
-      let block = quorum.next();
-      for (; block !== undefined && !signal.aborted; block = quorum.next()) {
+      for (let block = quorum.next(); block !== undefined && !signal.aborted; block = quorum.next()) {
         await options.onBlock(block);
         changes.notify();
       }

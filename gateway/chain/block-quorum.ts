@@ -49,10 +49,6 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
     for (const reported of reports.keys()) if (found === undefined || reported < found) found = reported;
     return found;
   };
-  const advance = (to: number): void => {
-    reports.delete(to);
-    height = to;
-  };
   const agreedAt = (bySeat: ReadonlyMap<string, Report<Block>>): Report<Block> | undefined => {
     const power = new Map<string, number>();
     for (const report of bySeat.values()) {
@@ -88,7 +84,8 @@ export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
         const bySeat = reports.get(at)!;
         const report = agreedAt(bySeat);
         if (report === undefined && !isSkippedByQuorum(at, bySeat)) return undefined;
-        advance(at);
+        reports.delete(at);
+        height = at;
         if (report !== undefined) return report.block;
       }
       return undefined;

@@ -2,6 +2,7 @@
 import type { GetDirectoryResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { normalizeBic } from "../iso20022/fields.ts";
 import type { Participants } from "../iso20022/validate.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
 
 interface DirectoryInstitution {
   readonly index: number;
@@ -83,16 +84,16 @@ function powerOf(seats: Iterable<string>, powers: ReadonlyMap<string, number>): 
 /** Returns a string that is equal for equal directories. */
 function identityOf(response: GetDirectoryResponse): string {
   return JSON.stringify([
-    Buffer.from(response.chainId).toString("hex"),
+    toHex(response.chainId),
     response.institutions.map((one) => [
       one.index,
       one.bic,
-      Buffer.from(one.key).toString("hex"),
+      toHex(one.key),
       one.certificateSubject,
       one.suspended,
       one.reachableParties,
       one.delegate && [
-        Buffer.from(one.delegate.key).toString("hex"),
+        toHex(one.delegate.key),
         one.delegate.limits.map(({ currency, payment }) => [currency, String(payment)]),
       ],
     ]),
@@ -101,7 +102,7 @@ function identityOf(response: GetDirectoryResponse): string {
     response.members.map((one) => [one.seat, String(one.power), one.zones]),
     String(response.faultPower),
     String(response.expiryWindow),
-    response.restored && [Buffer.from(response.restored.chainId).toString("hex"), String(response.restored.height)],
+    response.restored && [toHex(response.restored.chainId), String(response.restored.height)],
   ]);
 }
 
@@ -110,15 +111,8 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
   const institutions = new Map<number, DirectoryInstitution>();
   const byBic = new Map<string, number>();
   const byParty = new Map<string, number>();
-  for (const {
-    index,
-    bic,
-    key,
-    certificateSubject,
-    suspended,
-    reachableParties,
-    delegate: by,
-  } of response.institutions) {
+  for (const institution of response.institutions) {
+    const { index, bic, key, certificateSubject, suspended, reachableParties, delegate: by } = institution;
     const normal = normalizeBic(bic) ?? bic;
     const delegate = by && {
       key: by.key,

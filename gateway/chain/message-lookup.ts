@@ -1,6 +1,6 @@
 /** Quorum reads of messages that another gateway of the institution submitted, to replay their outcome. */
 
-import { bytesEqual } from "../../protocol/codec/bytes.ts";
+import { toHex, bytesEqual } from "../../protocol/codec/bytes.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import {
   type MessageOutcome,
@@ -11,6 +11,14 @@ import { paymentsDigest, type UnsignedMessage } from "./messages.ts";
 import { fetchMessage } from "./private-payloads.ts";
 import { quorumRead } from "./quorum-read.ts";
 import type { Validator } from "./validator-client.ts";
+
+/** The validators to query, and the institution whose messages are looked up. */
+export interface LookupScope {
+  readonly validators: readonly Validator[];
+  readonly directory: Directory;
+  readonly institution: number;
+  readonly timeoutMs: number;
+}
 
 /** State of a message id on the chain. */
 type PriorSubmission =
@@ -27,14 +35,12 @@ type PriorSubmission =
  * accepted it as new.
  */
 export async function findPriorSubmission(
-  validators: readonly Validator[],
-  directory: Directory,
-  institution: number,
+  scope: LookupScope,
   { key, paid }: Pick<UnsignedMessage, "key" | "paid">,
-  timeoutMs: number,
   acceptedHash?: Uint8Array,
 ): Promise<PriorSubmission> {
-  const agreed = await readMessageOutcome(validators, directory, institution, key, timeoutMs);
+  const { validators, directory, institution, timeoutMs } = scope;
+  const agreed = await readMessageOutcome(scope, key);
   if (agreed === undefined) {
     const isPruned = await quorumRead(validators, directory, prunedQuery(institution, key, timeoutMs), String);
     return { kind: isPruned ? "forgotten" : "unknown" };
@@ -57,15 +63,10 @@ const prunedQuery =
 
 /** True when the first message of a file with this id has settled. */
 export async function isFileSettled(
-  validators: readonly Validator[],
-  directory: Directory,
-  institution: number,
+  scope: LookupScope,
   messageId: string,
-  timeoutMs: number,
 ): Promise<boolean> {
-  return (
-    (await readMessageOutcome(validators, directory, institution, messageKey(messageId, 1), timeoutMs)) !== undefined
-  );
+  return (await readMessageOutcome(scope, messageKey(messageId, 1))) !== undefined;
 }
 
 /** Outcome of a message, and the height of its block. */
@@ -76,18 +77,15 @@ export interface SettledOutcome {
 
 /** Quorum read of a message's outcome; undefined until it has settled. */
 export async function readMessageOutcome(
-  validators: readonly Validator[],
-  directory: Directory,
-  institution: number,
+  { validators, directory, institution, timeoutMs }: LookupScope,
   messageKey: Uint8Array,
-  timeoutMs: number,
 ): Promise<SettledOutcome | undefined> {
   const query = async ({ getMessage }: Validator["client"]): Promise<SettledOutcome | undefined> => {
     const { state, height, outcome } = await getMessage({ institution, messageKey }, { timeoutMs });
     return state === State.SETTLED && outcome !== undefined ? { height, outcome } : undefined;
   };
   const identityOf = ({ height, outcome: { message, reasons } }: SettledOutcome) =>
-    [height, ...[message, reasons].map((bytes) => Buffer.from(bytes).toString("hex"))].join("/");
+    [height, toHex(message), toHex(reasons)].join("/");
   return quorumRead(validators, directory, query, identityOf);
 }
 
@@ -96,12 +94,9 @@ export async function readMessageOutcome(
  * may.
  */
 export function readSettledByDeadline(
-  validators: readonly Validator[],
-  directory: Directory,
-  institution: number,
+  { validators, directory, institution, timeoutMs }: LookupScope,
   uetr: Uint8Array,
   deadline: number,
-  timeoutMs: number,
 ): Promise<boolean | undefined> {
   const query = async ({ getAccounts, getPayment }: Validator["client"]): Promise<boolean | undefined> => {
     // The order matters: once the chain is past the deadline, everything that settled before it can be found.
@@ -115,11 +110,8 @@ export function readSettledByDeadline(
 
 /** Quorum read of whether validators have the message, in a block or not; undefined without a quorum. */
 export async function isMessageKnown(
-  validators: readonly Validator[],
-  directory: Directory,
-  institution: number,
+  { validators, directory, institution, timeoutMs }: LookupScope,
   messageKey: Uint8Array,
-  timeoutMs: number,
 ): Promise<boolean | undefined> {
   const agreeThat = (isHeld: boolean): Promise<true | undefined> => {
     const query = async ({ getMessage }: Validator["client"]): Promise<true | undefined> => {

@@ -76,9 +76,8 @@ export function fitsPrivateContent(
   // Shortcut: a UTF-16 unit takes at most three bytes, or two as an escaped quote, and the references are short.
   if (paymentType.length + groupPaymentType.length + terms.length + parties.length < maxPrivateContentBytes / 4)
     return true;
-  return (
-    utf8.encode(writePrivateFields(version, messageId, groupPaymentType, transaction)).length <= maxPrivateContentBytes
-  );
+  const content = writePrivateFields(version, messageId, groupPaymentType, transaction);
+  return utf8.encode(content).length <= maxPrivateContentBytes;
 }
 
 /** Builds the messages of a file, payment by payment. The same input gives the same bytes. */
@@ -156,14 +155,9 @@ function* buildPart(
   };
   const message = buildUnsigned(fields, records);
   yield;
-  return {
-    key,
-    count: payments.length,
-    paid: paymentsDigest(records, items),
-    expiry: fields.expiry,
-    message,
-    privatePayload: encodePrivatePayload(items),
-  };
+  const paid = paymentsDigest(records, items);
+  const privatePayload = encodePrivatePayload(items);
+  return { key, count: payments.length, paid, expiry: fields.expiry, message, privatePayload };
 }
 
 /**
@@ -187,16 +181,16 @@ export function paymentsDigest(records: Uint8Array, items: readonly Pick<Private
   return payments + accounts.digest("hex");
 }
 
-/** Signs all payments of a message at once, because a device makes only a few signatures per second. */
+/** Signs all payments at once, because a device makes few signatures per second. Undefined if signing fails. */
 export async function signMessage(
   unsigned: UnsignedMessage,
   { sign }: Signer,
-): Promise<{ readonly kind: "signed"; readonly message: SignedMessage } | { readonly kind: "failed" }> {
+): Promise<SignedMessage | undefined> {
   const { message } = unsigned;
   const signed = await sign(messageSignedBytes(message));
-  if (signed.kind === "failed") return { kind: "failed" };
+  if (signed.kind === "failed") return undefined;
   setSignature(message, signed.signature);
-  return { kind: "signed", message: { ...unsigned, hash: messageHash(message) } };
+  return { ...unsigned, hash: messageHash(message) };
 }
 
 /** Returns a zone's index in messages: zones count from 1, and 0 means none. */

@@ -3,8 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { Keyring } from "../../lib/keys/keyring.ts";
-import { createKeyring } from "../../lib/keys/keyring.ts";
+import { createKeyring, type Keyring } from "../../lib/keys/keyring.ts";
 import { type SignResult, seedSigner } from "../../lib/keys/signer.ts";
 import { type Keys, watchKeyFile } from "./signing.ts";
 
@@ -18,11 +17,11 @@ let logged: string[];
 let keys: Keys | undefined;
 const put = (text: string) => writeFileSync(file, text);
 const loadedKeys = () => keys?.all().map(({ signer }) => signer.publicKey);
-const follow = async (keyring: Keyring) => {
+const watch = async (keyring: Keyring) => {
   const log = pino({}, { write: (line: string) => void logged.push(line) });
-  const followed = await watchKeyFile(file, keyring, log, times);
-  if (followed.kind === "invalid") throw new Error(followed.message);
-  keys = followed.keys;
+  const watched = await watchKeyFile(file, keyring, log, times);
+  if (watched.kind === "invalid") throw new Error(watched.message);
+  keys = watched.keys;
 };
 
 beforeEach(() => {
@@ -37,7 +36,7 @@ afterEach(() => {
 
 test("a rotated key is used and the previous one is retained; an invalid key file changes nothing", async () => {
   put(seeds[0]!.toString("hex"));
-  await follow(createKeyring());
+  await watch(createKeyring());
   put("half of a k");
   await expect.poll(() => logged.length).toBe(1);
   expect(loadedKeys()).toEqual([publicKeys[0]]);
@@ -60,7 +59,7 @@ test("a device's failure and recovery are each detected at once and logged once"
   put(arn);
   let isDown = true;
   const signer = seedSigner(seeds[0]!);
-  await follow(device(async (bytes) => (isDown ? { kind: "failed", reason: "it is away" } : signer.sign(bytes))));
+  await watch(device(async (bytes) => (isDown ? { kind: "failed", reason: "device unreachable" } : signer.sign(bytes))));
   expect([loadedKeys(), keys?.usable()]).toEqual([[], false]);
   await expect.poll(() => logged.length).toBe(1);
   isDown = false;
@@ -69,13 +68,13 @@ test("a device's failure and recovery are each detected at once and logged once"
   isDown = true;
   await keys?.all()[0]?.signer.sign(new Uint8Array(32));
   expect(keys?.usable()).toBe(false);
-  expect(logged.filter((line) => line.includes("it is away"))).toHaveLength(2);
+  expect(logged.filter((line) => line.includes("device unreachable"))).toHaveLength(2);
 });
 
 test("a device with non-deterministic signatures is refused, because a retried file would differ", async () => {
   put(arn);
   let time = 0;
-  await follow(device(async () => ({ kind: "signed", signature: new Uint8Array(64).fill(time++) })));
+  await watch(device(async () => ({ kind: "signed", signature: new Uint8Array(64).fill(time++) })));
   await expect.poll(() => logged.join("")).toContain("RFC 8032");
   expect([loadedKeys(), keys?.usable()]).toEqual([[], false]);
 });
@@ -83,9 +82,9 @@ test("a device with non-deterministic signatures is refused, because a retried f
 test("a check that ends after closing logs nothing", async () => {
   put(arn);
   const answer = Promise.withResolvers<SignResult>();
-  await follow(device(() => answer.promise));
+  await watch(device(() => answer.promise));
   keys?.close();
-  answer.resolve({ kind: "failed", reason: "it is away" });
+  answer.resolve({ kind: "failed", reason: "device unreachable" });
   await new Promise(setImmediate);
   expect(logged).toEqual([]);
 });

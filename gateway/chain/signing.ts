@@ -50,13 +50,9 @@ export interface Keys {
   readonly close: () => void;
 }
 
-export type KeysResult =
-  | { readonly kind: "ok"; readonly keys: Keys }
-  | { readonly kind: "invalid"; readonly message: string };
-
-type FileRead =
-  | { readonly kind: "ok"; readonly reference: KeyReference }
-  | { readonly kind: "invalid"; readonly message: string };
+type InvalidFile = { readonly kind: "invalid"; readonly message: string };
+export type KeysResult = { readonly kind: "ok"; readonly keys: Keys } | InvalidFile;
+type FileRead = { readonly kind: "ok"; readonly reference: KeyReference } | InvalidFile;
 
 async function readKeyFile(file: string): Promise<FileRead> {
   const text = await readFile(file, "utf8").catch(() => undefined);
@@ -109,10 +105,8 @@ export async function watchKeyFile(
     const salts = await saltsOf(reference, opened.signer);
     if (salts.kind === "failed") return salts.reason;
     if (keys.length > 0) log.info({ file }, "an institution signs with another key");
-    keys = [
-      { signer: withHealthTracking(opened.signer), salts: salts.salts },
-      ...keys.filter((key) => !same(key)),
-    ].slice(0, KEPT_KEYS);
+    const newest = { signer: withHealthTracking(opened.signer), salts: salts.salts };
+    keys = [newest, ...keys.filter((key) => !same(key))].slice(0, KEPT_KEYS);
     return "";
   };
   const checkKey = async (read: FileRead) => {
@@ -122,10 +116,8 @@ export async function watchKeyFile(
     // After an invalid file the previous key continues to sign.
     if (read.kind === "ok") usable = reason === "";
     logTransition(reason);
-    timer = setTimeout(
-      async () => checkKey(await readKeyFile(file)),
-      reason === "" ? intervals.checkMs : intervals.retryMs,
-    );
+    const delayMs = reason === "" ? intervals.checkMs : intervals.retryMs;
+    timer = setTimeout(async () => checkKey(await readKeyFile(file)), delayMs);
   };
   const firstCheck = checkKey(first);
   if (first.reference.kind === "seed") await firstCheck;

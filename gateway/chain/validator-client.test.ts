@@ -10,7 +10,7 @@ const full = Code.ResourceExhausted;
 
 /** Creates validators that fail every request or accept every payment, and lists those that received one. */
 function swarmOf(...failures: readonly (Code | ConnectError | undefined)[]) {
-  const asked: number[] = [];
+  const contacted: number[] = [];
   const validators = failures.map((failure, at) => {
     const answer = async <Answer>(given: Answer) => {
       if (failure !== undefined) throw failure instanceof ConnectError ? failure : new ConnectError("not now", failure);
@@ -19,7 +19,7 @@ function swarmOf(...failures: readonly (Code | ConnectError | undefined)[]) {
     const client = {
       getDirectory: () => answer(testDirectory()),
       submit() {
-        asked.push(at);
+        contacted.push(at);
         return answer({ outcome: Outcome.ACCEPTED, height: 0n });
       },
     };
@@ -28,7 +28,7 @@ function swarmOf(...failures: readonly (Code | ConnectError | undefined)[]) {
   const [message, payload] = [new Uint8Array(288), new Uint8Array(9)];
   const send = (first: number) =>
     submitWithFailover(validators, message, payload, { traceparent: "", timeoutMs: 1_000, first });
-  return { validators, asked, send };
+  return { validators, contacted, send };
 }
 
 test("F validators cannot block a payment by claiming to be full", async () => {
@@ -36,28 +36,28 @@ test("F validators cannot block a payment by claiming to be full", async () => {
   expect(await two.send(0)).toMatchObject({ kind: "accepted", seat: "2" });
   const all = swarmOf(full, full, full, full, full, full, full);
   expect(await all.send(0)).toMatchObject({ kind: "busy" });
-  expect(all.asked).toEqual([0, 1, 2]);
+  expect(all.contacted).toEqual([0, 1, 2]);
 });
 
 test("only one payment waits for an unresponsive validator: later ones try the others first", async () => {
-  const { asked, send } = swarmOf(Code.DeadlineExceeded, undefined, undefined, undefined);
+  const { contacted, send } = swarmOf(Code.DeadlineExceeded, undefined, undefined, undefined);
   for (const first of [0, 4, 8]) expect(await send(first)).toMatchObject({ kind: "accepted", seat: "1" });
-  expect(asked).toEqual([0, 1, 1, 1]);
+  expect(contacted).toEqual([0, 1, 1, 1]);
 });
 
 test("no payment waits for a validator that already failed the directory request", async () => {
-  const { validators, asked, send } = swarmOf(Code.Unavailable, undefined, undefined, undefined);
+  const { validators, contacted, send } = swarmOf(Code.Unavailable, undefined, undefined, undefined);
   await fetchDirectory(validators, 1_000);
   expect(await send(0)).toMatchObject({ kind: "accepted", seat: "1" });
-  expect(asked).toEqual([1]);
+  expect(contacted).toEqual([1]);
 });
 
 test("a validator that is not ready for a moment gets payments again as soon as it is", async () => {
   const notReady = new ConnectError("no block yet", Code.Unavailable, undefined, [
     { desc: RetryInfoSchema, value: { retryDelay: { seconds: 1n, nanos: 0 } } },
   ]);
-  const { validators, asked, send } = swarmOf(notReady, undefined, undefined, undefined);
+  const { validators, contacted, send } = swarmOf(notReady, undefined, undefined, undefined);
   await fetchDirectory(validators, 1_000);
   for (const first of [0, 4]) expect(await send(first)).toMatchObject({ kind: "accepted", seat: "1" });
-  expect(asked).toEqual([0, 1, 0, 1]);
+  expect(contacted).toEqual([0, 1, 0, 1]);
 });

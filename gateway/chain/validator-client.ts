@@ -30,7 +30,6 @@ export interface Connections {
   readonly close: () => void;
 }
 
-/** Maximum response size. */
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
 /** Opens HTTP/2 clients. They connect when first used, and reconnect with the certificate that is current then. */
@@ -216,18 +215,18 @@ export async function fetchDirectory(
   timeoutMs: number,
 ): Promise<Directory | undefined> {
   const answers = await Promise.all(
-    validators.map(async ({ seat, client }): Promise<DirectoryReply | undefined> => {
+    validators.map(async ({ seat, client }): Promise<DirectoryReply[]> => {
       try {
-        return { seat, response: await client.getDirectory({}, { timeoutMs }) };
+        return [{ seat, response: await client.getDirectory({}, { timeoutMs }) }];
       } catch (error) {
         // This validator is unreachable or not ready; the others decide.
         if (isUnresponsive(ConnectError.from(error))) markUnresponsive(client);
-        return undefined;
+        return [];
       }
     }),
   );
   return agreeOnDirectory(
-    answers.filter((answer) => answer !== undefined),
+    answers.flat(),
     new Map(validators.map(({ seat, power = 1 }) => [seat, power])),
   );
 }

@@ -25,13 +25,7 @@ import { buildStatusReport } from "../submission/status.ts";
 import type { FileSubmitter } from "../submission/submit.ts";
 import { buildDeliveryEntry, type ChainPosition } from "./deliveries.ts";
 import type { Feed } from "./feed.ts";
-import {
-  createMessageFetcher,
-  groupMessages,
-  type MessageFetcher,
-  type MessageFetcherOptions,
-  StoppedError,
-} from "./message-fetcher.ts";
+import { createMessageFetcher, groupMessages, type MessageFetcher, StoppedError } from "./message-fetcher.ts";
 import type { PendingReports, UnsettledMessage } from "./pending-reports.ts";
 
 /** Maximum backlog of a feed, in blocks plus their messages, before block processing pauses. */
@@ -53,7 +47,6 @@ export interface DispatcherOptions {
   readonly store: Store;
   readonly metrics: Metrics;
   readonly log: Logger;
-  /** Milliseconds. */
   readonly submitTimeoutMs: number;
   /** This gateway's file submitter. */
   readonly files: () => Pick<FileSubmitter, "isInFlight">;
@@ -80,24 +73,14 @@ export interface Dispatcher {
   awaitIdle(): Promise<void>;
 }
 
-/** Logs and counts messages that are not delivered. */
-const createFetchReporters = ({
-  metrics,
-  log,
-}: DispatcherOptions): Pick<MessageFetcherOptions, "onLost" | "onWaiting"> => ({
-  onLost(message) {
-    metrics.deliveries.inc({ kind: "undeliverable" });
-    log.error({ message }, "no validator has the settled message any more: it was not delivered");
-  },
-  onWaiting(messages, height) {
-    log.warn({ messages, height: Number(height) }, "no validator serves settled messages: feeds wait for them");
-  },
-});
+interface DispatchContext extends DispatcherOptions {
+  readonly fetcher: MessageFetcher;
+  /** The last work queued for each feed. */
+  readonly feedTails: Map<Feed, Promise<void>>;
+}
 
 export function createDispatcher(options: DispatcherOptions): Dispatcher {
-  const { institutions, pendingReports, store, metrics, signal } = options;
-  /** The last work queued for each feed. */
-  const feedTails = new Map<Feed, Promise<void>>(options.held);
+  const { institutions, pendingReports, store, metrics, log, signal } = options;
   /** Blocks being processed, oldest first. */
   const backlog: Promise<void>[] = [];
   /** Number of these blocks and of their messages. */
@@ -107,125 +90,27 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
   const failed = Promise.withResolvers<never>();
   // The caller awaits `failed`; without one, its rejection must not crash the process.
   failed.promise.catch(() => {});
-  const fetcher = createMessageFetcher({ ...options, ...createFetchReporters(options), retryMs: 250 });
-
-  const bicOf = (institution: number) => options.directory()?.institutions.get(institution)?.bic ?? "";
-  /** Schedules a sender's settlements under a separate time share, so that they do not delay its new files. */
-  const runAsSettlement = <Result>(sender: number, work: () => Result) =>
-    runAsInstitution(`${bicOf(sender)} settled`, work);
-
-  /** Queues work for a feed, and makes the added entries durable after it. */
-  function enqueue(feed: Feed, work: () => Promise<void>): Promise<void> {
-    const done = (feedTails.get(feed) ?? Promise.resolve()).then(work).then(() => feed.flush());
-    feedTails.set(feed, done);
-    return done;
-  }
-
-  async function deliver(feed: Feed, creditor: number, block: SettledBlock, credited: readonly PositionedOutcome[]) {
-    for (const group of groupMessages(credited)) {
-      const outcomes = group.map(outcomeOf);
-      const opened = await runAsSettlement(creditor, () => fetcher.acquire(outcomes, block.height));
-      for (const [index, { outcome, position }] of group.entries())
-        await runAsSettlement(outcome.institution, () =>
-          append(feed, creditor, { block, position }, outcome, opened[index]),
-        );
-      fetcher.release(outcomes);
-      // Flushed here because the next messages may take long to find.
-      await feed.flush();
-    }
-  }
-
-  async function append(
-    feed: Feed,
-    creditor: number,
-    location: ChainPosition,
-    outcome: MessageOutcome,
-    opened: MessageWithPayload | undefined,
-  ): Promise<void> {
-    const directory = options.directory();
-    if (directory === undefined || opened === undefined) return;
-    const entry = await runCooperatively(buildDeliveryEntry(outcome, opened, creditor, location, directory));
-    if (entry !== undefined && (await feed.add(entry))) metrics.deliveries.inc({ kind: entry.kind });
-  }
-
-  /** Reports a message's outcome to its sender: the same entry at every gateway, whichever accepted the file. */
-  async function report(
-    feed: Feed,
-    { block, position }: ChainPosition,
-    file: FileRecord,
-    state: MessageState,
-  ): Promise<void> {
-    if (signal.aborted) throw new StoppedError();
-    const status = await runCooperatively(buildStatusReport(file, { parts: [state] }, "now"));
-    const kind = "pacs.002";
-    const added = await feed.add({
-      kind,
-      height: Number(block.height),
-      position,
-      name: reportVersionFor(file.version),
-      messageId: status.messageId,
-      from: bicOf(file.institution),
-      settled: new Date(Number(block.time)).toISOString(),
-      uetrs: uetrsOf(file),
-      xml: writeStatusReport(status),
-    });
-    if (added) metrics.deliveries.inc({ kind });
-  }
-
-  async function reportSettled(feed: Feed, block: SettledBlock, sent: readonly PositionedOutcome[]): Promise<void> {
-    const [height, time] = [Number(block.height), Number(block.time)];
-    for (const group of groupMessages(sent)) {
-      const files = await loadFileRecords(group.map(outcomeOf), block, options, fetcher);
-      for (const [index, { outcome, position }] of group.entries()) {
-        const [file, state] = [files[index], { kind: "settled", height, time, reasons: outcome.reasons } as const];
-        if (file !== undefined) await report(feed, { block, position }, file, state);
-      }
-    }
-  }
-
-  async function reportUnsettled(
-    feed: Feed,
-    block: SettledBlock,
-    unsettled: readonly UnsettledMessage[],
-  ): Promise<void> {
-    for (const { part, position, resolveState } of unsettled) {
-      const state = await resolveState();
-      const file = await loadPartRecord(part, store);
-      if (state !== undefined && file !== undefined) await report(feed, { block, position }, file, state);
-    }
-  }
-
-  /** Queues all of a block's deliveries and reports, feed by feed. */
-  function* enqueueDeliveries(block: SettledBlock, unsettled: readonly UnsettledMessage[]): Generator<Promise<void>> {
-    const reportsOf = (sender: number) => institutions.get(bicOf(sender))?.reports;
-    for (const [sender, sent] of groupByInstitution(block, ({ institution }) => [institution])) {
-      const reports = reportsOf(sender);
-      if (reports) yield enqueue(reports, () => runAsSettlement(sender, () => reportSettled(reports, block, sent)));
-    }
-    for (const [sender, own] of Map.groupBy(unsettled, ({ part }) => part.institution)) {
-      const reports = reportsOf(sender);
-      yield reports
-        ? enqueue(reports, () => runAsSettlement(sender, () => reportUnsettled(reports, block, own)))
-        : runAsSettlement(sender, () => pendingReports.save(bicOf(sender), block.height, own));
-    }
-    for (const [creditor, credited] of groupByInstitution(block, ({ creditors }) => creditors)) {
-      const feed = institutions.get(bicOf(creditor))?.feed;
-      if (feed === undefined) continue;
-      const [first = []] = groupMessages(credited);
-      const releasePrefetch = runAsSettlement(creditor, () => fetcher.prefetch(first.map(outcomeOf), block.height));
-      yield enqueue(feed, () => deliver(feed, creditor, block, credited).finally(releasePrefetch));
-    }
-  }
+  const fetcher = createMessageFetcher({
+    ...options,
+    retryMs: 250,
+    onLost(message) {
+      metrics.deliveries.inc({ kind: "undeliverable" });
+      log.error({ message }, "no validator has the settled message any more: it was not delivered");
+    },
+    onWaiting: (messages, height) =>
+      log.warn({ messages, height: Number(height) }, "no validator serves settled messages: feeds wait for them"),
+  });
+  const context: DispatchContext = { ...options, fetcher, feedTails: new Map(options.held) };
 
   /** Queues a block's deliveries, followed by `commit`. Resolves when another block may follow. */
   async function enqueueBlock(
     block: SettledBlock,
-    unsettled: readonly UnsettledMessage[],
+    unsettled: Unsettled,
     commit?: () => Promise<void>,
   ) {
     const weight = 1 + block.messages.length;
     backlogSize += weight;
-    const done = Promise.all([backlog.at(-1), ...enqueueDeliveries(block, unsettled)]).then(async () => {
+    const done = Promise.all([backlog.at(-1), ...enqueueDeliveries(context, block, unsettled)]).then(async () => {
       await commit?.();
       backlog.shift();
       backlogSize -= weight;
@@ -258,9 +143,105 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
     replayBlock: async (block) => enqueueBlock(block, await pendingReports.load(institutions.keys(), block.height)),
     failed: failed.promise,
     async awaitIdle() {
-      await Promise.allSettled([...feedTails.values(), ...backlog]);
+      await Promise.allSettled([...context.feedTails.values(), ...backlog]);
     },
   };
+}
+
+const bicOf = ({ directory }: DispatchContext, institution: number): string =>
+  directory()?.institutions.get(institution)?.bic ?? "";
+
+/** Schedules a sender's settlements under a separate time share, so that they do not delay its new files. */
+const runAsSettlement = <Result>(context: DispatchContext, sender: number, work: () => Result) =>
+  runAsInstitution(`${bicOf(context, sender)} settled`, work);
+
+/** Queues all of a block's deliveries and reports, feed by feed. */
+function* enqueueDeliveries(context: DispatchContext, block: SettledBlock, unsettled: Unsettled) {
+  const { institutions, pendingReports, fetcher, feedTails } = context;
+  const feedsOf = (institution: number) => institutions.get(bicOf(context, institution));
+  /** Queues work for a feed, and makes the added entries durable after it. */
+  function enqueue(feed: Feed, work: () => Promise<void>): Promise<void> {
+    const done = (feedTails.get(feed) ?? Promise.resolve()).then(work).then(() => feed.flush());
+    feedTails.set(feed, done);
+    return done;
+  }
+
+  for (const [sender, sent] of groupByInstitution(block, ({ institution }) => [institution])) {
+    const reports = feedsOf(sender)?.reports;
+    if (reports === undefined) continue;
+    yield enqueue(reports, () => runAsSettlement(context, sender, () => reportSettled(context, reports, block, sent)));
+  }
+  for (const [sender, own] of Map.groupBy(unsettled, ({ part }) => part.institution)) {
+    const reports = feedsOf(sender)?.reports;
+    yield reports
+      ? enqueue(reports, () => runAsSettlement(context, sender, () => reportUnsettled(context, reports, block, own)))
+      : runAsSettlement(context, sender, () => pendingReports.save(bicOf(context, sender), block.height, own));
+  }
+  for (const [creditor, credited] of groupByInstitution(block, ({ creditors }) => creditors)) {
+    const feed = feedsOf(creditor)?.feed;
+    if (feed === undefined) continue;
+    const [first = []] = groupMessages(credited);
+    const release = runAsSettlement(context, creditor, () => fetcher.prefetch(first.map(outcomeOf), block.height));
+    yield enqueue(feed, () => deliver(context, feed, creditor, block, credited).finally(release));
+  }
+}
+
+async function deliver(context: DispatchContext, feed: Feed, creditor: number, block: SettledBlock, paid: Outcomes) {
+  const { fetcher, metrics } = context;
+  async function append({ outcome, position }: PositionedOutcome, opened: MessageWithPayload | undefined) {
+    const directory = context.directory();
+    if (directory === undefined || opened === undefined) return;
+    const entry = await runCooperatively(buildDeliveryEntry(outcome, opened, creditor, { block, position }, directory));
+    if (entry !== undefined && (await feed.add(entry))) metrics.deliveries.inc({ kind: entry.kind });
+  }
+
+  for (const group of groupMessages(paid)) {
+    const outcomes = group.map(outcomeOf);
+    const opened = await runAsSettlement(context, creditor, () => fetcher.acquire(outcomes, block.height));
+    for (const [index, message] of group.entries())
+      await runAsSettlement(context, message.outcome.institution, () => append(message, opened[index]));
+    fetcher.release(outcomes);
+    // Flushed here because the next messages may take long to find.
+    await feed.flush();
+  }
+}
+
+/** Reports a message's outcome to its sender: the same entry at every gateway, whichever accepted the file. */
+async function report(context: DispatchContext, feed: Feed, at: ChainPosition, file: FileRecord, state: MessageState) {
+  if (context.signal.aborted) throw new StoppedError();
+  const status = await runCooperatively(buildStatusReport(file, { parts: [state] }, "now"));
+  const kind = "pacs.002";
+  const added = await feed.add({
+    kind,
+    height: Number(at.block.height),
+    position: at.position,
+    name: reportVersionFor(file.version),
+    messageId: status.messageId,
+    from: bicOf(context, file.institution),
+    settled: new Date(Number(at.block.time)).toISOString(),
+    uetrs: uetrsOf(file),
+    xml: writeStatusReport(status),
+  });
+  if (added) context.metrics.deliveries.inc({ kind });
+}
+
+async function reportSettled(context: DispatchContext, feed: Feed, block: SettledBlock, sent: Outcomes) {
+  const [height, time] = [Number(block.height), Number(block.time)];
+  for (const group of groupMessages(sent)) {
+    const files = await loadFileRecords(group.map(outcomeOf), block, context, context.fetcher);
+    for (const [index, { outcome, position }] of group.entries()) {
+      const [file, state] = [files[index], { kind: "settled", height, time, reasons: outcome.reasons } as const];
+      if (file !== undefined) await report(context, feed, { block, position }, file, state);
+    }
+  }
+}
+
+async function reportUnsettled(context: DispatchContext, feed: Feed, block: SettledBlock, unsettled: Unsettled) {
+  for (const { part, position, resolveState } of unsettled) {
+    const state = await resolveState();
+    const file = await loadPartRecord(part, context.store);
+    if (state !== undefined && file !== undefined) await report(context, feed, { block, position }, file, state);
+  }
 }
 
 /** Returns the messages that reached their final state, or may have, at a block that does not include them. */
@@ -269,7 +250,7 @@ function collectUnsettled(
   block: SettledBlock,
   { expired, conflicting }: AppliedBlock,
   abandoned: ReadonlySet<string>,
-): readonly UnsettledMessage[] {
+): Unsettled {
   const expiredState = { kind: "expired", height: Number(block.height), time: Number(block.time) } as const;
   return [
     ...expired.map((part) => ({ part, resolveState: async () => expiredState })),
@@ -358,13 +339,8 @@ function outcomeToKeep(
 ): ForeignMessage["outcome"] {
   const key = toHex(messageKey);
   if (settled > 0 && !store.wasRejected(institution, key)) return undefined;
-  const place = { height: Number(height), time: Number(time) };
-  return {
-    ...place,
-    key,
-    paid: paymentsDigest(message.records, items),
-    reasons: Buffer.from(reasons).toString("base64"),
-  };
+  const paid = paymentsDigest(message.records, items);
+  return { height: Number(height), time: Number(time), key, paid, reasons: Buffer.from(reasons).toString("base64") };
 }
 
 async function loadPartRecord({ file, part }: FilePart, store: Store): Promise<FileRecord | undefined> {
@@ -378,13 +354,16 @@ interface PositionedOutcome {
   readonly position: number;
 }
 
+type Outcomes = readonly PositionedOutcome[];
+type Unsettled = readonly UnsettledMessage[];
+
 const outcomeOf = ({ outcome }: PositionedOutcome): MessageOutcome => outcome;
 
 /** Groups a block's messages, in order, by the institutions that each concerns. */
 function groupByInstitution(
   { messages }: SettledBlock,
   concerns: (outcome: MessageOutcome) => readonly number[],
-): ReadonlyMap<number, readonly PositionedOutcome[]> {
+): ReadonlyMap<number, Outcomes> {
   const groups = new Map<number, PositionedOutcome[]>();
   for (const [position, outcome] of messages.entries())
     for (const institution of concerns(outcome)) {

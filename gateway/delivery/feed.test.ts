@@ -19,6 +19,11 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
+async function append(feed: Feed, height: number, xml: string): Promise<void> {
+  await feed.add({ ...head, height, position: 0, uetrs: [], xml: [xml] });
+  await feed.flush();
+}
+
 const webhookDefaults = { cursorText: String, onResult() {}, onStuck() {}, onLost() {} };
 
 test("a long feed opens without a full scan, appends after its last entry, and finds every entry", async () => {
@@ -66,10 +71,7 @@ test("a reader that is far behind needs few disk reads, also after a restart", a
 test("a feed exceeds its retention size by at most a quarter, however small that is", async () => {
   const [kept, entry] = [2 ** 20, 2 ** 16];
   const feed = await openFeed(folder, kept);
-  for (let height = 1; height <= (4 * kept) / entry; height++) {
-    await feed.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(entry)] });
-    await feed.flush();
-  }
+  for (let height = 1; height <= (4 * kept) / entry; height++) await append(feed, height, "x".repeat(entry));
   await feed.close();
   const bytes = readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
   expect(bytes).toBeGreaterThanOrEqual(kept);
@@ -97,8 +99,7 @@ test("a client that disconnects before its feed is opened leaks no stream", asyn
 
 test("a webhook that times out on an entry gets a longer timeout, and then the next entry", async () => {
   const feed = await openFeed(join(folder, "feed"), 2 ** 20);
-  for (const height of [1, 2]) await feed.add({ ...head, height, position: 0, uetrs: [], xml: ["<a/>"] });
-  await feed.flush();
+  for (const height of [1, 2]) await append(feed, height, "<a/>");
   const server = createServer((entry, response) => {
     entry.resume();
     setTimeout(() => response.end(), 20);
@@ -124,10 +125,7 @@ test("a webhook that times out on an entry gets a longer timeout, and then the n
 
 test("entries deleted before the webhook acknowledged them are reported", async () => {
   const feed = await openFeed(join(folder, "feed"), 2 ** 20);
-  for (let height = 1; feed.start === 0; height++) {
-    await feed.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(2 ** 16)] });
-    await feed.flush();
-  }
+  for (let height = 1; feed.start === 0; height++) await append(feed, height, "x".repeat(2 ** 16));
   writeFileSync(join(folder, "offset"), "1");
   const lost: number[] = [];
   const stop = new AbortController();
@@ -151,8 +149,7 @@ test("entries deleted before the webhook acknowledged them are reported", async 
 /** Pushes an entry to a webhook at this address; returns the reason if delivery fails. */
 async function push(url: string): Promise<unknown> {
   const feed = await openFeed(join(folder, "feed"), 2 ** 20);
-  await feed.add({ ...head, height: 1, position: 0, uetrs: [], xml: ["<a/>"] });
-  await feed.flush();
+  await append(feed, 1, "<a/>");
   const stop = new AbortController();
   let reason: unknown;
   await runWebhook({

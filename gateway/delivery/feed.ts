@@ -132,13 +132,12 @@ function* serializeEntry({ uetrs, xml, ...head }: FeedEntry): Generator<string> 
 /** Bytes of an entry's XML that are read at once, extended to the next tag. */
 const CHUNK_BYTES = 64 * 1024;
 
+type FeedMessage = Pick<FeedHead, "name" | "messageId"> & { readonly xml: readonly Buffer<ArrayBuffer>[] };
+
 /** Returns an entry's message: its name and id, and its XML in pieces of UTF-8. */
 export function* extractMessage(
   json: Buffer,
-): Generator<
-  void,
-  { readonly name: string; readonly messageId: string; readonly xml: readonly Buffer<ArrayBuffer>[] }
-> {
+): Generator<void, FeedMessage> {
   const { name, messageId } = headOf(json);
   const xml: Buffer<ArrayBuffer>[] = [];
   const end = json.length - 2;

@@ -5,7 +5,7 @@ import type { Metrics } from "../runtime/metrics.ts";
 import type { ChainFolders, RecordedChain } from "../store/chain-folders.ts";
 import { type ChainFeed, formatCursor } from "./cursor.ts";
 import type { Feeds } from "./dispatcher.ts";
-import { lastCursorOfBlock, openFeed } from "./feed.ts";
+import { type Feed, lastCursorOfBlock, openFeed } from "./feed.ts";
 import { runWebhook } from "./webhook.ts";
 
 export interface InstitutionFeeds extends Feeds {
@@ -42,7 +42,6 @@ export async function openFeeds(records: ChainFolders, bic: string, keepBytes: n
 }
 
 export interface PushOptions {
-  /** Milliseconds. */
   readonly submitTimeoutMs: number;
   readonly records: ChainFolders;
   readonly metrics: Metrics;
@@ -53,23 +52,20 @@ export interface PushOptions {
 /** Pushes both feeds to the institution's webhook, starting with undelivered entries that survived a restore. */
 export async function pushFeeds(
   { submitTimeoutMs, records, metrics, log, signal }: PushOptions,
-  {
-    bic,
-    webhook: url = "",
-    ...feeds
-  }: InstitutionFeeds & { readonly bic: string; readonly webhook: string | undefined },
+  feeds: InstitutionFeeds & { readonly bic: string; readonly webhook: string | undefined },
 ): Promise<void> {
+  const { bic, webhook: url = "" } = feeds;
   const lags = { feed: 0, reports: 0 };
   const push = (
     name: keyof Feeds,
     folder: string,
-    source: Pick<ChainFeed, "feed">,
+    feed: Feed,
     chain: () => RecordedChain | undefined,
     last?: number,
   ) =>
     runWebhook({
       url,
-      feed: source.feed,
+      feed,
       cursorText: (cursor) => formatCursor(chain(), cursor),
       ...(last !== undefined && { last }),
       offsetFile: join(folder, "webhooks", `${bic}.${name}`),
@@ -90,8 +86,8 @@ export async function pushFeeds(
     const { former, chain } = records;
     const before = await feeds.former(name);
     if (former && before && chain?.restored)
-      await push(name, former.folder, before, () => former, lastCursorOfBlock(chain.restored.height));
-    await push(name, records.folder, { feed: feeds[name] }, () => records.chain);
+      await push(name, former.folder, before.feed, () => former, lastCursorOfBlock(chain.restored.height));
+    await push(name, records.folder, feeds[name], () => records.chain);
   };
   await Promise.all([pushAll("feed"), pushAll("reports")]);
 }

@@ -3,8 +3,8 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { clone } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { expect, test } from "vitest";
-import {
+import { vi, expect, test } from "vitest";
+import { type SettledBlock,
   SubmitResponse_Outcome as Outcome,
   SettledBlockSchema,
   GetMessageResponse_State as State,
@@ -17,15 +17,13 @@ import { failWith } from "../testing/fake-swarm.ts";
 const it = harness();
 
 test("an outcome counts only when F + 1 validators report the same", async () => {
-  const forged = (code: number): { report: (block: (typeof it.swarm.blocks)[0]) => (typeof it.swarm.blocks)[0] } => ({
-    report(block) {
-      const copy = clone(SettledBlockSchema, block);
-      for (const message of copy.messages) message.reasons = new Uint8Array([code]);
-      return copy;
-    },
-  });
+  const forge = (block: SettledBlock) => {
+    const copy = clone(SettledBlockSchema, block);
+    for (const message of copy.messages) message.reasons = new Uint8Array([9]);
+    return copy;
+  };
   // One validator is Byzantine and two are silent: a single honest report is not enough.
-  it.swarm.scripts.set("a", forged(9));
+  it.swarm.scripts.set("a", { report: forge });
   it.swarm.scripts.set("b", { report: () => undefined });
   it.swarm.scripts.set("c", { report: () => undefined });
   await it.post(writeFile());
@@ -57,13 +55,17 @@ test("a forged private payload is not delivered; the true one is once it is serv
   expect((await it.feedOf("QSWDSESSXXX"))[0]!.xml).toContain("Erika Mustermann");
 });
 
-test("a feed is resumed by its cursor and survives restarts without repeating", async () => {
+async function settleThreeFiles() {
   for (let file = 1; file <= 3; file++) {
     await it.post(writeFile({ messageId: `FILE-${file}`, payments: [{ uetr: uetrAt(file) }] }));
     it.swarm.settle();
   }
   await until(() => it.settledHeight() === 3);
-  const all = await it.feedOf("QSWDSESSXXX");
+  return it.feedOf("QSWDSESSXXX");
+}
+
+test("a feed is resumed by its cursor and survives restarts without repeating", async () => {
+  const all = await settleThreeFiles();
   expect(all.map(({ uetrs }) => uetrs[0])).toEqual([uetrAt(1), uetrAt(2), uetrAt(3)]);
   expect(await it.feedOf("QSWDSESSXXX", `?from=${all[0]!.cursor}`)).toEqual(all.slice(1));
   expect(await it.feedOf("QSWDSESSXXX", "?limit=2")).toEqual(all.slice(0, 2));
@@ -78,12 +80,7 @@ test("a feed is resumed by its cursor and survives restarts without repeating", 
 });
 
 test("a cursor of one gateway is valid at any other, also at one that is behind", async () => {
-  for (let file = 1; file <= 3; file++) {
-    await it.post(writeFile({ messageId: `FILE-${file}`, payments: [{ uetr: uetrAt(file) }] }));
-    it.swarm.settle();
-  }
-  await until(() => it.settledHeight() === 3);
-  const all = await it.feedOf("QSWDSESSXXX");
+  const all = await settleThreeFiles();
   await it.stop();
   // The other gateway learns of the second block only when a reader waits there for the next entry.
   it.swarm.scriptAll({ report: (block) => (block.height > 1n ? undefined : block) });
@@ -170,7 +167,8 @@ test("a message that no block includes in time is reported as expired", async ()
   it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   await until(() => it.settledHeight() === 2);
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AB03" } }] });
-  expect((await it.feedOf("QSWADEFFXXX", "", "reports")).map(({ xml }) => /<GrpSts>(\w+)</.exec(xml)?.[1])).toEqual([
+  const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
+  expect(reports.map(({ xml }) => /<GrpSts>(\w+)</.exec(xml)?.[1])).toEqual([
     "ACSC",
     "RJCT",
   ]);
@@ -178,16 +176,12 @@ test("a message that no block includes in time is reported as expired", async ()
 
 test("an unaccepted payment delays no other when it expires, and a retry learns of the expiry", async () => {
   const submit = failWith("full", Code.ResourceExhausted);
-  let lookups = 0;
-  const message = () => {
-    lookups += 1;
-    return { state: State.UNKNOWN };
-  };
+  const message = vi.fn(() => ({ state: State.UNKNOWN }));
   it.swarm.scriptAll({ submit, message });
   expect((await it.post(writeFile())).status).toBe(429);
   it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   await until(() => it.settledHeight() === 1);
-  expect([lookups, await it.feedOf("QSWADEFFXXX", "", "reports")]).toEqual([0, []]);
+  expect([message.mock.calls.length, await it.feedOf("QSWADEFFXXX", "", "reports")]).toEqual([0, []]);
   expect(await (await it.post(writeFile())).text()).toContain("<Cd>AB03</Cd>");
 });
 

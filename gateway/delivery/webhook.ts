@@ -108,10 +108,6 @@ function splitCredentials(text: string): readonly [url: string, credentials: Rea
 }
 
 async function readOffset(file: string): Promise<number> {
-  try {
-    const offset = Number(await readFile(file, "utf8"));
-    return Number.isSafeInteger(offset) && offset >= 0 ? offset : 0;
-  } catch {
-    return 0;
-  }
+  const offset = Number(await readFile(file, "utf8").catch(() => 0));
+  return Number.isSafeInteger(offset) && offset >= 0 ? offset : 0;
 }

@@ -7,9 +7,8 @@ const it = harness();
 test("a bank sees its balances and limits as of a block, despite one Byzantine validator", async () => {
   it.swarm.scripts.set("a", { accounts: () => ({ height: 9n, accounts: [{ currency: "EUR", balance: 1_000_000n }] }) });
   const answer = await it.get("/accounts");
-  expect([answer.status, await answer.json()]).toEqual([
-    200,
-    {
+  expect(answer.status).toBe(200);
+  expect(await answer.json()).toEqual({
       height: 0,
       time: "1970-01-01T00:00:00.000Z",
       accounts: [
@@ -32,8 +31,7 @@ test("a bank sees its balances and limits as of a block, despite one Byzantine v
           paidToday: "0.00",
         },
       ],
-    },
-  ]);
+    });
 });
 
 test("the read is retried while validators are at different heights", async () => {

@@ -11,6 +11,8 @@ export type Caller =
 const AMBIGUOUS_CERTIFICATE =
   "this certificate speaks for several institutions: name one by its BIC, in the header x-institution";
 
+const refuse = (status: 401 | 403 | 503, reason: string): Caller => ({ kind: "refused", status, reason });
+
 /** `feedBic`: the institution whose feed is requested. It selects the caller as the header does. */
 export function authenticateCaller(
   gateway: GatewayContext,
@@ -19,15 +21,14 @@ export function authenticateCaller(
 ): Caller {
   const directory = gateway.directory();
   if (directory === undefined)
-    return { kind: "refused", status: 503, reason: "the gateway does not know the participants yet; try again" };
+    return refuse(503, "the gateway does not know the participants yet; try again");
   const subject = certificateSubject(request);
   const named = request.headers["x-institution"] ?? (subject === undefined ? undefined : feedBic);
   const bic = typeof named === "string" ? normalizeBic(named) : undefined;
-  if (subject === undefined && !gateway.config.allowInsecureInstitutionHeader) {
-    return { kind: "refused", status: 401, reason: "a client certificate is needed" };
-  }
+  if (subject === undefined && !gateway.config.allowInsecureInstitutionHeader)
+    return refuse(401, "a client certificate is needed");
   if (subject === undefined && bic === undefined)
-    return { kind: "refused", status: 401, reason: "the header x-institution does not contain a BIC" };
+    return refuse(401, "the header x-institution does not contain a BIC");
   let caller: Caller | undefined;
   let unserved: string | undefined;
   for (const { index, bic: one, certificateSubject: registered } of directory.institutions.values()) {
@@ -41,17 +42,13 @@ export function authenticateCaller(
     if (institution === undefined) unserved = one;
     else if (caller === undefined) caller = { kind: "institution", institution, index };
     // Choosing one arbitrarily could make the caller mistake one institution's data for another's.
-    else return { kind: "refused", status: 401, reason: AMBIGUOUS_CERTIFICATE };
+    else return refuse(401, AMBIGUOUS_CERTIFICATE);
   }
   if (caller !== undefined) return caller;
   // 503 rather than 403: while gateways are replaced to serve a new bank, another one may have its key already.
   if (unserved !== undefined)
-    return {
-      kind: "refused",
-      status: 503,
-      reason: `this gateway does not have the key of ${unserved}; another gateway may have it`,
-    };
-  return { kind: "refused", status: 403, reason: "this gateway does not serve this institution" };
+    return refuse(503, `this gateway does not have the key of ${unserved}; another gateway may have it`);
+  return refuse(403, "this gateway does not serve this institution");
 }
 
 /** Returns the subject of the verified client certificate in RFC 4514 form; undefined without one. */

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { createDrain } from "./drain.ts";
 
 async function serve(path: (url: string, answer: (text: string) => void) => void) {
-  const server = createServer((asked, response) => path(asked.url ?? "", (text) => void response.end(text)));
+  const server = createServer((received, response) => path(received.url ?? "", (text) => void response.end(text)));
   const drain = createDrain(server);
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
@@ -19,14 +19,14 @@ async function serve(path: (url: string, answer: (text: string) => void) => void
 
 test("an in-flight request gets its response, with connection: close", async () => {
   let answer = (_: string) => {};
-  const asked = Promise.withResolvers<void>();
+  const received = Promise.withResolvers<void>();
   const { drain, fetchPath } = await serve((url, respond) => {
     if (url === "/quick") return respond("done");
     answer = respond;
-    asked.resolve();
+    received.resolve();
   });
   const slow = fetchPath("/slow");
-  await asked.promise;
+  await received.promise;
   // The connection is idle afterwards and does not delay the shutdown.
   expect((await fetchPath("/quick")).headers.connection).toBe("keep-alive");
   const reported = Promise.withResolvers<void>();
@@ -41,15 +41,15 @@ test("an in-flight request gets its response, with connection: close", async () 
 });
 
 test("a stream whose entries do not arrive in time is ended cleanly, not cut off", async () => {
-  const asked = Promise.withResolvers<void>();
+  const received = Promise.withResolvers<void>();
   let leave = () => {};
   const { drain, fetchPath } = await serve((_, respond) => {
     leave = () => respond("what there is");
-    asked.resolve();
+    received.resolve();
   });
   drain.stopping.addEventListener("abort", () => leave());
   const reader = fetchPath("/");
-  await asked.promise;
+  await received.promise;
   const reported = Promise.withResolvers<void>();
   const ended = drain.end(AbortSignal.timeout(10), reported.promise);
   expect((await reader).statusCode).toBe(200);
@@ -58,11 +58,11 @@ test("a stream whose entries do not arrive in time is ended cleanly, not cut off
 });
 
 test("a request that exceeds the grace period is cut off", async () => {
-  const asked = Promise.withResolvers<void>();
-  const { drain, fetchPath } = await serve(() => asked.resolve());
+  const received = Promise.withResolvers<void>();
+  const { drain, fetchPath } = await serve(() => received.resolve());
   const never = fetchPath("/");
   const cut = expect(never).rejects.toThrow();
-  await asked.promise;
+  await received.promise;
   await drain.end(AbortSignal.timeout(10));
   await cut;
 });

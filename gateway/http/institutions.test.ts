@@ -5,9 +5,8 @@ const it = harness();
 
 test("a bank reads the participants and the parties reachable through each", async () => {
   const answer = await it.get("/institutions");
-  expect([answer.status, await answer.json()]).toEqual([
-    200,
-    {
+  expect(answer.status).toBe(200);
+  expect(await answer.json()).toEqual({
       institutions: [
         ["QSWADEFFXXX", ["KLNBDE33XXX", "QSWFCHZZXXX", "USABA/011000015"]],
         ["QSWBUS33XXX", ["USABA/091000019"]],
@@ -19,6 +18,5 @@ test("a bank reads the participants and the parties reachable through each", asy
         suspended: false,
         reachableParties,
       })),
-    },
-  ]);
+    });
 });

@@ -5,11 +5,8 @@ import { encodeChunks, runCooperatively } from "../runtime/scheduler.ts";
 
 export async function getInstitutionsResponse(directory: Directory | undefined): Promise<HttpResponse> {
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
-  return {
-    status: 200,
-    type: "application/json",
-    body: await runCooperatively(encodeChunks(serializeInstitutions(directory))),
-  };
+  const body = await runCooperatively(encodeChunks(serializeInstitutions(directory)));
+  return { status: 200, type: "application/json", body };
 }
 
 function* serializeInstitutions({ institutions, accounts }: Directory): Generator<string> {

@@ -18,9 +18,6 @@ async function getReadiness(gateway: GatewayContext): Promise<HttpResponse> {
     const why = directory && missingZoneError(directory, zone);
     return why === undefined ? [] : [`${bic} cannot send: ${why}`];
   });
-  return {
-    status: reason === undefined ? 200 : 503,
-    type: "text/plain",
-    body: `${[reason ?? "ready", ...without, ...misplaced].join("\n")}\n`,
-  };
+  const body = `${[reason ?? "ready", ...without, ...misplaced].join("\n")}\n`;
+  return { status: reason === undefined ? 200 : 503, type: "text/plain", body };
 }

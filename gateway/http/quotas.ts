@@ -29,12 +29,8 @@ const MAX_BUFFERED_PER_INSTITUTION = 2;
 /** One institution's maximum share of files and readers: it leaves capacity, and lets autoscalers see a peak. */
 const MAX_INSTITUTION_SHARE = 3 / 4;
 
-export function createQuotas({
-  maxConcurrentFiles,
-  maxFileBytes,
-  maxTransactions,
-  maxWaiting,
-}: GatewayConfig["limits"]): Quotas {
+export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
+  const { maxConcurrentFiles, maxFileBytes, maxTransactions, maxWaiting } = limits;
   const shared = (total: number) => createQuota(total, Math.max(1, Math.floor(total * MAX_INSTITUTION_SHARE)));
   return {
     files: shared(UNITS_PER_FILE * maxConcurrentFiles),

@@ -41,23 +41,14 @@ export async function getFileStatus(
   if (own === "full") return TOO_MANY_UNREAD;
   if (own === undefined) {
     const response = await fileStatusFromChain(gateway, institution, messageId, xml, reserveCapacity);
-    return overrideNotFound(gateway, institution, messageId, response);
+    return response.status === 404 && gateway.store.isOpen(institution, messageId) ? NOT_ACCEPTED_YET : response;
   }
   return xml ? xmlReport(200, own.report) : jsonReport(200, own.report, settledAt(own.state));
 }
 
 const TOO_MANY_UNREAD = retryLater(429, 1000, "too many answers have not been read");
-const NOT_ACCEPTED_YET = retryLater(503, 1000, "the file has come, but is not accepted yet: send it again, unchanged");
-
 /** Replaces a 404 for a file that is in the store: its sender might pay again under another message id. */
-function overrideNotFound(
-  { store }: GatewayContext,
-  institution: number,
-  messageId: string,
-  response: HttpResponse,
-): HttpResponse {
-  return response.status === 404 && store.isOpen(institution, messageId) ? NOT_ACCEPTED_YET : response;
-}
+const NOT_ACCEPTED_YET = retryLater(503, 1000, "the file has come, but is not accepted yet: send it again, unchanged");
 
 /** Returns the current report on a file in this gateway's store; `full` without capacity for its payments. */
 async function reportFromStore(
@@ -75,12 +66,8 @@ async function reportFromStore(
   if (!reserveCapacity(state.payments)) return "full";
   const record = await gateway.store.loadRecord(state);
   if (record === undefined) return undefined;
-  return {
-    state,
-    report: await runCooperatively(
-      buildStatusReport(record, state, "now", await findOrderedParts(gateway, record, state)),
-    ),
-  };
+  const isOrdered = await findOrderedParts(gateway, record, state);
+  return { state, report: await runCooperatively(buildStatusReport(record, state, "now", isOrdered)) };
 }
 
 /** Returns the status of a file of another gateway: settled messages as on the chain, pending ones as accepted. */
@@ -93,14 +80,8 @@ async function fileStatusFromChain(
 ): Promise<HttpResponse> {
   const directory = gateway.directory();
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
-  const file = await rebuildFile(
-    gateway.validators,
-    directory,
-    institution,
-    messageId,
-    QUERY_TIMEOUT_MS,
-    reserveCapacity,
-  );
+  const scope = { validators: gateway.validators, directory, institution, timeoutMs: QUERY_TIMEOUT_MS };
+  const file = await rebuildFile(scope, messageId, reserveCapacity);
   if (file === undefined) return problem(404, "no file of this message id came from you");
   if (file === "full") return TOO_MANY_UNREAD;
   if (file === "missing") return problem(503, "too few validators can report on the file now; try again");
@@ -130,9 +111,8 @@ export async function getPaymentStatus(
       return singleReport(own.report, found.payment, { uetr, ...settledAt(own.state) }, xml);
   }
   const response = await paymentStatusFromLedger(gateway, institution, uetr, xml, reserveCapacity);
-  return found?.institution === institution
-    ? overrideNotFound(gateway, institution, found.messageId, response)
-    : response;
+  const isOpen = found?.institution === institution && gateway.store.isOpen(institution, found.messageId);
+  return response.status === 404 && isOpen ? NOT_ACCEPTED_YET : response;
 }
 
 /** Returns whether the ledger made the payment that the institution sent, under whatever message id. */
@@ -214,14 +194,8 @@ async function reportFromChain(
   { messageKey }: AgreedPayment,
   reserveCapacity: ReserveCapacity,
 ): Promise<(RebuiltFile & { readonly report: StatusReport }) | "full" | undefined> {
-  const message = await rebuildSettledMessage(
-    validators,
-    directory,
-    institution,
-    messageKey,
-    QUERY_TIMEOUT_MS,
-    reserveCapacity,
-  );
+  const scope = { validators, directory, institution, timeoutMs: QUERY_TIMEOUT_MS };
+  const message = await rebuildSettledMessage(scope, messageKey, reserveCapacity);
   if (message === "full") return "full";
   if (message === undefined || message === "missing") return undefined;
   const report = await runCooperatively(buildStatusReport(message.record, message, "now"));

@@ -1,5 +1,5 @@
 /** The pacs.008 that an institution receives once payments to it have settled. */
-import { escapeXml, xmlText } from "./escape.ts";
+import { optionalXml, escapeXml, xmlText } from "./escape.ts";
 import { formatDate } from "./fields.ts";
 import { FIRST_VERSION_WITH_UETR, namespaceOf, type Version } from "./message.ts";
 import { formatMinorUnits } from "./money.ts";
@@ -80,7 +80,7 @@ function paymentXml(
     const transactionId = version < FIRST_VERSION_WITH_UETR ? "<TxId>NOTPROVIDED</TxId>" : "";
     return `<CdtTrfTxInf><PmtId><EndToEndId>NOTPROVIDED</EndToEndId>${transactionId}${uetr}</PmtId>${amount}<ChrgBr>SHAR</ChrgBr><Dbtr/>${debtor}${creditor}<Cdtr/></CdtTrfTxInf>`;
   }
-  const ids = `<PmtId>${optional("InstrId", fields.instructionId)}<EndToEndId>${escapeXml(fields.endToEndId)}</EndToEndId>${optional("TxId", fields.transactionId)}${uetr}${optional("ClrSysRef", fields.clearingSystemReference)}</PmtId>`;
+  const ids = `<PmtId>${optionalXml("InstrId", fields.instructionId)}<EndToEndId>${escapeXml(fields.endToEndId)}</EndToEndId>${optionalXml("TxId", fields.transactionId)}${uetr}${optionalXml("ClrSysRef", fields.clearingSystemReference)}</PmtId>`;
   return `<CdtTrfTxInf>${ids}${fields.paymentType}${amount}${fields.terms}${fields.parties}</CdtTrfTxInf>`;
 }
 
@@ -88,8 +88,4 @@ function paymentXml(
 function agentXml(name: string, version: Version, bic: string): string {
   const tag = version >= 3 ? "BICFI" : "BIC";
   return `<${name}><FinInstnId><${tag}>${escapeXml(bic)}</${tag}></FinInstnId></${name}>`;
-}
-
-function optional(name: string, value: string | undefined): string {
-  return value === undefined ? "" : `<${name}>${escapeXml(value)}</${name}>`;
 }

@@ -221,11 +221,8 @@ function contentOf(line: number, mappings: Readonly<Record<string, FieldMapping>
     const present = parts.length > 0 ? (PRESENT[name] ?? 0) : 0;
     const kept: FieldMapping = parts.length > 0 ? { part: parts[order], present } : {};
     const mapping = mappings[name];
-    return elementOf(
-      particle,
-      order,
-      mapping === undefined && parts.length === 0 ? undefined : { ...mapping, ...kept },
-    );
+    const isUnused = mapping === undefined && parts.length === 0;
+    return elementOf(particle, order, isUnused ? undefined : { ...mapping, ...kept });
   });
   const isChoice = kind === "choice";
   return {

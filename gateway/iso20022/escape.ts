@@ -4,22 +4,16 @@ const EACH = /[&<>"\r]/g;
 /** Escapes text for element content and for attribute values in double quotes. */
 export function escapeXml(text: string): string {
   // The test is cheaper than a replacement, and nearly every value needs none.
-  return SPECIAL.test(text) ? text.replace(EACH, replacement) : text;
+  return SPECIAL.test(text) ? text.replace(EACH, escapeCharacter) : text;
 }
 
-function replacement(character: string): string {
-  switch (character) {
-    case "&":
-      return "&amp;";
-    case "<":
-      return "&lt;";
-    case ">":
-      return "&gt;";
-    case '"':
-      return "&quot;";
-    default:
-      return "&#13;";
-  }
+const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
+
+export const escapeCharacter = (character: string): string => ENTITIES[character] ?? `&#${character.charCodeAt(0)};`;
+
+/** Writes an element with this text, or nothing without one. */
+export function optionalXml(name: string, value: string | undefined): string {
+  return value === undefined ? "" : `<${name}>${escapeXml(value)}</${name}>`;
 }
 
 const FORBIDDEN = /[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu;

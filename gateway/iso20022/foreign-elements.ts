@@ -4,6 +4,7 @@
  */
 import type { SaxesAttributeNS, SaxesTagNS } from "saxes";
 import type { XmlBuffer } from "./xml-buffer.ts";
+import { escapeCharacter } from "./escape.ts";
 
 /** A namespace declaration in scope, with the depth of its element. */
 export interface Binding {
@@ -54,7 +55,7 @@ export function createForeignElement(
       }
       kept.push(tag.isSelfClosing ? "/>" : ">");
     },
-    text: (text) => kept.push(text.replace(/[&<>\r]/g, reference)),
+    text: (text) => kept.push(text.replace(/[&<>\r]/g, escapeCharacter)),
     close(tag) {
       if (!tag.isSelfClosing) kept.push(`</${tag.name}>`);
     },
@@ -67,10 +68,4 @@ export function createForeignElement(
   };
 }
 
-const escapeAttribute = (text: string): string => text.replace(/[&<"\t\n\r]/g, reference);
-
-const NAMED: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
-
-function reference(character: string): string {
-  return NAMED[character] ?? `&#${character.charCodeAt(0)};`;
-}
+const escapeAttribute = (text: string): string => text.replace(/[&<"\t\n\r]/g, escapeCharacter);

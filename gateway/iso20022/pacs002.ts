@@ -1,5 +1,5 @@
 /** Status reports: pacs.002 for a file and its payments. */
-import { escapeXml, xmlText } from "./escape.ts";
+import { optionalXml, escapeXml, xmlText } from "./escape.ts";
 import { messageNameOf, type Version } from "./message.ts";
 import { isUetr } from "./uetr.ts";
 
@@ -60,9 +60,9 @@ export function* writeStatusReport(report: StatusReport): Generator<string> {
     "<OrgnlGrpInfAndSts>",
     `<OrgnlMsgId>${escapeXml(original.messageId ?? "NOTPROVIDED")}</OrgnlMsgId>`,
     `<OrgnlMsgNmId>${report.version === undefined ? "pacs.008.001" : messageNameOf(report.version)}</OrgnlMsgNmId>`,
-    optional("OrgnlCreDtTm", original.creationTime),
-    optional("OrgnlNbOfTxs", original.numberOfTransactions),
-    optional("OrgnlCtrlSum", original.controlSum),
+    optionalXml("OrgnlCreDtTm", original.creationTime),
+    optionalXml("OrgnlNbOfTxs", original.numberOfTransactions),
+    optionalXml("OrgnlCtrlSum", original.controlSum),
     `<GrpSts>${report.status}</GrpSts>`,
     ...report.reasons.map(reasonXml),
     "</OrgnlGrpInfAndSts>",
@@ -75,7 +75,7 @@ export function* writeStatusReport(report: StatusReport): Generator<string> {
 function transactionXml(transaction: TransactionStatus): string {
   const { instructionId, endToEndId, transactionId, status, reason } = transaction;
   const uetr = transaction.uetr !== undefined && isUetr(transaction.uetr) ? transaction.uetr : undefined;
-  return `<TxInfAndSts>${optional("OrgnlInstrId", instructionId)}${optional("OrgnlEndToEndId", endToEndId)}${optional("OrgnlTxId", transactionId)}${optional("OrgnlUETR", uetr)}<TxSts>${status}</TxSts>${reason === undefined ? "" : reasonXml(reason)}</TxInfAndSts>`;
+  return `<TxInfAndSts>${optionalXml("OrgnlInstrId", instructionId)}${optionalXml("OrgnlEndToEndId", endToEndId)}${optionalXml("OrgnlTxId", transactionId)}${optionalXml("OrgnlUETR", uetr)}<TxSts>${status}</TxSts>${reason === undefined ? "" : reasonXml(reason)}</TxInfAndSts>`;
 }
 
 /** Splits the sentence into lines, since the schema allows 105 characters in each. */
@@ -85,8 +85,4 @@ function reasonXml(reason: StatusReason): string {
     lines.push(`<AddtlInf>${xmlText(reason.message.slice(at, at + 105), 105)}</AddtlInf>`);
   }
   return `<StsRsnInf><Rsn><Cd>${escapeXml(reason.code)}</Cd></Rsn>${lines.join("")}</StsRsnInf>`;
-}
-
-function optional(name: string, value: string | undefined): string {
-  return value === undefined ? "" : `<${name}>${escapeXml(value)}</${name}>`;
 }

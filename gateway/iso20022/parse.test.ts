@@ -2,10 +2,10 @@
 import { expect, test } from "vitest";
 import { uetrAt, writeFile, writeHeader } from "../testing/files.ts";
 import { createCreditTransferParser, parseCreditTransfer } from "./parse.ts";
-import type { ParseResult } from "./reader.ts";
+import type { ParseLimits, ParseResult } from "./reader.ts";
 
-function parse(document: string | Uint8Array): ParseResult {
-  return parseCreditTransfer(typeof document === "string" ? Buffer.from(document) : document);
+function parse(document: string | Uint8Array, limits?: ParseLimits): ParseResult {
+  return parseCreditTransfer(typeof document === "string" ? Buffer.from(document) : document, limits);
 }
 
 function parsed(document: string | Uint8Array) {
@@ -14,8 +14,8 @@ function parsed(document: string | Uint8Array) {
   return result.transfer;
 }
 
-function refusal(document: string | Uint8Array): { code: string; message: string } {
-  const result = parse(document);
+function refusal(document: string | Uint8Array, limits?: ParseLimits): { code: string; message: string } {
+  const result = parse(document, limits);
   return result.kind === "refused" ? result.finding : { code: "none", message: "it was parsed" };
 }
 
@@ -163,11 +163,9 @@ test("errors about malformed XML quote nothing from the document", () => {
 
 test("a 50 MB file is read in bounded slices", () => {
   const payment = writeFile({ payments: [{ after: `<RmtInf><Ustrd>${"x".repeat(8_000)}</Ustrd></RmtInf>` }] });
-  const [head, body, tail] = [
-    payment.indexOf("  <CdtTrfTxInf>"),
-    payment.slice(payment.indexOf("  <CdtTrfTxInf>"), payment.indexOf("</FIToFICstmrCdtTrf>")),
-    "</FIToFICstmrCdtTrf></Document>",
-  ];
+  const head = payment.indexOf("  <CdtTrfTxInf>");
+  const body = payment.slice(head, payment.indexOf("</FIToFICstmrCdtTrf>"));
+  const tail = "</FIToFICstmrCdtTrf></Document>";
   const parser = createCreditTransferParser();
   parser.push(Buffer.from(payment.slice(0, head)));
   const count = Math.ceil((50 * 1024 * 1024) / body.length);
@@ -179,14 +177,8 @@ test("a 50 MB file is read in bounded slices", () => {
 
 test("limits of bytes and payments refuse at once", () => {
   const document = Buffer.from(writeFile({ payments: [{}, {}, {}] }));
-  expect(parseCreditTransfer(document, { maxBytes: 100, maxTransactions: 10 })).toMatchObject({
-    kind: "refused",
-    finding: { code: "FF01" },
-  });
-  expect(parseCreditTransfer(document, { maxBytes: 1e6, maxTransactions: 2 })).toMatchObject({
-    kind: "refused",
-    finding: { code: "AM18" },
-  });
+  expect(refusal(document, { maxBytes: 100, maxTransactions: 10 })).toMatchObject({ code: "FF01" });
+  expect(refusal(document, { maxBytes: 1e6, maxTransactions: 2 })).toMatchObject({ code: "AM18" });
   const parser = createCreditTransferParser({ maxBytes: 100, maxTransactions: 10 });
   expect(parser.push(document)).toBe(false);
 });

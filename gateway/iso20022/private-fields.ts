@@ -46,14 +46,11 @@ const utf8 = new TextDecoder("utf-8", { fatal: true });
 
 /** Reads the private fields of one payment; undefined when another program wrote the content in another form. */
 export function readPrivateFields(content: Uint8Array): PrivateFields | undefined {
-  let value: unknown;
   try {
-    value = JSON.parse(utf8.decode(content));
+    return schema.safeParse(JSON.parse(utf8.decode(content))).data;
   } catch {
     return undefined;
   }
-  const parsed = schema.safeParse(value);
-  return parsed.success ? parsed.data : undefined;
 }
 
 const DEBTOR_AGENT =

@@ -96,15 +96,8 @@ export function profileOf(paymentType: string): Profile | undefined {
 /** Returns the first rule of its market that a payment breaks; `count` is the number of payments in the file. */
 export function checkProfile(profile: Profile | undefined, payment: Transaction, count: number): Finding | undefined {
   const { rules, payments } = profile ?? {};
-  return rules && payments && checkProfileRules(rules, payments.localInstrument, payment, count);
-}
-
-function checkProfileRules(
-  rules: ProfileRules,
-  localInstrument: string,
-  payment: Transaction,
-  count: number,
-): Finding | undefined {
+  if (rules === undefined || payments === undefined) return undefined;
+  const { localInstrument } = payments;
   const { maxPayments, currency, chargeBearer } = rules;
   const of = `of a payment that is ${localInstrument}`;
   if (count > maxPayments)

@@ -24,47 +24,26 @@ const DEPENDENCIES = [
 
 const { InstdAmt = 0, XchgRate = 0, ChrgsInf = 0, InstrForCdtrAgt = 0, CdtrAcct = 0 } = PRESENT;
 
+const missing = (element: string, message: string): Finding => ({ code: "CH21", element, message });
+const forbidden = (element: string, message: string): Finding => ({ code: "CH17", element, message });
+
 /** Returns the first rule that a payment breaks. */
-export function checkCrossElementRules({
-  present,
-  currency,
-  instructedCurrency,
-  chargeBearer,
-  parties,
-}: Transaction): Finding | undefined {
+export function checkCrossElementRules(transaction: Transaction): Finding | undefined {
+  const { present, currency, instructedCurrency, chargeBearer, parties } = transaction;
   // Shortcut: most payments have none of these elements except the creditor's account.
   if ((present & ~CdtrAcct) === 0 && chargeBearer !== "CRED") return undefined;
   for (const { element, needed, has, needs } of DEPENDENCIES)
     if ((present & has) !== 0 && (present & needs) === 0)
-      return { code: "CH21", element: needed, message: `the element is missing beside ${element}` };
+      return missing(needed, `the element is missing beside ${element}`);
   if (chargeBearer === "CRED" && (present & ChrgsInf) === 0)
-    return {
-      code: "CH21",
-      element: "ChrgsInf",
-      message: "the element is missing, though the creditor bears the charges",
-    };
+    return missing("ChrgsInf", "the element is missing, though the creditor bears the charges");
   const isExchanged = instructedCurrency !== currency;
   if ((present & InstdAmt) !== 0 && isExchanged !== ((present & XchgRate) !== 0))
     return isExchanged
-      ? {
-          code: "CH21",
-          element: "XchgRate",
-          message: "the element is missing, though the instructed amount has another currency",
-        }
-      : {
-          code: "CH17",
-          element: "XchgRate",
-          message: "the element is not admitted beside an instructed amount of the same currency",
-        };
-  if (
-    (present & InstrForCdtrAgt) !== 0 &&
-    (present & CdtrAcct) !== 0 &&
-    parties.includes("<InstrForCdtrAgt><Cd>CHQB</Cd>")
-  )
-    return {
-      code: "CH17",
-      element: "CdtrAcct",
-      message: "the element is not admitted: the creditor is to be paid by cheque",
-    };
+      ? missing("XchgRate", "the element is missing, though the instructed amount has another currency")
+      : forbidden("XchgRate", "the element is not admitted beside an instructed amount of the same currency");
+  const isCheque = (present & InstrForCdtrAgt) !== 0 && parties.includes("<InstrForCdtrAgt><Cd>CHQB</Cd>");
+  if (isCheque && (present & CdtrAcct) !== 0)
+    return forbidden("CdtrAcct", "the element is not admitted: the creditor is to be paid by cheque");
   return undefined;
 }

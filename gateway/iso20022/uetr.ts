@@ -26,17 +26,15 @@ export function normalizeUuid(text: string): string | undefined {
  */
 export function deriveUetr(instructingAgent: string, transactionId: string, debtorAgent: string | undefined): string {
   const agent = agentName(debtorAgent ?? instructingAgent);
-  return v5(
-    JSON.stringify([instructingAgent, transactionId, ...(agent === instructingAgent ? [] : [agent])]),
-    NAMESPACE,
-  );
+  const name = JSON.stringify([instructingAgent, transactionId, ...(agent === instructingAgent ? [] : [agent])]);
+  return v5(name, NAMESPACE);
 }
 
 export function uuidToBytes(text: string): Uint8Array {
   return Buffer.from(text.replaceAll("-", ""), "hex");
 }
 
-export function uuidFromBytes(bytes: Uint8Array, offset = 0): string {
-  const hex = Buffer.from(bytes.buffer, bytes.byteOffset + offset, 16).toString("hex");
+export function uuidFromBytes(bytes: Uint8Array): string {
+  const hex = Buffer.from(bytes.buffer, bytes.byteOffset, 16).toString("hex");
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }

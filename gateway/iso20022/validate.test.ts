@@ -8,10 +8,10 @@ import { type ValidationResult, validateTransfer } from "./validate.ts";
 
 const directory = readDirectory(testDirectory());
 
-function check(xml: string, sender = "QSWADEFFXXX"): ValidationResult {
+function check(xml: string, sender = "QSWADEFFXXX", now?: number): ValidationResult {
   const parsed = parseCreditTransfer(Buffer.from(xml));
   if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
-  return validateTransfer(parsed.transfer, sender, directory);
+  return validateTransfer(parsed.transfer, sender, directory, undefined, now);
 }
 
 /** Returns the codes of a refused file, or position, code and element of each refused payment. */
@@ -25,33 +25,27 @@ function summarizeFindings(xml: string, sender?: string): string[] {
 }
 
 test("a good file becomes payments in minor units with accounts and dates", () => {
-  const checked = check(
-    writeFile({
-      payments: [
-        { amount: "1234.5", date: "2026-11-23" },
-        { currency: "USD", amount: "0.01", creditorAgent: "QSWBUS33", date: "2026-11-23" },
-      ],
-    }),
-  );
+  const euros = { amount: "1234.5", date: "2026-11-23" };
+  const dollars = { currency: "USD", amount: "0.01", creditorAgent: "QSWBUS33", date: "2026-11-23" };
+  const checked = check(writeFile({ payments: [euros, dollars] }));
+  const valueDate = 20_261_123;
   if (checked.kind === "refused") throw new Error(JSON.stringify(checked.findings));
   expect(checked.payments.map(({ transaction, ...rest }) => rest)).toEqual([
-    {
-      index: 0,
+    { index: 0,
       uetr: uetrAt(1),
       debtorAccount: 0,
       creditorAccount: 6,
       amount: 123_450n,
       currency: 978,
-      valueDate: 20_261_123,
+      valueDate
     },
-    {
-      index: 1,
+    { index: 1,
       uetr: uetrAt(2),
       debtorAccount: 1,
       creditorAccount: 3,
       amount: 1n,
       currency: 840,
-      valueDate: 20_261_123,
+      valueDate
     },
   ]);
 });
@@ -191,9 +185,7 @@ test.each([
     /(<ChrgBr>SHAR<\/ChrgBr>)(<SttlmTmReq>.*?<\/SttlmTmReq>)/,
     "$2$1",
   );
-  const parsed = parseCreditTransfer(Buffer.from(file));
-  if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
-  const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", directory, undefined, now);
+  const checked = check(file, "QSWADEFFXXX", now);
   const refused = checked.kind === "checked" ? checked.refused : [];
   const summaries = refused.map(({ finding }) => `${finding.code} ${finding.element.replace("CdtTrfTxInf[2]/", "")}`);
   expect(summaries).toEqual(expected === undefined ? [] : [expected]);

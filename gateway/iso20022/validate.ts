@@ -52,8 +52,7 @@ export interface RefusedPayment {
 
 export type ValidationResult =
   | { readonly kind: "refused"; readonly findings: readonly Finding[] }
-  | {
-      readonly kind: "checked";
+  | { readonly kind: "checked";
       readonly payments: readonly Payment[];
       readonly refused: readonly RefusedPayment[];
     };
@@ -76,7 +75,24 @@ export function* validateIncrementally(
   now?: number,
   findUetr: Context["findUetr"] = () => undefined,
 ): Generator<void, ValidationResult> {
-  const context = { ...contextOf(transfer, sender, participants, fits, now), findUetr };
+  const { group } = transfer;
+  const context: Context = {
+    transfer,
+    group,
+    senderBic: sender,
+    sender: participants.institution(sender),
+    participants,
+    fits,
+    groupDate: group.settlementDate === undefined ? undefined : parseDate(group.settlementDate),
+    uetrs: new Set(),
+    dates: new Map(),
+    now: now ?? 0,
+    latest: now === undefined ? Number.POSITIVE_INFINITY : now + MAX_CLOCK_SKEW_MS,
+    days: now === undefined ? [0, Number.POSITIVE_INFINITY] : daysOf(now),
+    sums: [],
+    unreadableAmounts: 0,
+    findUetr,
+  };
   const payments: Payment[] = [];
   const refused: RefusedPayment[] = [];
   for (const [index, transaction] of transfer.transactions.entries()) {
@@ -119,32 +135,6 @@ interface Context {
 /** Allowed difference between a bank's clock and this one, ms. */
 const MAX_CLOCK_SKEW_MS = 5_000;
 
-function contextOf(
-  transfer: CreditTransfer,
-  sender: string,
-  participants: Participants,
-  fits: (transaction: Transaction) => boolean,
-  now: number | undefined,
-): Omit<Context, "findUetr"> {
-  const { group } = transfer;
-  return {
-    transfer,
-    group,
-    senderBic: sender,
-    sender: participants.institution(sender),
-    participants,
-    fits,
-    groupDate: group.settlementDate === undefined ? undefined : parseDate(group.settlementDate),
-    uetrs: new Set(),
-    dates: new Map(),
-    now: now ?? 0,
-    latest: now === undefined ? Number.POSITIVE_INFINITY : now + MAX_CLOCK_SKEW_MS,
-    days: now === undefined ? [0, Number.POSITIVE_INFINITY] : daysOf(now),
-    sums: [],
-    unreadableAmounts: 0,
-  };
-}
-
 /** Checks what the schema cannot express about a group header; all its required elements are present. */
 function checkGroup(context: Context): Finding[] {
   const { group, transfer } = context;
@@ -162,7 +152,8 @@ function checkGroup(context: Context): Finding[] {
     );
   if (group.expiry !== undefined && (parseDateTime(group.expiry) ?? 0) <= context.now)
     addFinding("TM01", "XpryDtTm", "the expiry has passed");
-  checkCount(group, transfer.transactions.length, addFinding);
+  const [declared, count] = [Number(group.numberOfTransactions), transfer.transactions.length];
+  if (declared !== count) addFinding("AM18", "NbOfTxs", `the header says ${declared}, the file has ${count} payments`);
   checkSums(context, addFinding);
   if (group.instructingAgent !== undefined && context.participants.agent(group.instructingAgent) !== context.sender)
     addFinding("AGNT", "InstgAgt/FinInstnId", "the instructing agent is not the institution that sent the file");
@@ -170,11 +161,6 @@ function checkGroup(context: Context): Finding[] {
 }
 
 type AddFinding = (code: ReasonCode, element: string, message: string) => void;
-
-function checkCount(group: GroupHeader, count: number, addFinding: AddFinding): void {
-  const declared = Number(group.numberOfTransactions);
-  if (declared !== count) addFinding("AM18", "NbOfTxs", `the header says ${declared}, the file has ${count} payments`);
-}
 
 function checkSums(context: Context, addFinding: AddFinding): void {
   const { group, sums } = context;
@@ -192,7 +178,7 @@ function checkSums(context: Context, addFinding: AddFinding): void {
   }
 }
 
-type Amount = { readonly scaled: Scaled; readonly minor: bigint; readonly currency: Currency };
+type Amount = { readonly minor: bigint; readonly currency: Currency };
 
 /** Checks one payment; the first fault is the one reported. */
 function checkTransaction(context: Context, transaction: Transaction, index: number): Payment | RefusedPayment {
@@ -269,7 +255,7 @@ function readAmount(context: Context, transaction: Transaction, refuse: Refuse):
   if (minor === 0n) return refuse("AM01", "IntrBkSttlmAmt", "the amount is zero");
   if (minor > MAX_MINOR_UNITS)
     return refuse("AM02", "IntrBkSttlmAmt", "the amount is above what can be settled at once");
-  return { scaled, minor, currency };
+  return { minor, currency };
 }
 
 function addToSums(sums: Sum[], currency: string, amount: Scaled): void {
@@ -318,10 +304,7 @@ function deadlineOf(
       acceptedAt(context, transaction) + limit,
       `an instant payment must settle within ${limit / 1_000} s of this time, and that has passed`,
     );
-  return deadlines.reduce<Deadline | undefined>(
-    (first, next) => (first !== undefined && first.time <= next.time ? first : next),
-    undefined,
-  );
+  return deadlines.sort((one, other) => one.time - other.time)[0];
 }
 
 /** Returns when the debtor's agent accepted an instant payment; times in the future are skipped as mistakes. */

@@ -3,6 +3,11 @@ import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { normalizeBic } from "../iso20022/fields.ts";
 
+const MIB = 1024 * 1024;
+const GIB = 1024 * MIB;
+const DEFAULT_FILE_BYTES = 64 * MIB;
+const DEFAULT_FEED_BYTES = 8 * GIB;
+
 const port = z.int().min(0).max(65_535);
 const path = z.string().min(1).max(4096);
 const bic = z.string().transform((text, context) => {
@@ -67,11 +72,7 @@ const schema = z.strictObject({
   allowInsecureInstitutionHeader: z.boolean().default(false),
   limits: z
     .strictObject({
-      maxFileBytes: z
-        .int()
-        .min(1024)
-        .max(1 << 30)
-        .default(64 * 1024 * 1024),
+      maxFileBytes: z.int().min(1024).max(GIB).default(DEFAULT_FILE_BYTES),
       maxTransactions: z.int().min(1).max(1_000_000).default(200_000),
       /** Files in flight, until their response has been read; one of up to 64 KiB counts 1/32. Further ones get 429. */
       maxConcurrentFiles: z.int().min(1).max(1024).default(32),
@@ -80,17 +81,14 @@ const schema = z.strictObject({
       /** Newest payments whose references are kept in memory, for duplicate detection. */
       maxRetainedPayments: z.int().min(1).default(500_000),
       /** Bytes kept of each feed. */
-      feedBytes: z
-        .int()
-        .min(1024 * 1024)
-        .default(8 * 1024 * 1024 * 1024),
+      feedBytes: z.int().min(MIB).default(DEFAULT_FEED_BYTES),
     })
     .prefault({}),
   /** How long a message may wait for its block, ms; at most 90 % of the chain's expiry window. */
   messageLifetimeMs: z
     .int()
     .min(1000)
-    .default(60 * 60 * 1000),
+    .default(3_600_000),
   /** Timeout of one submission, ms. */
   submitTimeoutMs: z.int().min(100).default(10_000),
 });

@@ -117,37 +117,13 @@ export const METRICS = {
   },
 } as const satisfies Readonly<Record<string, MetricDefinition>>;
 
-export interface Metrics {
-  /** Returns the exposition text and its content type. */
-  readonly scrape: () => Promise<{ readonly type: string; readonly body: string }>;
-  readonly files: Counter<"result">;
-  readonly payments: Counter<"result">;
-  readonly reasons: Counter<"code">;
-  readonly acceptance: Histogram;
-  readonly settlement: Histogram;
-  readonly submissions: Counter<"outcome">;
-  readonly missing: Counter<"seat">;
-  readonly open: Gauge;
-  readonly keyUsable: Gauge<"bic">;
-  readonly overdue: Gauge<"file">;
-  readonly height: Gauge;
-  readonly streams: Gauge<"seat">;
-  readonly deliveries: Counter<"kind">;
-  readonly webhooks: Counter<"result">;
-  readonly webhookLag: Gauge<"bic">;
-  readonly earlierChains: Gauge;
-  readonly volumeFree: Gauge;
-}
+export type Metrics = Readonly<ReturnType<typeof createMetrics>>;
 
 /** Creates the instruments. Counters with a fixed set of labels start at 0, so that rates have a first point. */
-export function createMetrics(): Metrics {
+export function createMetrics() {
   const registry = new Registry();
   const registers = [registry];
-  const of = (metric: keyof typeof METRICS): { name: string; help: string; registers: Registry[] } => ({
-    name: METRICS[metric].name,
-    help: METRICS[metric].help,
-    registers,
-  });
+  const of = (metric: keyof typeof METRICS) => ({ name: METRICS[metric].name, help: METRICS[metric].help, registers });
   const counter = <Label extends string>(metric: keyof typeof METRICS, label: Label): Counter<Label> => {
     const made = new Counter<string>({ ...of(metric), labelNames: [label] });
     const { labels }: MetricDefinition = METRICS[metric];
@@ -155,6 +131,7 @@ export function createMetrics(): Metrics {
     return made;
   };
   return {
+    /** Returns the exposition text and its content type. */
     scrape: cacheScrape(async () => ({ type: registry.contentType, body: await registry.metrics() })),
     files: counter("files", "result"),
     payments: counter("payments", "result"),

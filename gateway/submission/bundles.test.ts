@@ -2,7 +2,7 @@
 import { readdir, writeFile as writeToDisk } from "node:fs/promises";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
-import { beforeEach, expect, test } from "vitest";
+import { vi, beforeEach, expect, test } from "vitest";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { seedSigner } from "../../lib/keys/signer.ts";
 import { readEntry } from "../../protocol/codec/bundle.ts";
@@ -129,15 +129,11 @@ test.each([
 ])("no payment of a new bundle is looked up because one validator says that $says", async ({ answer }) => {
   it.swarm.pass(Date.now());
   await until(() => it.settledHeight() === 1);
-  let lookups = 0;
-  const message = () => {
-    lookups += 1;
-    return { state: State.UNKNOWN };
-  };
+  const message = vi.fn(() => ({ state: State.UNKNOWN }));
   it.swarm.scriptAll({ message });
   it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer, message });
   expect((await it.post(writeFile())).status).toBe(202);
-  expect([it.swarm.submissions.length, lookups]).toEqual([2, 0]);
+  expect([it.swarm.submissions.length, message.mock.calls.length]).toEqual([2, 0]);
 });
 
 test("a bundle that one validator drops, and no other accepts any more, falls back to each bank's own key", async () => {

@@ -13,12 +13,12 @@ const inJson = { ...asSender, accept: "application/json" };
 const postDryRun = (file: TestFile, headers: Record<string, string> = inJson, query = "?dry-run") =>
   it.post(writeFile(file), headers, query);
 /** Sets the bank's balance; by default it covers everything. */
-const balance = (amount: bigint, more: object = {}) => {
+const setBalance = (amount: bigint, more: object = {}) => {
   const accounts = [{ index: 0, currency: "EUR", balance: amount, ...more }];
   it.swarm.scriptAll({ accounts: () => ({ time: 0n, accounts }) });
 };
 /** Returns everything that the gateway has on disk. */
-const written = () => {
+const hashDataFiles = () => {
   const folder = join(it.folder, "data");
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   return files.map(({ parentPath, name }) => {
@@ -28,15 +28,15 @@ const written = () => {
 };
 
 test("a dry run returns the same response as a submission, and stores nothing", async () => {
-  balance(1_000_000n);
-  const before = written();
+  setBalance(1_000_000n);
+  const before = hashDataFiles();
   const file = { payments: [{}, { debtorIban: "DE00370400440532013000" }, { creditorAgent: "DEUTDEFFXXX" }] };
   const dryRun = await postDryRun(file);
   expect(dryRun.status).toBe(200);
   expect([dryRun.headers.get("location"), dryRun.headers.get("x-message-id")]).toEqual([null, null]);
   const { time: _, ...seen } = (await dryRun.json()) as { time: string };
   expect(it.swarm.submissions).toEqual([]);
-  expect(written()).toEqual(before);
+  expect(hashDataFiles()).toEqual(before);
   expect((await it.get("/messages/FILE-1")).status).toBe(404);
   expect(await (await it.get("/metrics")).text()).not.toMatch(/gateway_(files|payments|refusals)_total\{[^}]*\} [1-9]/);
 
@@ -49,12 +49,11 @@ test("a dry run returns the same response as a submission, and stores nothing", 
 });
 
 test("payments that the ledger would reject now are reported with their reasons", async () => {
-  balance(25_000n, { paymentLimit: 15_000n });
+  setBalance(25_000n, { paymentLimit: 15_000n });
   const payments = [{}, { amount: "200.00" }, { amount: "140.00" }, { amount: "20.00" }, { amount: "40.00" }];
   const answer = await postDryRun({ payments });
-  expect([answer.status, await answer.json()]).toMatchObject([
-    200,
-    {
+  expect(answer.status).toBe(200);
+  expect(await answer.json()).toMatchObject({
       status: "PART",
       payments: [
         { status: "ACTC" },
@@ -63,23 +62,16 @@ test("payments that the ledger would reject now are reported with their reasons"
         { status: "RJCT", reason: { code: "AM04" } },
         { status: "RJCT", reason: { code: "AM04" } },
       ],
-    },
-  ]);
+    });
   const all = await postDryRun({ payments }, { ...inJson, "x-atomicity": "message" });
-  expect([all.status, await all.json()]).toMatchObject([
-    422,
-    {
-      payments: [
-        { reason: { code: "ED05" } },
-        { reason: { code: "AM14" } },
-        ...Array(3).fill({ reason: { code: "ED05" } }),
-      ],
-    },
-  ]);
+  expect(all.status).toBe(422);
+  expect(await all.json()).toMatchObject({
+      payments: ["ED05", "AM14", "ED05", "ED05", "ED05"].map((code) => ({ reason: { code } })),
+    });
 });
 
 test("a previously submitted payment is a duplicate, unless it did not settle", async () => {
-  balance(1_000_000n);
+  setBalance(1_000_000n);
   await it.post(writeFile({ payments: [{}, {}] }));
   const again = { messageId: "FILE-2", payments: [{}, {}, { uetr: uetrAt(3) }] };
   const expected = { payments: [{ reason: { code: "DU03" } }, { reason: { code: "DU03" } }, { status: "ACTC" }] };
@@ -91,7 +83,7 @@ test("a previously submitted payment is a duplicate, unless it did not settle", 
 });
 
 test("an old, possibly large file is not reread for each duplicate payment", async () => {
-  balance(1_000_000n);
+  setBalance(1_000_000n);
   await it.post(writeFile({ payments: [{}, {}] }));
   await it.settle();
   const find = vi.spyOn(it.gateway.store, "find");
@@ -103,7 +95,7 @@ test("an old, possibly large file is not reread for each duplicate payment", asy
 });
 
 test("a previously submitted file gets its first response, also from another gateway", async () => {
-  balance(1_000_000n);
+  setBalance(1_000_000n);
   const first = await (await it.post(writeFile())).text();
   const again = await postDryRun({}, asSender);
   expect([again.status, again.headers.get("x-repeated"), await again.text()]).toEqual([200, "true", first]);
@@ -122,10 +114,8 @@ test("a previously submitted file gets its first response, also from another gat
 test("a misspelt dry-run parameter executes nothing", async () => {
   for (const query of ["?dryrun", "?dry-run=yes", "?dry-run&x=1", "?dry-run=false"]) {
     const answer = await postDryRun({}, asSender, query);
-    expect([answer.status, await answer.json()]).toMatchObject([
-      400,
-      { detail: expect.stringContaining("nothing was executed") },
-    ]);
+    expect(answer.status).toBe(400);
+  expect(await answer.json()).toMatchObject({ detail: expect.stringContaining("nothing was executed") });
   }
   expect(it.swarm.submissions).toEqual([]);
 });

@@ -10,7 +10,7 @@ import type { MessageState } from "../store/message-state.ts";
 import { findDuplicates } from "./duplicates.ts";
 import { type FileResult, rejectAtomicFile, rejectDuplicate, toFileResult } from "./responses.ts";
 import { buildStatusReport } from "./status.ts";
-import {
+import { lookupScopeOf,
   buildFileRecord,
   buildUnsignedMessages,
   prepareFile,
@@ -19,7 +19,7 @@ import {
 } from "./validate.ts";
 
 export async function runDryRun(attempt: SubmissionAttempt): Promise<FileResult> {
-  const { options, directory, institution, messageId, transfer, file } = attempt;
+  const { options, messageId, transfer, file } = attempt;
   const prepared = await prepareFile(attempt);
   if (prepared.kind !== "prepared") return prepared;
   const { checked } = prepared;
@@ -29,13 +29,7 @@ export async function runDryRun(attempt: SubmissionAttempt): Promise<FileResult>
   if (file.atomic && (messages.length > 1 || checked.refused.length > 0))
     return rejectAtomicFile(options.now(), transfer, checked.refused);
 
-  const prior = await findPriorSubmission(
-    options.validators,
-    directory,
-    institution,
-    messages[0]!,
-    options.submitTimeoutMs,
-  );
+  const prior = await findPriorSubmission(lookupScopeOf(attempt), messages[0]!);
   if (prior.kind === "other") return rejectDuplicate(options.now(), transfer);
   const isRepeated = prior.kind === "settled";
   const codes = isRepeated

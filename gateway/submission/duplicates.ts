@@ -17,8 +17,7 @@ const LOOKUP_CONCURRENCY = 16;
 
 /** The file being submitted, and where to look for earlier submissions of its payments. */
 interface DuplicateQuery {
-  readonly options: {
-    readonly validators: readonly Validator[];
+  readonly options: { readonly validators: readonly Validator[];
     readonly store: Store;
     readonly submitTimeoutMs: number;
   };
@@ -47,16 +46,12 @@ export async function findDuplicates(
   const isExecuted = async (payment: Payment, at: number): Promise<boolean> => {
     const { uetr } = payment;
     const stored = store.findByUetr(uetr);
-    if (
-      stored?.institution === institution &&
-      stored.messageId !== messageId &&
-      store.isOpen(institution, stored.messageId)
-    )
-      return true;
+    const isInOtherFile = stored?.institution === institution && stored.messageId !== messageId;
+    if (isInOtherFile && store.isOpen(institution, stored.messageId)) return true;
     const bytes = uuidToBytes(uetr);
     const deadline = deadlineOf?.(payment);
     if (deadline !== undefined) {
-      const settled = await readSettledByDeadline(validators, directory, institution, bytes, deadline, timeoutMs);
+      const settled = await readSettledByDeadline({ validators, directory, institution, timeoutMs }, bytes, deadline);
       if (settled === undefined) throw new OutcomePendingError();
       return settled;
     }

@@ -1,10 +1,8 @@
 /** Rebuilds files from the chain, so that any gateway can report on a file that another one accepted. */
 import { toHex } from "../../protocol/codec/bytes.ts";
 import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
-import type { Directory } from "../chain/directory.ts";
-import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
+import { type LookupScope, isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payloads.ts";
-import type { Validator } from "../chain/validator-client.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { ReserveCapacity } from "../runtime/responses.ts";
@@ -26,8 +24,7 @@ export function* rebuildRecord(
     first ??= fields;
     const { instructionId, endToEndId, transactionId } = fields;
     const uetr = uuidFromBytes(readRecord(message.records, at).uetr);
-    const references = { instructionId, endToEndId, transactionId, debtorAgent: debtorAgentIn(fields) };
-    payments.push({ ...references, uetr });
+    payments.push({ instructionId, endToEndId, transactionId, debtorAgent: debtorAgentIn(fields), uetr });
     yield;
   }
   if (first === undefined) return undefined;
@@ -70,18 +67,15 @@ export interface RebuiltFile {
  * without capacity for its payments.
  */
 export async function rebuildSettledMessage(
-  validators: readonly Validator[],
-  directory: Directory,
-  institution: number,
+  scope: LookupScope,
   key: Uint8Array,
-  timeoutMs: number,
   reserveCapacity: ReserveCapacity,
 ): Promise<RebuiltFile | "missing" | "full" | undefined> {
-  const settled = await readMessageOutcome(validators, directory, institution, key, timeoutMs);
+  const settled = await readMessageOutcome(scope, key);
   if (settled === undefined) return undefined;
   const { height, outcome } = settled;
   if (!reserveCapacity(outcome.settled + outcome.rejected)) return "full";
-  const opened = await fetchMessage(validators, outcome, height, timeoutMs);
+  const opened = await fetchMessage(scope.validators, outcome, height, scope.timeoutMs);
   const record = opened && (await runCooperatively(rebuildRecord(opened, toHex(outcome.message))));
   if (record === undefined) return "missing";
   return { record, parts: [{ kind: "settled", height: Number(height), time: 0, reasons: outcome.reasons }] };
@@ -89,19 +83,16 @@ export async function rebuildSettledMessage(
 
 /** Returns undefined if validators know no such file, `missing` without a quorum, otherwise as for one message. */
 export async function rebuildFile(
-  validators: readonly Validator[],
-  directory: Directory,
-  institution: number,
+  scope: LookupScope,
   messageId: string,
-  timeoutMs: number,
   reserveCapacity: ReserveCapacity,
 ): Promise<RebuiltFile | "missing" | "full" | undefined> {
   const found: RebuiltFile[] = [];
   for (;;) {
     const key = messageKey(messageId, found.length + 1);
-    const settled = await rebuildSettledMessage(validators, directory, institution, key, timeoutMs, reserveCapacity);
+    const settled = await rebuildSettledMessage(scope, key, reserveCapacity);
     if (settled === "missing" || settled === "full") return settled;
-    const exists = settled !== undefined || (await isMessageKnown(validators, directory, institution, key, timeoutMs));
+    const exists = settled !== undefined || (await isMessageKnown(scope, key));
     if (exists === undefined) return "missing";
     if (!exists) break;
     found.push(settled ?? { record: pendingPlaceholder, parts: [{ kind: "pending" }] });
@@ -110,7 +101,7 @@ export async function rebuildFile(
   if (first === undefined) return undefined;
   const records = found.map(({ record }) => record);
   const [payments, messages] = [records.flatMap((one) => one.payments), records.flatMap((one) => one.messages)];
-  const record = { ...first.record, institution, messageId, payments, messages };
+  const record = { ...first.record, institution: scope.institution, messageId, payments, messages };
   return { record, parts: found.flatMap(({ parts }) => parts) };
 }
 

@@ -31,7 +31,6 @@ interface ReconciliationOptions {
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
   readonly store: Store;
-  /** Milliseconds. */
   readonly submitTimeoutMs: number;
 }
 
@@ -174,13 +173,10 @@ function readSettlementUpTo(
   last: bigint,
 ): Promise<FoundSettlement | "unsettled" | undefined> {
   const messageKey = Buffer.from(key, "hex");
-  const query = async ({
-    getAccounts,
-    getMessage,
-  }: Validator["client"]): Promise<FoundSettlement | "unsettled" | undefined> => {
+  const query = async (client: Validator["client"]): Promise<FoundSettlement | "unsettled" | undefined> => {
     // The order matters: a validator that has executed the last block knows all that settled up to there.
-    const { height: executed } = await getAccounts({ institution }, { timeoutMs });
-    const { state, height, outcome } = await getMessage({ institution, messageKey }, { timeoutMs });
+    const { height: executed } = await client.getAccounts({ institution }, { timeoutMs });
+    const { state, height, outcome } = await client.getMessage({ institution, messageKey }, { timeoutMs });
     if (state === State.SETTLED) return outcome && height <= last ? { height, outcome } : { height };
     return executed < last || (state === State.ORDERED && height <= last) ? undefined : "unsettled";
   };
@@ -215,7 +211,7 @@ async function resolveReasons(
 
 /** Looks up each payment individually: validators may retain its settled status for longer than its block. */
 async function readReasonsPerPayment(
-  { validators, store, submitTimeoutMs }: ReconciliationOptions,
+  { validators, store, submitTimeoutMs: timeoutMs }: ReconciliationOptions,
   directory: Directory,
   { institution, file, part }: FilePart,
   time: number,
@@ -225,7 +221,7 @@ async function readReasonsPerPayment(
   const reasons: number[] = [];
   for (const { uetr = "" } of (await runCooperatively(sliceRecord(record, part))).payments) {
     const id = uuidToBytes(uetr);
-    const isSettled = await readSettledByDeadline(validators, directory, institution, id, time, submitTimeoutMs);
+    const isSettled = await readSettledByDeadline({ validators, directory, institution, timeoutMs }, id, time);
     if (isSettled === undefined) return "no-quorum";
     reasons.push(isSettled ? 0 : PRUNED_RECEIPT);
   }

@@ -80,23 +80,17 @@ function* statusesOf(
   return statuses;
 }
 
-type Group = {
-  readonly [K in "messageId" | "creationTime" | "numberOfTransactions" | "controlSum"]: string | undefined;
-};
-
 export function rejectFile(
   time: number,
-  group: Group,
+  group: StatusReport["original"],
   version: number | undefined,
   findings: readonly Finding[],
   transactions: readonly TransactionStatus[] = [],
 ): FileResult {
   const { messageId, creationTime, numberOfTransactions, controlSum } = group;
   const original = { messageId, creationTime, numberOfTransactions, controlSum };
-  return {
-    kind: "rejected",
-    report: buildRejectionReport(original, version, findings.map(reasonOfFinding), transactions, time),
-  };
+  const report = buildRejectionReport(original, version, findings.map(reasonOfFinding), transactions, time);
+  return { kind: "rejected", report };
 }
 
 /** Counts a file once, when its result is final: a file that must be retried is counted on the retry. */
@@ -116,11 +110,7 @@ export function* recordFileMetrics(metrics: Metrics, answer: FileResult): Genera
   }
 }
 
-export function reasonOfFinding(finding: Finding): { code: ReasonCode; message: string } {
-  return { code: finding.code, message: formatFinding(finding) };
-}
-
 /** Puts the element first, which is what a reader searches for. */
-function formatFinding({ element, message }: Finding): string {
-  return element === "" ? message : `${element}: ${message}`;
+export function reasonOfFinding({ code, element, message }: Finding): { code: ReasonCode; message: string } {
+  return { code, message: element === "" ? message : `${element}: ${message}` };
 }

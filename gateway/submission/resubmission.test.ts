@@ -83,12 +83,12 @@ test.each([
 
 /** Tracks messages to three validators that accept everything. `state`: what they report for any message. */
 function createFixture(state?: State) {
-  const [asked, blamed]: [string[], string[]] = [[], []];
+  const [contacted, blamed]: [string[], string[]] = [[], []];
   const seen = { includedUpTo: 0, checks: 0, queries: 0 };
   const seats = ["a", "b", "c"];
   const validators = seats.map((seat) => {
     const submit = async () => {
-      asked.push(seat);
+      contacted.push(seat);
       return { outcome: Outcome.ACCEPTED, height: 0n };
     };
     const getMessage = async () => {
@@ -116,33 +116,33 @@ function createFixture(state?: State) {
   const adopt = async () => true;
   const submit = (sent: SentMessage, contents = { validators, isPending, adopt }) =>
     resubmitter.submit(sent, [contents], { traceparent: "", timeoutMs: 1_000, first: 1 });
-  return { asked, blamed, seen, validators, adopt, submit, stop: () => stop.abort() };
+  return { contacted, blamed, seen, validators, adopt, submit, stop: () => stop.abort() };
 }
 const anything = { message: new Uint8Array(288), privatePayload: new Uint8Array(9) };
 
 test("a message is resubmitted only if a later block lacks it, each time to a validator that has not accepted it", async () => {
-  const { asked, blamed, seen, submit, stop } = createFixture();
+  const { contacted, blamed, seen, submit, stop } = createFixture();
   await submit(anything);
   await until(() => seen.checks > 3);
-  expect(asked).toEqual(["b"]);
+  expect(contacted).toEqual(["b"]);
   seen.includedUpTo = 1_000;
-  await until(() => asked.length >= 3);
+  await until(() => contacted.length >= 3);
   stop();
-  expect(asked.slice(0, 3).toSorted()).toEqual(["a", "b", "c"]);
+  expect(contacted.slice(0, 3).toSorted()).toEqual(["a", "b", "c"]);
   expect(blamed[0]).toBe("b");
 });
 
 test("a message that other validators hold waits for block capacity, and no seat is blamed", async () => {
   await it.post(writeFile());
   const { message, private: privatePayload } = it.swarm.submissions[0]!;
-  const { asked, blamed, seen, submit, stop } = createFixture(State.PENDING);
+  const { contacted, blamed, seen, submit, stop } = createFixture(State.PENDING);
   seen.includedUpTo = 5_000;
   await submit({ message, privatePayload });
-  await until(() => seen.queries > 9 || asked.length > 1);
-  expect(asked).toEqual(["b"]);
+  await until(() => seen.queries > 9 || contacted.length > 1);
+  expect(contacted).toEqual(["b"]);
   // What they have may be a forgery with the message's id.
   seen.includedUpTo = 10_000;
-  await until(() => asked.length > 1);
+  await until(() => contacted.length > 1);
   stop();
   expect(blamed).toEqual([]);
 });

@@ -111,12 +111,10 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
   return {
     async submit(sent, contents, submitOptions) {
       const { validators = [] } = contents[0] ?? {};
-      const answer = await submitWithFailover(validators, sent.message, sent.privatePayload, {
-        ...submitOptions,
-        signal,
-      });
+      const { message, privatePayload } = sent;
+      const answer = await submitWithFailover(validators, message, privatePayload, { ...submitOptions, signal });
       if (answer.kind !== "accepted") return answer;
-      const hash = messageHash(sent.message);
+      const hash = messageHash(message);
       // If the outbox write fails, the message is not resubmitted.
       await outbox.add(hash, sent).catch(() => {});
       void track(hash, contents, answer.seat);
@@ -141,7 +139,8 @@ async function retryFailedEntries(
 ): Promise<"some" | "none" | undefined> {
   const known = directory();
   if (resubmitUnbundled === undefined || known === undefined) return undefined;
-  const settled = await readMessageOutcome(validators, known, ALL_INSTITUTIONS, hash, submitTimeoutMs);
+  const scope = { validators, directory: known, institution: ALL_INSTITUTIONS, timeoutMs: submitTimeoutMs };
+  const settled = await readMessageOutcome(scope, hash);
   if (settled === undefined) return undefined;
   const left = contents.filter((_, i) => retryUnbundledReceipts.has(settled.outcome.reasons[i] ?? 0));
   return (await resubmitEntries(left)) ? "none" : "some";
@@ -169,8 +168,8 @@ async function resubmitMessage(
   if (isHeld && waitedMs < INCLUSION_DEADLINE_MS.known) return undefined;
   const others = validators.filter(({ seat }) => !acceptedBy.includes(seat));
   const submitOptions = { traceparent: "", timeoutMs, first: messageHash(message)[0] ?? 0, signal };
-  const answer = await submitWithFailover(
-    others.length > 0 ? others : validators,
+  const candidates = others.length > 0 ? others : validators;
+  const answer = await submitWithFailover(candidates,
     message,
     privatePayload,
     submitOptions,
@@ -191,6 +190,6 @@ async function isHeldByQuorum(
   const [known, parsed] = [directory(), parseMessage(message)];
   if (known === undefined || parsed.kind === "refused") return false;
   const { header } = parsed.value;
-  const id = messageIdOf(header, messageHash(message));
-  return (await isMessageKnown(validators, known, header.institution, id, submitTimeoutMs)) === true;
+  const scope = { validators, directory: known, institution: header.institution, timeoutMs: submitTimeoutMs };
+  return (await isMessageKnown(scope, messageIdOf(header, messageHash(message)))) === true;
 }

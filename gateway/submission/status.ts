@@ -14,14 +14,12 @@ export type ReportTime = "accepted" | "now" | "dry-run";
 /** True when a pending message is in a block already; callers that need to know ask a validator. */
 export type IsOrdered = (part: number) => boolean;
 
-const NOT_ORDERED: IsOrdered = () => false;
-
 /** Reports on a recorded file. The report for `accepted` never changes. */
 export function* buildStatusReport(
   record: FileRecord,
   file: Pick<FileState, "parts">,
   moment: ReportTime,
-  isOrdered: IsOrdered = NOT_ORDERED,
+  isOrdered: IsOrdered = () => false,
 ): Generator<void, StatusReport> {
   // The state is copied, so that changes during the work do not mix into this report.
   const state = { ...file, parts: [...file.parts] };

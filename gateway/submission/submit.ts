@@ -134,9 +134,8 @@ async function acceptFile(
         "the file differs from the first attempt, or the participants changed: send the first file again, or use a new message id",
     };
   }
-  return withSpan(
-    "gateway.file",
-    { "payment.count": checked.payments.length, "message.count": messages.length },
+  const attributes = { "payment.count": checked.payments.length, "message.count": messages.length };
+  return withSpan("gateway.file", attributes,
     async (_span, traceparent) => {
       const started = performance.now();
       const answer = await submitAll(attempt, messages, traceparent, prepared, roundRobin, largeMessageMutex);
@@ -202,8 +201,8 @@ async function buildSignedMessages(
       continue;
     }
     const signed = await signMessage(unsigned, key.signer);
-    if (signed.kind === "failed") return undefined;
-    messages.push(signed.message);
+    if (signed === undefined) return undefined;
+    messages.push(signed);
     // Payments with deadlines of their own are one message each, so there may be many to sign.
     await yieldToEventLoop();
   }
@@ -253,8 +252,8 @@ async function adoptPriorOutcome(
   isRetry: boolean,
   acceptedHash?: Uint8Array,
 ): Promise<"unknown" | "other" | "settled"> {
-  const { submitTimeoutMs } = options;
-  const prior = await findPriorSubmission(validators, directory, institution, message, submitTimeoutMs, acceptedHash);
+  const scope = { validators, directory, institution, timeoutMs: options.submitTimeoutMs };
+  const prior = await findPriorSubmission(scope, message, acceptedHash);
   if (prior.kind === "forgotten") {
     const part = isRetry ? await options.store.part(institution, toHex(message.key)) : undefined;
     // Another file's payments may differ from these, so its outcome must not be reported for them.
@@ -309,8 +308,8 @@ function toPendingEntry(
   const submitUnbundled = async (): Promise<SubmitResult> => {
     const [own] = signingKeysOf(sender);
     const signed = own && (await signMessage(one, own.signer));
-    if (signed?.kind !== "signed") return { kind: "unavailable", reason: "the institution's key cannot be used now" };
-    return options.resubmitter.submit(signed.message, [trackMessage(sender, signed.message)], submitOptions);
+    if (signed === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
+    return options.resubmitter.submit(signed, [trackMessage(sender, signed)], submitOptions);
   };
   return {
     entry,
@@ -349,12 +348,8 @@ function restoreTracking(
   };
   if (header.kind !== creditBundle) {
     const sender = senderFor(header.institution);
-    const identity = {
-      key: header.messageKey.slice(),
-      paid: paymentsDigest(records, items.value),
-      hash: messageHash(message),
-    };
-    return [sender && trackMessage(sender, identity)];
+    const paid = paymentsDigest(records, items.value);
+    return [sender && trackMessage(sender, { key: header.messageKey.slice(), paid, hash: messageHash(message) })];
   }
   return items.value.map((item, i) => {
     const entry = records.slice(i * entryLength, (i + 1) * entryLength);
@@ -416,7 +411,7 @@ async function submitAll(
   const refusals: Refusal[] = [];
   for (const [part, outcome] of outcomes.entries()) {
     if (outcome === undefined) continue;
-    if (outcome.kind === "unavailable") return { kind: "unavailable", reason: outcome.reason };
+    if (outcome.kind === "unavailable") return outcome;
     if (outcome.kind === "busy") retryAfterMs = Math.max(retryAfterMs ?? 0, outcome.retryAfterMs);
     const adopted = await adoptIfExecuted(attempt, validators, messages[part]!, outcome, isRetry);
     if (adopted === "unknown")

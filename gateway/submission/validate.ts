@@ -1,7 +1,7 @@
 /** Checks before signing: message type, idempotency, and validation of each payment. */
 import { bytesEqual, toHex } from "../../protocol/codec/bytes.ts";
 import { type Directory, missingZoneError } from "../chain/directory.ts";
-import { isFileSettled } from "../chain/message-lookup.ts";
+import { type LookupScope, isFileSettled } from "../chain/message-lookup.ts";
 import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/messages.ts";
 import type { InstitutionKey, Keys } from "../chain/signing.ts";
 import type { Validator } from "../chain/validator-client.ts";
@@ -55,7 +55,6 @@ export interface SubmissionOptions {
   readonly metrics: Metrics;
   readonly bundles: Bundles;
   readonly resubmitter: Resubmitter;
-  /** Milliseconds. */
   readonly messageLifetimeMs: number;
   readonly submitTimeoutMs: number;
   readonly now: () => number;
@@ -67,6 +66,10 @@ export interface Sender {
   readonly client: ClientInstitution;
   readonly directory: Directory;
   readonly institution: number;
+}
+
+export function lookupScopeOf({ options, directory, institution }: Sender): LookupScope {
+  return { validators: options.validators, directory, institution, timeoutMs: options.submitTimeoutMs };
 }
 
 /** One attempt of such an institution to submit a payment order. */
@@ -155,7 +158,7 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   const isRepeated =
     record === undefined &&
     late &&
-    (await isFileSettled(options.validators, directory, institution, messageId, options.submitTimeoutMs));
+    (await isFileSettled(lookupScopeOf(attempt), messageId));
   const withoutDates = late ? await validateFile(attempt) : withDates;
   const checked =
     isRepeated || !late
@@ -251,6 +254,7 @@ export function* buildFileRecord(
   messages: readonly (UnsignedMessage & { readonly hash: Uint8Array })[],
 ): Generator<void, FileRecord> {
   const { group, transactions, version } = transfer;
+  const { creationTime, numberOfTransactions, controlSum } = group;
   const payments: FilePayment[] = [];
   // `checked` lists valid and refused payments separately, each in the order of the file.
   let valid = 0;
@@ -258,14 +262,9 @@ export function* buildFileRecord(
   for (const [index, transaction] of transactions.entries()) {
     const finding = checked.refused[refused]?.index === index ? checked.refused[refused++]?.finding : undefined;
     const uetr = finding === undefined ? checked.payments[valid++]?.uetr : transaction.uetr;
-    payments.push({
-      instructionId: transaction.instructionId,
-      endToEndId: transaction.endToEndId,
-      transactionId: transaction.transactionId,
-      debtorAgent: transaction.debtorAgent,
-      uetr,
-      refused: finding && reasonOfFinding(finding),
-    });
+    const { instructionId, endToEndId, transactionId, debtorAgent } = transaction;
+    const reason = finding && reasonOfFinding(finding);
+    payments.push({ instructionId, endToEndId, transactionId, debtorAgent, uetr, refused: reason });
     yield;
   }
   const hashed: FileRecord["messages"][number][] = [];
@@ -281,11 +280,7 @@ export function* buildFileRecord(
     version,
     received: options.now(),
     expiry,
-    original: {
-      creationTime: group.creationTime,
-      numberOfTransactions: group.numberOfTransactions,
-      controlSum: group.controlSum,
-    },
+    original: { creationTime, numberOfTransactions, controlSum },
     payments,
     messages: hashed,
   };

@@ -1,36 +1,28 @@
 /** Gateways with volumes of their own over a real HTTP API. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { clusterPlatform } from "../cluster/platform.ts";
 import { persistentVolumeClaims, statefulSets } from "../kube/kinds.ts";
 import { numberAt } from "../kube/objects.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { revisionOf } from "../plan/revision.ts";
-import { createExpectations } from "./expectations.ts";
 import { ensureGateways } from "./gateways.ts";
-import { createSwarmFixture, type SwarmFixture } from "./testing/swarm-fixture.ts";
+import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 import { applyGatewayRetainPolicy, expandVolumes } from "./volumes.ts";
 
 const [namespace, name] = ["bank", "production-gateway"];
-const platform = clusterPlatform("validator-swarm:test", "operators");
 const labels = swarmLabels("production", "gateway");
 
-let stored: SwarmFixture;
-beforeAll(async () => {
-  stored = await createSwarmFixture("production", statefulSets);
-});
-afterAll(() => stored.fixture[Symbol.asyncDispose]());
+const { fixture, context, spec: given, objects } = await createSwarmFixture("production", statefulSets);
+afterAll(() => fixture[Symbol.asyncDispose]());
 
-function keep(storage: Partial<ValidatorSwarmSpec["gateway"]["storage"]> = {}, hibernate = false) {
-  const { swarm, spec: given, objects, writer } = stored;
+function ensure(storage: Partial<ValidatorSwarmSpec["gateway"]["storage"]> = {}, hibernate = false) {
   const gateway = { ...given.gateway, storage: { ...given.gateway.storage, ...storage } };
   const spec = { ...given, gateway, hibernate };
   const revisions = { serving: revisionOf(spec), green: undefined };
-  const shared = { swarm, spec, platform, objects, writer, writes: createExpectations() };
-  return ensureGateways({ ...shared, validators: [], revisions });
+  return ensureGateways({ ...context, spec, validators: [], revisions });
 }
 
-const find = (kind: typeof statefulSets) => stored.objects.get(kind, `${namespace}/${name}`);
+const find = (kind: typeof statefulSets) => objects.get(kind, `${namespace}/${name}`);
 const replicas = () => numberAt(find(statefulSets)?.["spec"], "replicas");
 
 /** Creates a gateway's claim as the cluster's own controller would. */
@@ -39,18 +31,18 @@ function addVolume(gateway: number): void {
   const path = { resource: "/v1/persistentvolumeclaims", namespace, name: claim };
   const spec = { resources: { requests: { storage: "20Gi" } } };
   const metadata = { name: claim, namespace, labels };
-  stored.fixture.server.objects.create(path, { metadata, spec }, "controller");
+  fixture.server.objects.create(path, { metadata, spec }, "controller");
 }
 
 test("no gateway runs while the swarm hibernates, even if an autoscaler owns the replicas", async () => {
-  await keep();
+  await ensure();
   const path = { resource: "apps/v1/statefulsets", namespace, name };
-  stored.fixture.server.objects.merge(path, { spec: { replicas: 7 } }, "autoscaler");
+  fixture.server.objects.merge(path, { spec: { replicas: 7 } }, "autoscaler");
   const scaled = async (hibernate: boolean) => {
-    expect(await keep({}, hibernate)).toEqual({ kind: "ensured" });
+    expect(await ensure({}, hibernate)).toEqual({ kind: "ensured" });
     return replicas();
   };
-  expect([await scaled(false), await scaled(true), await scaled(false)]).toEqual([7, 0, stored.spec.gateway.replicas]);
+  expect([await scaled(false), await scaled(true), await scaled(false)]).toEqual([7, 0, given.gateway.replicas]);
 });
 
 test("each has a volume, which stays when its pod goes and when there are fewer gateways", () => {
@@ -62,8 +54,8 @@ test("each has a volume, which stays when its pod goes and when there are fewer 
 
 test("volumes are expanded in place, because claim templates are immutable; a new class is rejected with a message", async () => {
   const before = find(statefulSets);
-  expect(await keep({ size: "50Gi" })).toEqual({ kind: "ensured" });
-  expect(await keep({ storageClassName: "other" })).toMatchObject({
+  expect(await ensure({ size: "50Gi" })).toEqual({ kind: "ensured" });
+  expect(await ensure({ storageClassName: "other" })).toMatchObject({
     kind: "refused",
     message: expect.stringContaining("keep their StorageClass"),
   });
@@ -72,14 +64,8 @@ test("volumes are expanded in place, because claim templates are immutable; a ne
   );
 
   addVolume(0);
-  const { spec: given, objects, writer } = stored;
-  await expandVolumes({
-    claims: objects.list(persistentVolumeClaims),
-    spec: { ...given, gateway: { ...given.gateway, storage: { size: "50Gi" } } },
-    key: `${namespace}/production`,
-    writer,
-    writes: createExpectations(),
-  });
+  const spec = { ...given, gateway: { ...given.gateway, storage: { size: "50Gi" } } };
+  await expandVolumes({ ...context, spec, claims: objects.list(persistentVolumeClaims) });
   expect(objects.list(persistentVolumeClaims)).toMatchObject([
     { spec: { resources: { requests: { storage: "50Gi" } } } },
   ]);
@@ -87,29 +73,25 @@ test("volumes are expanded in place, because claim templates are immutable; a ne
 
 test("deleting the swarm applies the current retain policy to all gateway volumes, including scaled-down ones", async () => {
   addVolume(4);
-  const { spec: given, objects, writer } = stored;
   const volumes = () => objects.list(persistentVolumeClaims);
-  const leave = (retainPolicy: "Retain" | "Delete") =>
-    applyGatewayRetainPolicy({
-      claims: volumes(),
-      spec: { ...given, storage: { ...given.storage, retainPolicy } },
-      key: `${namespace}/production`,
-      writer,
-      writes: createExpectations(),
-    });
-  expect(await leave("Retain")).toEqual({ kind: "ensured" });
+  const deleteSwarm = (retainPolicy: "Retain" | "Delete") =>
+    {
+    const spec = { ...given, storage: { ...given.storage, retainPolicy } };
+    return applyGatewayRetainPolicy({ ...context, spec, claims: volumes() });
+  };
+  expect(await deleteSwarm("Retain")).toEqual({ kind: "ensured" });
   expect(volumes().map((each) => each.metadata.deletionTimestamp)).toEqual([undefined, undefined]);
-  expect(await leave("Delete")).toEqual({ kind: "ensured" });
+  expect(await deleteSwarm("Delete")).toEqual({ kind: "ensured" });
   expect(volumes().filter((each) => each.metadata.deletionTimestamp === undefined)).toEqual([]);
 });
 
 test("an edited ConfigMap is restored, and a conflict on another object blocks nothing else", async () => {
-  const { objects } = stored.fixture.server;
+  const { objects } = fixture.server;
   const config = { resource: "/v1/configmaps", namespace, name };
   const written = objects.get(config).body["data"];
   objects.merge(config, { data: { "config.json": "{}" } }, "kubectl-edit");
   objects.merge({ resource: "/v1/services", namespace, name }, { spec: { type: "ExternalName" } }, "kubectl-edit");
-  expect(await keep({}, true)).toMatchObject({ kind: "refused", message: expect.stringContaining("conflict") });
+  expect(await ensure({}, true)).toMatchObject({ kind: "refused", message: expect.stringContaining("conflict") });
   expect(objects.get(config).body["data"]).toEqual(written);
   expect(replicas()).toBe(0);
 });

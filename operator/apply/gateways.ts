@@ -4,21 +4,20 @@
  */
 
 import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
-import { arrayAt, isRecord, type Kind, type KubeObject, keyOf, type StoredObject, textAt } from "../kube/objects.ts";
+import type { ApplyContext } from "./context.ts";
+import { arrayAt, isRecord, type Kind, type KubeObject, keyOf, type StoredObject, textAt, objectKey } from "../kube/objects.ts";
 import type { WriteResult } from "../kube/writer.ts";
 import { type GatewayInput, gatewayObjects, gatewayPods } from "../objects/gateway.ts";
 import { greenGatewayName } from "../objects/names.ts";
-import type { Platform } from "../objects/platform.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { contains } from "./compare.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./expectations.ts";
 import { removeObject } from "./remove-object.ts";
-import { type RevisionContext, resolveRevision } from "./revisions.ts";
+import { resolveRevision } from "./revisions.ts";
 
-export interface GatewayContext extends RevisionContext, Pick<GatewayInput, "validators"> {
+export interface GatewayContext extends ApplyContext, Pick<GatewayInput, "validators"> {
   readonly revisions: GatewayRevisions;
-  readonly platform: Platform;
 }
 
 export async function ensureGateways(context: GatewayContext): Promise<EnsureResult> {
@@ -28,8 +27,8 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
   const green = revisions.green === undefined ? undefined : resolveRevision(context, revisions.green);
   if (serving.kind === "refused") return serving;
   if (green?.kind === "refused") return green;
-  const order: GatewayInput = { swarm, spec, validators, serving, green };
-  const wanted = gatewayObjects(order, platform);
+  const input: GatewayInput = { swarm, spec, validators, serving, green };
+  const wanted = gatewayObjects(input, platform);
   let refused: EnsureResult = ensured;
   for (const { kind, object } of wanted) {
     const result = await ensureObject(context, kind, object);
@@ -38,15 +37,12 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     if (result.kind === "refused") refused = result;
   }
   // The green gateway goes when its rollout is over: the result is in the status.
-  const found = objects.get(
-    deployments,
-    keyOf({ metadata: { ...swarm.metadata, name: greenGatewayName(swarm.metadata.name) } }),
-  );
+  const found = objects.get(deployments, objectKey(swarm.metadata.namespace, greenGatewayName(swarm.metadata.name)));
   if (!green && found && found.metadata.deletionTimestamp === undefined) {
-    const removed = await removeObject({ writer, writes, key }, deployments, found);
+    const removed = await removeObject(context, deployments, found);
     if (removed.kind !== "ensured") return removed;
   }
-  for (const object of gatewayPods(order, platform, objects.childrenOf(pods, key))) {
+  for (const object of gatewayPods(input, platform, objects.childrenOf(pods, key))) {
     if (contains(objects.get(pods, keyOf(object)), object)) continue;
     // The pod may be gone by now, and then needs nothing.
     const written = await writer.apply(pods, object);

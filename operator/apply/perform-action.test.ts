@@ -1,6 +1,5 @@
 /** The planner's actions over a real HTTP API, after external edits to the operator's objects. */
 import { afterAll, expect, test } from "vitest";
-import { clusterPlatform } from "../cluster/platform.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, persistentVolumeClaims, podDisruptionBudgets, pods } from "../kube/kinds.ts";
 import type { Kind } from "../kube/objects.ts";
@@ -9,14 +8,12 @@ import { swarmOf } from "../objects/names.ts";
 import { readLock } from "../objects/state-config-maps.ts";
 import type { Action } from "../plan/actions.ts";
 import { revisionOf } from "../plan/revision.ts";
-import { createExpectations } from "./expectations.ts";
 import { type PerformContext, performAction } from "./perform-action.ts";
 import { updateRunningPods } from "./running-pods.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 
 const namespace = "bank";
-const platform = clusterPlatform("validator-swarm:test", "operators");
-const { fixture, swarm, spec, writer, objects } = await createSwarmFixture("quickstart", podDisruptionBudgets);
+const { fixture, spec, objects, context: shared } = await createSwarmFixture("quickstart", podDisruptionBudgets);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
 /** Like the operator's stores, it has only objects with the operator's labels. */
@@ -28,7 +25,7 @@ const own: ObjectCache = {
   },
 };
 const snapshot = { volumes: [] } as Partial<PerformContext["snapshot"]> as PerformContext["snapshot"];
-const context = { swarm, spec, snapshot, objects: own, writer, writes: createExpectations(), platform, now: () => 1 };
+const context = { ...shared, snapshot, objects: own, now: () => 1 };
 const act = (action: Action) => performAction(action, context as Partial<PerformContext> as PerformContext);
 
 const find = (kind: Kind, name: string) => objects.get(kind, `${namespace}/${name}`);
@@ -39,21 +36,21 @@ const edit = (resource: string, name: string, change: JsonObject) =>
 
 test("a disruption budget relaxed by hand for a drain is restored, and unmanaged ones are left alone", async () => {
   const resource = "policy/v1/poddisruptionbudgets";
-  const keep = (budget: string, version: string) =>
+  const ensureBudget = (budget: string, version: string) =>
     act({ kind: "ensure-budget", budget, version, held: [], minAvailable: 3, ...why });
   const specOf = (budget: string) => find(podDisruptionBudgets, budget)?.["spec"];
-  expect(await keep("quickstart", "")).toEqual({ kind: "done" });
+  expect(await ensureBudget("quickstart", "")).toEqual({ kind: "done" });
   const edits: readonly JsonObject[] = [{ minAvailable: 0 }, { minAvailable: null, maxUnavailable: 4 }];
   for (const spec of edits) {
     edit(resource, "quickstart", { spec });
     const { resourceVersion = "" } = find(podDisruptionBudgets, "quickstart")?.metadata ?? {};
-    expect(await keep("quickstart", resourceVersion)).toEqual({ kind: "done" });
+    expect(await ensureBudget("quickstart", resourceVersion)).toEqual({ kind: "done" });
     // A server refuses a budget with both numbers.
     expect(specOf("quickstart")).toEqual({ minAvailable: 3, selector: expect.anything() });
   }
 
   fixture.server.objects.create(pathOf(resource, "other"), { spec: { minAvailable: 1 } }, "other-manager");
-  expect(await keep("other", "")).toMatchObject({ kind: "refused", message: expect.stringContaining("conflict") });
+  expect(await ensureBudget("other", "")).toMatchObject({ kind: "refused", message: expect.stringContaining("conflict") });
   expect(specOf("other")).toEqual({ minAvailable: 1 });
 });
 

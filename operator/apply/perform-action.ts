@@ -2,9 +2,8 @@
  * Performs the planner's actions: each becomes one or two writes with the preconditions it carries. This module decides
  * nothing, and returns refusals of the API server or a validator unchanged.
  */
-import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { ApplyContext } from "./context.ts";
 import { buildGenesisDocument } from "../genesis-document.ts";
-import type { ObjectCache } from "../kube/informers.ts";
 import {
   configMaps,
   persistentVolumeClaims,
@@ -15,11 +14,10 @@ import {
   validatorSwarms,
 } from "../kube/kinds.ts";
 import { buildManifest } from "../kube/manifest.ts";
-import { isRecord, type Kind, type KubeObject, keyOf, type StoredObject, objectKey } from "../kube/objects.ts";
-import type { RemoveOptions, WriteFailure, WriteResult, Writer } from "../kube/writer.ts";
+import { isRecord, type Kind, type KubeObject, keyOf, objectKey } from "../kube/objects.ts";
+import type { RemoveOptions, WriteFailure, WriteResult } from "../kube/writer.ts";
 import { budgetObject } from "../objects/disruption-budget.ts";
 import { genesisName, identityFinalizer, swarmFinalizer, swarmSubject } from "../objects/names.ts";
-import type { Platform } from "../objects/platform.ts";
 import { podObject } from "../objects/pod.ts";
 import { serviceObject } from "../objects/service.ts";
 import { genesisObject, lockObject } from "../objects/state-config-maps.ts";
@@ -28,21 +26,14 @@ import { keyRecord, volumeObject } from "../objects/volume.ts";
 import type { CallResult, Validators } from "../observe/validators.ts";
 import type { Action } from "../plan/actions.ts";
 import type { Budget, IdentityLabels, Snapshot } from "../plan/snapshot.ts";
-import type { Expectations } from "./expectations.ts";
 import type { InstitutionKeys, KeyResult, RecoveryRead } from "./keys.ts";
 import { buildConfiguration } from "./validator-config.ts";
 
-export interface PerformContext {
-  readonly swarm: StoredObject;
-  readonly spec: ValidatorSwarmSpec;
+export interface PerformContext extends ApplyContext {
   readonly snapshot: Snapshot;
   /** The genesis document, once it is written. */
   readonly genesis: Uint8Array | undefined;
-  readonly objects: ObjectCache;
-  readonly writer: Writer;
-  readonly writes: Expectations;
   readonly validators: Validators;
-  readonly platform: Platform;
   readonly operatorKey: KeyResult;
   /**
    * ed25519 public keys by BIC of the institutions whose keys the spec leaves out, or a sentence when they are missing.
@@ -69,7 +60,6 @@ export async function performAction(action: Action, context: PerformContext): Pr
   const { swarm, spec, snapshot, objects, writer, writes, validators, platform } = context;
   const { name, namespace } = swarm.metadata;
   const key = keyOf(swarm);
-  const keyed = (object: string) => (objectKey(namespace, object));
 
   async function write(kind: Kind, result: Promise<WriteResult>): Promise<ActionResult> {
     const written = await result;
@@ -83,7 +73,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
 
   /** Deletes an object, if the stores still show the one that the action names. */
   async function remove(kind: Kind, object: string, how: Removal): Promise<ActionResult> {
-    const found = objects.get(kind, keyed(object));
+    const found = objects.get(kind, objectKey(namespace, object));
     if (!found || (how.uid !== undefined && found.metadata.uid !== how.uid)) return done;
     const { uid } = found.metadata;
     const version = how.version === undefined ? {} : { resourceVersion: how.version };
@@ -97,11 +87,9 @@ export async function performAction(action: Action, context: PerformContext): Pr
 
   switch (action.kind) {
     case "add-finalizer":
+      return write(validatorSwarms, writer.setFinalizer(validatorSwarms, swarm, swarmFinalizer, true));
     case "remove-finalizer":
-      return write(
-        validatorSwarms,
-        writer.setFinalizer(validatorSwarms, swarm, swarmFinalizer, action.kind === "add-finalizer"),
-      );
+      return write(validatorSwarms, writer.setFinalizer(validatorSwarms, swarm, swarmFinalizer, false));
     case "create-service":
       return apply(services, serviceObject(swarm, spec, action.service, action.role));
     case "delete-service":
@@ -112,15 +100,18 @@ export async function performAction(action: Action, context: PerformContext): Pr
     case "delete-volume": {
       // The configuration goes first, because nothing would lead to it once the volume is gone.
       const configured = await remove(configMaps, action.identity, {});
-      return configured.kind === "done"
-        ? remove(persistentVolumeClaims, action.identity, { uid: action.uid })
-        : configured;
+      if (configured.kind !== "done") return configured;
+      return remove(persistentVolumeClaims, action.identity, { uid: action.uid });
     }
-    case "record-keys":
-      return apply(persistentVolumeClaims, annotationPatch(swarm, action.identity, action.uid, keyRecord(action.keys)));
+    case "record-keys": {
+      // Sets only these annotations, on the claim with exactly this uid.
+      const claim = { name: action.identity, ...(namespace === undefined ? {} : { namespace }), uid: action.uid };
+      const metadata = { ...claim, annotations: keyRecord(action.keys) };
+      return apply(persistentVolumeClaims, buildManifest("PersistentVolumeClaim", { metadata }));
+    }
 
     case "create-pod": {
-      const volume = objects.get(persistentVolumeClaims, keyed(action.identity));
+      const volume = objects.get(persistentVolumeClaims, objectKey(namespace, action.identity));
       if (volume?.metadata.uid !== action.volumeUid)
         return { kind: "outdated", message: `the volume of ${action.identity} was replaced in the meantime` };
       const identity = labelsOf(action);
@@ -129,8 +120,8 @@ export async function performAction(action: Action, context: PerformContext): Pr
       if (config.kind === "refused") return config;
       const configured = await write(configMaps, applyOwn(context, configMaps, config.object));
       if (configured.kind !== "done") return configured;
-      const order = { swarm, spec: config.spec, identity, revision, place, restart };
-      return create(pods, podObject(order, platform));
+      const input = { swarm, spec: config.spec, identity, revision, place, restart };
+      return create(pods, podObject(input, platform));
     }
     case "delete-pod":
       return remove(pods, action.identity, { uid: action.uid, version: action.version });
@@ -143,27 +134,9 @@ export async function performAction(action: Action, context: PerformContext): Pr
       return remove(podDisruptionBudgets, action.budget, { version: action.version });
 
     case "write-genesis": {
-      const { operatorKey } = context;
-      if (operatorKey.kind === "missing") return { kind: "refused", message: operatorKey.reason };
-      const institutions = await context.institutionKeys();
-      if (institutions.kind === "missing") return { kind: "refused", message: institutions.reason };
-      const { restoreFrom } = spec;
-      const recovery = restoreFrom && (await context.recovery(restoreFrom.recoverySecret));
-      if (recovery?.kind === "missing") return { kind: "refused", message: recovery.reason };
-      const managed = new Set(action.set.members.flatMap((member) => (member.managed ? [member.id] : [])));
-      const made = buildGenesisDocument({
-        name,
-        spec,
-        members: action.members,
-        managed,
-        operatorKey: operatorKey.key.publicKey,
-        institutionKeys: institutions.keys,
-        ...(platform.tlsSecret(name) === undefined ? {} : { swarmSubject: swarmSubject(name, namespace ?? "default") }),
-        restored: recovery?.recovery,
-        time: context.now(),
-      });
-      if (made.kind === "invalid") return { kind: "refused", message: made.reason };
-      return create(configMaps, genesisObject(swarm, made.bytes, { set: action.set }));
+      const built = await buildGenesis(context, action);
+      if (built.kind !== "ok") return { kind: "refused", message: built.reason };
+      return create(configMaps, genesisObject(swarm, built.bytes, { set: action.set }));
     }
     case "delete-genesis":
       return remove(configMaps, genesisName(name), {});
@@ -211,7 +184,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
    * the next reconcile, deletes it without a grace period, because no kubelet is left to confirm termination.
    */
   async function release(identity: string, uid: string): Promise<ActionResult> {
-    const pod = objects.get(pods, keyed(identity));
+    const pod = objects.get(pods, objectKey(namespace, identity));
     if (pod?.metadata.uid !== uid) return done;
     return pod.metadata.finalizers?.includes(identityFinalizer)
       ? write(pods, writer.setFinalizer(pods, pod, identityFinalizer, false))
@@ -251,6 +224,29 @@ async function applyBudget(context: PerformContext, budget: Budget): Promise<Wri
 const applyLock = ({ swarm, writer }: PerformContext, version: string, held: Parameters<typeof lockObject>[2]) =>
   writer.apply(configMaps, lockObject(swarm, version, held), { force: true });
 
+async function buildGenesis(context: PerformContext, action: Extract<Action, { kind: "write-genesis" }>) {
+  const { swarm, spec, platform, operatorKey } = context;
+  const { name, namespace } = swarm.metadata;
+  if (operatorKey.kind === "missing") return operatorKey;
+  const institutions = await context.institutionKeys();
+  if (institutions.kind === "missing") return institutions;
+  const { restoreFrom } = spec;
+  const recovery = restoreFrom && (await context.recovery(restoreFrom.recoverySecret));
+  if (recovery?.kind === "missing") return recovery;
+  const managed = new Set(action.set.members.flatMap((member) => (member.managed ? [member.id] : [])));
+  return buildGenesisDocument({
+    name,
+    spec,
+    members: action.members,
+    managed,
+    operatorKey: operatorKey.key.publicKey,
+    institutionKeys: institutions.keys,
+    ...(platform.tlsSecret(name) === undefined ? {} : { swarmSubject: swarmSubject(name, namespace ?? "default") }),
+    restored: recovery?.recovery,
+    time: context.now(),
+  });
+}
+
 interface Removal {
   readonly uid?: string;
   readonly version?: string | undefined;
@@ -259,19 +255,6 @@ interface Removal {
 
 function labelsOf(action: { identity: string; seat: string; generation: number }): IdentityLabels {
   return { name: action.identity, seat: action.seat, generation: action.generation };
-}
-
-/** Sets these annotations alone, on the claim with exactly this uid. */
-function annotationPatch(
-  swarm: StoredObject,
-  name: string,
-  uid: string,
-  annotations: Readonly<Record<string, string>>,
-): KubeObject {
-  const { namespace } = swarm.metadata;
-  return buildManifest("PersistentVolumeClaim", {
-    metadata: { name, ...(namespace === undefined ? {} : { namespace }), uid, annotations },
-  });
 }
 
 function fromCallResult(result: CallResult): ActionResult {

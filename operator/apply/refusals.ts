@@ -46,17 +46,12 @@ export function statusWithRefusals(
   const [first] = refused;
   if (!first) return status;
   const messages = refused.map(({ message }) => message).join(" ");
+  const message = truncateMessage(messages);
   const old = before?.conditions.find(({ type }) => type === "Progressing");
   const lastTransitionTime = old?.status === "False" ? old.lastTransitionTime : formatTime(now);
   const conditions = status.conditions.map((each) => {
     if (each.type === "Progressing")
-      return {
-        ...each,
-        status: "False" as const,
-        reason: first.reason,
-        message: truncateMessage(messages),
-        lastTransitionTime,
-      };
+      return { ...each, status: "False" as const, reason: first.reason, message, lastTransitionTime };
     const isOpen = each.type === "Ready" && each.status === "False";
     return isOpen ? { ...each, message: truncateMessage(`${each.message} ${messages}`) } : each;
   });

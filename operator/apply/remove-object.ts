@@ -1,20 +1,13 @@
 /** Deletes objects that are no longer needed. */
 
-import type { Kind, ObjectKey, StoredObject } from "../kube/objects.ts";
-import type { RemoveOptions, Writer } from "../kube/writer.ts";
-import type { EnsureResult } from "./ensure-result.ts";
-import type { Expectations } from "./expectations.ts";
-
-export interface RemovalContext {
-  readonly writer: Writer;
-  readonly writes: Expectations;
-  /** Key of the swarm, whose next reconciles wait until the caches show the deletion. */
-  readonly key: ObjectKey;
-}
+import { type Kind, type StoredObject, keyOf } from "../kube/objects.ts";
+import type { ApplyContext } from "./context.ts";
+import type { RemoveOptions } from "../kube/writer.ts";
+import { type EnsureResult, ensured } from "./ensure-result.ts";
 
 /** Deletes an object as the stores show it; one that is gone already counts as removed. */
 export async function removeObject(
-  { writer, writes, key }: RemovalContext,
+  { swarm, writer, writes }: ApplyContext,
   kind: Kind,
   object: StoredObject,
   options?: RemoveOptions,
@@ -24,8 +17,8 @@ export async function removeObject(
   switch (result.kind) {
     case "applied":
     case "gone":
-      writes.expectDeletion(key, kind, object);
-      return { kind: "ensured" };
+      writes.expectDeletion(keyOf(swarm), kind, object);
+      return ensured;
     case "unavailable":
       return { kind: "failed", retryAfterMs: result.retryAfterMs };
     case "conflict":

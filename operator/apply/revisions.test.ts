@@ -6,21 +6,14 @@ import { configMaps } from "../kube/kinds.ts";
 import { pathOfMap, putConfigMap } from "../kube/testing/fixture.ts";
 import { readRevision } from "../objects/state-config-maps.ts";
 import { revisionOf } from "../plan/revision.ts";
-import { createExpectations } from "./expectations.ts";
-import { pruneRevisions, type RevisionContext, recordRevision } from "./revisions.ts";
+import { pruneRevisions, recordRevision } from "./revisions.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 
 const namespace = "bank";
-const { fixture, swarm, spec, writer, all, objects } = await createSwarmFixture("quickstart", configMaps);
+const { fixture, swarm, spec, all, objects, context: shared } = await createSwarmFixture("quickstart", configMaps);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
-const context = (image: string): RevisionContext => ({
-  swarm,
-  spec: { ...spec, image },
-  objects,
-  writer,
-  writes: createExpectations(),
-});
+const context = (image: string) => ({ ...shared, spec: { ...spec, image } });
 const revision = (image: string) => revisionOf({ ...spec, image });
 const recorded = () => all().flatMap((each) => (readRevision(each) ? [each.metadata.name] : []));
 const names = (...images: readonly string[]) => images.map((image) => `quickstart-revision-${revision(image)}`).sort();

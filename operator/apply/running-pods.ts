@@ -15,16 +15,13 @@ import {
   userPodMetadata,
 } from "../objects/names.ts";
 import { resourcesOf } from "../plan/revision.ts";
-import type { EnsureResult } from "./ensure-result.ts";
-import type { RevisionContext } from "./revisions.ts";
+import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { type ConfigurationContext, ensureConfiguration } from "./validator-config.ts";
 
-type RunningPodsContext = ConfigurationContext & RevisionContext;
-
-export async function updateRunningPods(context: RunningPodsContext): Promise<EnsureResult> {
+export async function updateRunningPods(context: ConfigurationContext): Promise<EnsureResult> {
   const { swarm, objects, writes } = context;
   const key = keyOf(swarm);
-  let refused: EnsureResult = { kind: "ensured" };
+  let refused: EnsureResult = ensured;
   for (const pod of objects.childrenOf(pods, key)) {
     if (!identityOf(pod) || pod.metadata.deletionTimestamp !== undefined) continue;
     const configured = await ensureConfiguration(context, pod);
@@ -40,7 +37,7 @@ export async function updateRunningPods(context: RunningPodsContext): Promise<En
 }
 
 /** Updates one pod; undefined when nothing has to change. */
-async function updatePod({ spec, writer }: RunningPodsContext, pod: StoredObject): Promise<WriteResult | undefined> {
+async function updatePod({ spec, writer }: ConfigurationContext, pod: StoredObject): Promise<WriteResult | undefined> {
   const { labels = {}, annotations = {} } = pod.metadata;
   const given = userPodMetadata(spec);
   const wanted = resourcesOf(spec);
@@ -51,13 +48,10 @@ async function updatePod({ spec, writer }: RunningPodsContext, pod: StoredObject
     if (resized.kind === "unavailable" || resized.kind === "conflict") return resized;
     has = resized.kind === "applied" || resized.kind === "unchanged" ? wanted : refusedResources(wanted);
   }
+  const desired = { ...given.annotations, [resourcesAnnotation]: has };
   const metadata = {
     labels: diffMetadata(labels, given.labels, annotations[labelsAnnotation]),
-    annotations: diffMetadata(
-      annotations,
-      { ...given.annotations, [resourcesAnnotation]: has },
-      annotations[annotationsAnnotation],
-    ),
+    annotations: diffMetadata(annotations, desired, annotations[annotationsAnnotation]),
   };
   const isSame = Object.keys({ ...metadata.labels, ...metadata.annotations }).length === 0;
   return isSame ? undefined : writer.merge(pods, pod, { metadata });

@@ -43,11 +43,8 @@ export function createStatusWriter({ run, object, writes, now, onProblem }: Stat
     const { apiVersion, kind, metadata } = object;
     const { name, namespace, uid, resourceVersion } = metadata;
     const target = { name, ...(namespace === undefined ? {} : { namespace }), uid, resourceVersion };
-    const result = await writer.applyStatus(
-      validatorSwarms,
-      { apiVersion, kind, metadata: target, status: next },
-      { force: true },
-    );
+    const update = { apiVersion, kind, metadata: target, status: next };
+    const result = await writer.applyStatus(validatorSwarms, update, { force: true });
     if (result.kind === "applied" || result.kind === "unchanged") {
       writes.expectWrite(key, validatorSwarms, result.object);
       return { kind: "done", object: result.object };

@@ -1,20 +1,19 @@
 /** Builds validators' ConfigMaps: one with each pod, and again if it is deleted while the pod runs. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { ApplyContext } from "./context.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { type KubeObject, keyOf, type StoredObject } from "../kube/objects.ts";
+import { type KubeObject, keyOf, type StoredObject, objectKey } from "../kube/objects.ts";
 import { identityOf, regionLabel, revisionAnnotation } from "../objects/names.ts";
-import type { Platform } from "../objects/platform.ts";
 import { configObject, withFormerRegion } from "../objects/validator-config.ts";
 import type { IdentityLabels, Snapshot } from "../plan/snapshot.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./expectations.ts";
-import { type RevisionContext, resolveRevision } from "./revisions.ts";
+import { resolveRevision } from "./revisions.ts";
 
-export interface ConfigurationContext extends Pick<RevisionContext, "swarm" | "spec" | "objects"> {
+export interface ConfigurationContext extends ApplyContext {
   readonly snapshot: Pick<Snapshot, "volumes">;
   /** The genesis document, once it is written. */
   readonly genesis: Uint8Array | undefined;
-  readonly platform: Platform;
 }
 
 interface Configuration {
@@ -32,26 +31,22 @@ export function buildConfiguration(
   region: string,
 ): Configuration | Extract<EnsureResult, { kind: "refused" }> {
   const { swarm, snapshot, genesis, platform, objects } = context;
-  const described = resolveRevision(context, revision);
-  if (described.kind === "refused") return described;
-  const { metadata } = swarm;
-  const known = objects.get(configMaps, keyOf({ metadata: { ...metadata, name: identity.name } }));
-  const spec = withFormerRegion(described.spec, region, known);
-  const order = { swarm, spec, identity, region, genesis, others: snapshot.volumes };
-  return { kind: "configured", spec, object: configObject(order, platform) };
+  const resolved = resolveRevision(context, revision);
+  if (resolved.kind === "refused") return resolved;
+  const known = objects.get(configMaps, objectKey(swarm.metadata.namespace, identity.name));
+  const spec = withFormerRegion(resolved.spec, region, known);
+  const input = { swarm, spec, identity, region, genesis, others: snapshot.volumes };
+  return { kind: "configured", spec, object: configObject(input, platform) };
 }
 
 /** A validator runs on without its configuration, but could not start again once its node restarts. */
-export async function ensureConfiguration(
-  context: ConfigurationContext & RevisionContext,
-  pod: StoredObject,
-): Promise<EnsureResult> {
+export async function ensureConfiguration(context: ConfigurationContext, pod: StoredObject): Promise<EnsureResult> {
   const { swarm, objects, writer, writes } = context;
   const { labels, annotations } = pod.metadata;
   const identity = identityOf(pod);
   const region = labels?.[regionLabel];
   if (!identity || region === undefined || objects.get(configMaps, keyOf(pod))) return ensured;
-  const made = buildConfiguration(context, identity, annotations?.[revisionAnnotation] ?? "", region);
-  if (made.kind === "refused") return made;
-  return trackWrite(writes, keyOf(swarm), configMaps, await writer.apply(configMaps, made.object));
+  const config = buildConfiguration(context, identity, annotations?.[revisionAnnotation] ?? "", region);
+  if (config.kind === "refused") return config;
+  return trackWrite(writes, keyOf(swarm), configMaps, await writer.apply(configMaps, config.object));
 }

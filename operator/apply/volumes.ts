@@ -3,29 +3,23 @@
  * applies the retain policy to gateway volumes when the swarm is deleted.
  */
 import { compareQuantities } from "../api/rules/quantities.ts";
+import type { ApplyContext } from "./context.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
 import { buildManifest } from "../kube/manifest.ts";
-import { isRecord, type KubeObject, keyOf, type ObjectKey, type StoredObject, textAt } from "../kube/objects.ts";
-import type { Writer } from "../kube/writer.ts";
+import { isRecord, type KubeObject, keyOf, type StoredObject, textAt } from "../kube/objects.ts";
 import { componentOf } from "../objects/names.ts";
 import { keyRecord, readVolume } from "../objects/volume.ts";
-import type { EnsureResult } from "./ensure-result.ts";
-import type { Expectations } from "./expectations.ts";
+import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { removeObject } from "./remove-object.ts";
 
-export interface VolumesContext {
+export interface VolumesContext extends ApplyContext {
   /** PersistentVolumeClaims of the swarm. */
   readonly claims: readonly StoredObject[];
-  readonly spec: ValidatorSwarmSpec;
-  /** Key of the swarm. */
-  readonly key: ObjectKey;
-  readonly writer: Writer;
-  readonly writes: Expectations;
 }
 
-export async function expandVolumes({ claims, spec, key, writer, writes }: VolumesContext): Promise<EnsureResult> {
-  let refused: EnsureResult = { kind: "ensured" };
+export async function expandVolumes({ claims, swarm, spec, writer, writes }: VolumesContext): Promise<EnsureResult> {
+  let refused: EnsureResult = ensured;
   for (const claim of claims) {
     const wanted = desiredClaim(claim, spec);
     if (!wanted || claim.metadata.deletionTimestamp !== undefined || !isSmaller(claim, wanted.size)) continue;
@@ -39,7 +33,7 @@ export async function expandVolumes({ claims, spec, key, writer, writes }: Volum
     const result = await writer.apply(persistentVolumeClaims, object, { force: true });
     if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
     if (result.kind === "applied" || result.kind === "unchanged")
-      writes.expectWrite(key, persistentVolumeClaims, result.object);
+      writes.expectWrite(keyOf(swarm), persistentVolumeClaims, result.object);
     else refused = { kind: "refused", message: `${keyOf(claim)} cannot grow to ${size}: ${result.message}` };
   }
   return refused;
@@ -49,20 +43,15 @@ export async function expandVolumes({ claims, spec, key, writer, writes }: Volum
  * Deletes the gateways' volumes with their swarm, or keeps them, as the spec says by now. A StatefulSet would do what
  * the spec said when a volume last had a pod: that of a gateway that was scaled away has none.
  */
-export async function applyGatewayRetainPolicy({
-  claims,
-  spec,
-  key,
-  writer,
-  writes,
-}: VolumesContext): Promise<EnsureResult> {
-  if (spec.storage.retainPolicy !== "Delete") return { kind: "ensured" };
+export async function applyGatewayRetainPolicy(context: VolumesContext): Promise<EnsureResult> {
+  const { claims, spec } = context;
+  if (spec.storage.retainPolicy !== "Delete") return ensured;
   for (const claim of claims) {
     if (componentOf(claim) !== "gateway" || claim.metadata.deletionTimestamp !== undefined) continue;
-    const removed = await removeObject({ writer, writes, key }, persistentVolumeClaims, claim);
+    const removed = await removeObject(context, persistentVolumeClaims, claim);
     if (removed.kind !== "ensured") return removed;
   }
-  return { kind: "ensured" };
+  return ensured;
 }
 
 /** Size of a claim by the spec, and the annotations that the operator applies with it; undefined for others' claims. */

@@ -25,7 +25,7 @@ beforeEach(async () => {
 });
 afterEach(() => fixture[Symbol.asyncDispose]());
 
-function keep() {
+function ensure() {
   const { api, stop } = fixture;
   const secret = { namespace, name: "authority" };
   const certificates = createCertificates({ api, clock: systemClock, signal: stop.signal, secret });
@@ -33,15 +33,18 @@ function keep() {
   return { certificates, result: certificates.ensure(swarm, spec, writer) };
 }
 
+function createOperatorSecret(ca: string, cert: string, key: string): void {
+  const data = { "ca.crt": btoa(ca), "tls.crt": btoa(cert), "tls.key": btoa(key) };
+  const metadata = { name: "quickstart-operator-tls" };
+  const path = { resource: "/v1/secrets", namespace, name: metadata.name };
+  fixture.server.objects.create(path, { apiVersion: "v1", kind: "Secret", metadata, data }, "cert-manager");
+}
+
 /** Creates the Secret with the operator's client certificate, and returns its files. */
 async function issueOwn() {
   const authority = await makeAuthority("CN=bank");
   const { cert, key } = await issueCertificate(authority, "CN=validator-swarm-operator");
-  const base64 = (text: string) => Buffer.from(text).toString("base64");
-  const data = { "ca.crt": base64(authority.cert), "tls.crt": base64(cert), "tls.key": base64(key) };
-  const metadata = { name: "quickstart-operator-tls" };
-  const path = { resource: "/v1/secrets", namespace, name: metadata.name };
-  fixture.server.objects.create(path, { apiVersion: "v1", kind: "Secret", metadata, data }, "cert-manager");
+  createOperatorSecret(authority.cert, cert, key);
   return { ca: authority.cert, cert, key };
 }
 
@@ -59,18 +62,18 @@ function removeCertManager() {
 
 test("requests all certificates, including the operator's, from the spec's issuer", async () => {
   const own = "quickstart-operator-tls";
-  expect(await keep().result).toMatchObject({ kind: "refused", message: expect.stringContaining(own) });
-  const asked = fixture.server.objects.list(resource, namespace).map((each) => Object(each["spec"]));
+  expect(await ensure().result).toMatchObject({ kind: "refused", message: expect.stringContaining(own) });
+  const requested = fixture.server.objects.list(resource, namespace).map((each) => Object(each["spec"]));
   const usages = ["digital signature", "server auth", "client auth"];
-  expect(asked.map((each) => [each.secretName, each.commonName, each.subject?.organizations, each.usages])).toEqual([
+  expect(requested.map((each) => [each.secretName, each.commonName, each.subject?.organizations, each.usages])).toEqual([
     [own, "validator-swarm-operator", undefined, ["digital signature", "client auth"]],
     ["quickstart-tls", "quickstart", [namespace], usages],
   ]);
-  expect(asked.every((each) => JSON.stringify(each.issuerRef) === JSON.stringify(issuerRef))).toBe(true);
+  expect(requested.every((each) => JSON.stringify(each.issuerRef) === JSON.stringify(issuerRef))).toBe(true);
 
   const files = await issueOwn();
   const before = fixture.server.requests.length;
-  const { certificates, result } = keep();
+  const { certificates, result } = ensure();
   expect(await result).toEqual({ kind: "ensured" });
   expect(certificates.credentials(keyOf(swarm))).toEqual(files);
   expect(certificates.credentials("bank/another")).toEqual({});
@@ -82,17 +85,14 @@ test("requests all certificates, including the operator's, from the spec's issue
 });
 
 test("a malformed issued certificate is rejected", async () => {
-  const data = Object.fromEntries(["ca.crt", "tls.crt", "tls.key"].map((file) => [file, btoa("x")]));
-  const metadata = { name: "quickstart-operator-tls" };
-  const path = { resource: "/v1/secrets", namespace, name: metadata.name };
-  fixture.server.objects.create(path, { apiVersion: "v1", kind: "Secret", metadata, data }, "cert-manager");
+  createOperatorSecret("x", "x", "x");
   const message = expect.stringContaining("Secret quickstart-operator-tls holds no certificate with its key");
-  expect(await keep().result).toMatchObject({ kind: "refused", message });
+  expect(await ensure().result).toMatchObject({ kind: "refused", message });
 });
 
 test("reports that cert-manager is missing", async () => {
   removeCertManager();
-  expect(await keep().result).toMatchObject({
+  expect(await ensure().result).toMatchObject({
     kind: "refused",
     message: expect.stringContaining("spec.tls.issuerRef needs cert-manager, and it is not installed here"),
   });
@@ -100,14 +100,14 @@ test("reports that cert-manager is missing", async () => {
 
 test("an edited Certificate is restored; issued certificates stay in use after cert-manager is removed", async () => {
   const files = await issueOwn();
-  expect(await keep().result).toEqual({ kind: "ensured" });
+  expect(await ensure().result).toEqual({ kind: "ensured" });
   const path = { resource, namespace, name: "quickstart-tls" };
   fixture.server.objects.merge(path, { spec: { dnsNames: ["elsewhere"] } }, "kubectl-edit");
-  expect(await keep().result).toEqual({ kind: "ensured" });
+  expect(await ensure().result).toEqual({ kind: "ensured" });
   expect(Object(fixture.server.objects.get(path).body["spec"]).dnsNames).toContain("quickstart-gateway");
 
   removeCertManager();
-  const { certificates, result } = keep();
+  const { certificates, result } = ensure();
   expect(await result).toMatchObject({ kind: "refused" });
   expect(certificates.credentials(keyOf(swarm))).toEqual(files);
 });

@@ -3,6 +3,7 @@
  * including its own as a client of the swarm's validators; cert-manager issues and renews their Secrets.
  */
 import { createSecureContext } from "node:tls";
+import type { CredentialTexts } from "../cluster/credentials.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { contains } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
@@ -22,17 +23,10 @@ export interface DesiredCertificate {
   readonly names: readonly string[];
 }
 
-/** A client's certificate with its key and authority, in PEM. */
-export interface ClientFiles {
-  readonly ca: string;
-  readonly cert: string;
-  readonly key: string;
-}
-
 export interface IssuanceResult {
   /** Also present when a Certificate could not be written: the previously issued one stays in use until it expires. */
-  readonly own: ClientFiles | undefined;
-  readonly asked: EnsureResult;
+  readonly own: CredentialTexts | undefined;
+  readonly outcome: EnsureResult;
 }
 
 type IssuerRef = NonNullable<ValidatorSwarmSpec["tls"]["issuerRef"]>;
@@ -48,7 +42,7 @@ export async function ensureCertificates(
   const { name, namespace = "default" } = swarm.metadata;
   const own = operatorTlsSecret(name);
   const get = (path: string) => api.request({ method: "GET", path, signal, deadlineMs });
-  let asked: EnsureResult = ensured;
+  let outcome: EnsureResult = ensured;
   for (const each of [...wanted, { secret: own, subject: operatorSubject, names: [] }]) {
     const object = certificateObject(swarm, issuer, each);
     const found = await get(pathOf(certificates, namespace, each.secret));
@@ -58,9 +52,9 @@ export async function ensureCertificates(
     const result = await writer.apply(certificates, object, { force: known !== undefined && swarmOf(known) === name });
     if (result.kind === "unavailable") return withoutCredentials({ kind: "failed", retryAfterMs: result.retryAfterMs });
     if (result.kind === "gone")
-      asked = refused(`spec.tls.issuerRef needs cert-manager, and it is not installed here: ${result.message}`);
+      outcome = refused(`spec.tls.issuerRef needs cert-manager, and it is not installed here: ${result.message}`);
     else if (result.kind !== "applied" && result.kind !== "unchanged")
-      asked = refused(`Certificate ${each.secret}: ${result.message}`);
+      outcome = refused(`Certificate ${each.secret}: ${result.message}`);
   }
   const secret = await get(pathOf(secrets, namespace, own));
   if (secret.kind === "failed" && secret.failure.status !== 404)
@@ -70,17 +64,17 @@ export async function ensureCertificates(
   const files = { ca: pem("ca.crt"), cert: pem("tls.crt"), key: pem("tls.key") };
   if (Object.values(files).includes("")) {
     const why = `cert-manager has not issued Certificate ${own} yet: \`kubectl describe certificate ${own}\` says why.`;
-    return withoutCredentials(asked.kind === "ensured" ? refused(why) : asked);
+    return withoutCredentials(outcome.kind === "ensured" ? refused(why) : outcome);
   }
   try {
     createSecureContext(files);
   } catch (error) {
     return withoutCredentials(refused(`Secret ${own} holds no certificate with its key: ${(error as Error).message}`));
   }
-  return { own: files, asked };
+  return { own: files, outcome };
 }
 
-const withoutCredentials = (asked: EnsureResult): IssuanceResult => ({ own: undefined, asked });
+const withoutCredentials = (outcome: EnsureResult): IssuanceResult => ({ own: undefined, outcome });
 
 const refused = (message: string) => ({ kind: "refused", message }) as const;
 

@@ -72,7 +72,7 @@ async function secret(name: string, where = namespace): Promise<Readonly<Record<
 async function tryHandshake(
   pod: Readonly<Record<string, string>>,
   client: object,
-  servername: string,
+  servername = "quickstart-gateway.default.svc",
 ): Promise<string> {
   const options = { ca: pod["ca.crt"], cert: pod["tls.crt"], key: pod["tls.key"], requestCert: true };
   const listening = createServer({ ...options, rejectUnauthorized: true }, (socket) => {
@@ -103,7 +103,7 @@ test("the certificate authenticates a swarm's pods to the operator, and has no o
   expect(await tryHandshake(pod, own, "quickstart-eu-west-0-g1.quickstart-peers.default.svc")).toBe(
     `hello ${operatorSubject}`,
   );
-  expect(await tryHandshake(pod, own, "quickstart-gateway.default.svc")).toBe(`hello ${operatorSubject}`);
+  expect(await tryHandshake(pod, own)).toBe(`hello ${operatorSubject}`);
   expect(await tryHandshake(pod, own, "quickstart-gateway.other.svc")).toContain("does not match");
   // A pod's certificate must be neither an operator's nor an authority's.
   const certificate = new X509Certificate(pod["tls.crt"] ?? "");
@@ -143,9 +143,8 @@ test("after two thirds of its life it is renewed, by the same authority, also by
   // Pods that have not reloaded their Secret and an operator with the former authority certificate still trust each
   // other.
   const mixed = { ...first, "ca.crt": second["ca.crt"] ?? "" };
-  const name = "quickstart-gateway.default.svc";
-  expect(await tryHandshake(mixed, next.credentials(keyOf(swarm)), name)).toContain("hello");
-  expect(await tryHandshake(second, { ...next.credentials(keyOf(swarm)), ca: first["ca.crt"] }, name)).toContain(
+  expect(await tryHandshake(mixed, next.credentials(keyOf(swarm)))).toContain("hello");
+  expect(await tryHandshake(second, { ...next.credentials(keyOf(swarm)), ca: first["ca.crt"] })).toContain(
     "hello",
   );
 });
@@ -175,11 +174,11 @@ test("the operator's Secret is renewed even after a backup tool has rewritten it
 
 test("of two operators that begin at once, both end with one authority", async () => {
   const operators = [operator(), operator()];
-  const kept = await Promise.all(operators.map((each) => each.ensure(swarm, spec, writer())));
-  expect(kept).toEqual([{ kind: "ensured" }, { kind: "ensured" }]);
+  const results = await Promise.all(operators.map((each) => each.ensure(swarm, spec, writer())));
+  expect(results).toEqual([{ kind: "ensured" }, { kind: "ensured" }]);
   const pod = await secret("quickstart-tls");
   for (const each of operators) {
-    expect(await tryHandshake(pod, each.credentials(keyOf(swarm)), "quickstart-gateway.default.svc")).toContain(
+    expect(await tryHandshake(pod, each.credentials(keyOf(swarm)))).toContain(
       "hello",
     );
   }

@@ -4,6 +4,7 @@
  * Secret that its pods mount; it is renewed after two thirds of its life, and validators reload it without a restart.
  */
 import { X509Certificate } from "node:crypto";
+import type { CredentialTexts } from "../cluster/credentials.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { ApiClient } from "../kube/api-client.ts";
@@ -35,7 +36,7 @@ import {
 } from "../objects/names.ts";
 import type { Credentials } from "../observe/reports/connection.ts";
 import { type Authority, createAuthority, type IssuedCertificate, openAuthority } from "./authority.ts";
-import { type ClientFiles, type DesiredCertificate, ensureCertificates } from "./cert-manager.ts";
+import { type DesiredCertificate, ensureCertificates } from "./cert-manager.ts";
 
 export interface Certificates {
   /** Ensures that the swarm has certificates that are not about to expire. Rarely calls the API. */
@@ -68,17 +69,18 @@ const recheckIntervalMs = 600_000;
 const deadlineMs = 10_000;
 const authoritySubject = "CN=validator-swarm-authority";
 
-export function createCertificates({ api, clock, signal, secret, files }: CertificateOptions): Certificates {
+export function createCertificates(options: CertificateOptions): Certificates {
+  const { api, clock, signal, files } = options;
   /** When each swarm's Secrets are due for the next check, and the request that the last check was for. */
-  const lastChecks = new Map<ObjectKey, { readonly uid: string; readonly order: string; readonly until: number }>();
+  const lastChecks = new Map<ObjectKey, { readonly uid: string; readonly request: string; readonly until: number }>();
   /** The operator's client credentials for swarms with an issuer of their own. */
-  const issued = new Map<ObjectKey, ClientFiles>();
+  const issued = new Map<ObjectKey, CredentialTexts>();
   let authority: Authority | undefined;
-  let own: { readonly ca: string; readonly cert: string; readonly key: string } | undefined;
+  let own: CredentialTexts | undefined;
 
   /** Returns the authority, once the operator's own certificate is renewed if due; a sentence when there is none. */
   async function ensureAuthority(): Promise<Authority | string> {
-    const loaded = authority ?? (await loadAuthority());
+    const loaded = authority ?? (await loadAuthority(options));
     if (typeof loaded === "string") return loaded;
     authority = loaded;
     if (!own || needsRenewal(own.cert, clock.wall())) {
@@ -102,19 +104,19 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
           : []),
       ];
       const { issuerRef } = spec.tls;
-      const order = JSON.stringify([wanted, validMs, issuerRef]);
+      const request = JSON.stringify([wanted, validMs, issuerRef]);
       const before = lastChecks.get(key);
       const now = clock.wall();
       const isOwnGood = issuerRef !== undefined || files !== undefined || (own && !needsRenewal(own.cert, now));
-      if (before?.uid === uid && before.order === order && now < before.until && isOwnGood) return ensured;
+      if (before?.uid === uid && before.request === request && now < before.until && isOwnGood) return ensured;
 
-      const { own: client, asked } = issuerRef
+      const { own: client, outcome } = issuerRef
         ? await ensureCertificates({ api, signal, writer }, swarm, issuerRef, wanted)
-        : { own: undefined, asked: await issueAll(wanted, { swarm, validMs, now }, writer) };
+        : { own: undefined, outcome: await issueAll(wanted, { swarm, validMs, now }, writer) };
       if (client) issued.set(key, client);
       else if (!issuerRef) issued.delete(key);
-      if (asked.kind !== "ensured") return asked;
-      lastChecks.set(key, { uid, order, until: now + recheckIntervalMs });
+      if (outcome.kind !== "ensured") return outcome;
+      lastChecks.set(key, { uid, request, until: now + recheckIntervalMs });
       return ensured;
     },
     forget(swarm) {
@@ -134,58 +136,59 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
     const issuer = await ensureAuthority();
     if (typeof issuer === "string") return { kind: "refused", message: issuer };
     const results: EnsureResult[] = [];
-    for (const each of wanted) results.push(await ensureSecret({ ...common, ...each, issuer }, writer));
+    for (const each of wanted) results.push(await ensureSecret(options, { ...common, ...each, issuer }, writer));
     return results.find(({ kind }) => kind !== "ensured") ?? ensured;
   }
+}
 
-  /** Writes one Secret with a new certificate, unless the existing one is still good. */
-  async function ensureSecret(order: SecretRequest, writer: Writer): Promise<EnsureResult> {
-    const { swarm, secret: secretName, subject, names, validMs, issuer } = order;
-    const { name, namespace = "default" } = swarm.metadata;
-    const path = pathOf(secrets, namespace, secretName);
-    const found = await api.request({ method: "GET", path, signal, deadlineMs });
-    const { failure } = { failure: undefined, ...found };
-    if (failure?.status === 403) return { kind: "refused", message: failure.message };
-    if (failure && failure.status !== 404) return { kind: "failed", retryAfterMs: 1_000 };
-    const secretFound = found.kind === "ok" ? readObject(secrets, found.body) : undefined;
-    if (secretFound) {
-      const certificate = Buffer.from(textAt(secretFound["data"], "tls.crt"), "base64").toString("utf8");
-      // A Secret that a person or another controller created is theirs to renew.
-      if (swarmOf(secretFound) !== name || isUpToDate(certificate, order)) return ensured;
-    }
-    // RFC 4514 writes the most specific part first, certificates store it last.
-    const issued = await issuer.issue({ subject: subject.split(",").reverse().join(","), names, validMs });
-    // After a restore the backup tool owns the Secret's fields, which would block every renewal.
-    const result = await writer.apply(secrets, secretObject(order, issued), { force: secretFound !== undefined });
-    if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
-    if (result.kind !== "applied" && result.kind !== "unchanged") return { kind: "refused", message: result.message };
-    return ensured;
+/** Writes one Secret with a new certificate, unless the existing one is still good. */
+async function ensureSecret(options: CertificateOptions, request: SecretRequest, writer: Writer): Promise<EnsureResult> {
+  const { api, signal } = options;
+  const { swarm, secret: secretName, subject, names, validMs, issuer } = request;
+  const { name, namespace = "default" } = swarm.metadata;
+  const path = pathOf(secrets, namespace, secretName);
+  const found = await api.request({ method: "GET", path, signal, deadlineMs });
+  const { failure } = { failure: undefined, ...found };
+  if (failure?.status === 403) return { kind: "refused", message: failure.message };
+  if (failure && failure.status !== 404) return { kind: "failed", retryAfterMs: 1_000 };
+  const secretFound = found.kind === "ok" ? readObject(secrets, found.body) : undefined;
+  if (secretFound) {
+    const certificate = Buffer.from(textAt(secretFound["data"], "tls.crt"), "base64").toString("utf8");
+    // A Secret that a person or another controller created is theirs to renew.
+    if (swarmOf(secretFound) !== name || isUpToDate(certificate, request)) return ensured;
   }
+  // RFC 4514 writes the most specific part first, certificates store it last.
+  const issued = await issuer.issue({ subject: subject.split(",").reverse().join(","), names, validMs });
+  // After a restore the backup tool owns the Secret's fields, which would block every renewal.
+  const result = await writer.apply(secrets, secretObject(request, issued), { force: secretFound !== undefined });
+  if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
+  if (result.kind !== "applied" && result.kind !== "unchanged") return { kind: "refused", message: result.message };
+  return ensured;
+}
 
-  /** Loads the authority's key. The first operator creates it, and all others use the same. */
-  async function loadAuthority(): Promise<Authority | string> {
-    const { namespace, name } = secret;
-    const options = { subject: authoritySubject, validMs: authorityValidMs, now: clock.wall };
-    const path = pathOf(secrets, namespace, name);
-    const found = await api.request({ method: "GET", path, signal, deadlineMs });
-    if (found.kind === "ok") {
-      const key = Buffer.from(textAt(found.body["data"], "ca.key"), "base64").toString("utf8");
-      const opened = await openAuthority(key, options);
-      return opened ?? `Secret ${namespace}/${name} holds no ECDSA P-256 key under \`ca.key\`: restore or remove it.`;
-    }
-    if (found.failure.status !== 404) return `Secret ${namespace}/${name} cannot be read: ${found.failure.message}.`;
-    const made = await createAuthority(options);
-    const value = buildManifest("Secret", {
-      metadata: { name, namespace, labels: { "app.kubernetes.io/name": operatorApp } },
-      type: "Opaque",
-      data: { "ca.key": base64(made.key) },
-    });
-    const body = { type: "application/json", value } as const;
-    const created = await api.request({ method: "POST", path: pathOf(secrets, namespace), body, signal, deadlineMs });
-    if (created.kind === "ok") return made;
-    if (created.failure.status === 409) return loadAuthority();
-    return `Secret ${namespace}/${name} cannot be made: ${created.failure.message}.`;
+/** Loads the authority's key. The first operator creates it, and all others use the same. */
+async function loadAuthority({ api, clock, signal, secret }: CertificateOptions): Promise<Authority | string> {
+  const { namespace, name } = secret;
+  const options = { subject: authoritySubject, validMs: authorityValidMs, now: clock.wall };
+  const path = pathOf(secrets, namespace, name);
+  const found = await api.request({ method: "GET", path, signal, deadlineMs });
+  if (found.kind === "ok") {
+    const key = Buffer.from(textAt(found.body["data"], "ca.key"), "base64").toString("utf8");
+    const opened = await openAuthority(key, options);
+    return opened ?? `Secret ${namespace}/${name} holds no ECDSA P-256 key under \`ca.key\`: restore or remove it.`;
   }
+  if (found.failure.status !== 404) return `Secret ${namespace}/${name} cannot be read: ${found.failure.message}.`;
+  const made = await createAuthority(options);
+  const value = buildManifest("Secret", {
+    metadata: { name, namespace, labels: { "app.kubernetes.io/name": operatorApp } },
+    type: "Opaque",
+    data: { "ca.key": base64(made.key) },
+  });
+  const body = { type: "application/json", value } as const;
+  const created = await api.request({ method: "POST", path: pathOf(secrets, namespace), body, signal, deadlineMs });
+  if (created.kind === "ok") return made;
+  if (created.failure.status === 409) return loadAuthority({ api, clock, signal, secret });
+  return `Secret ${namespace}/${name} cannot be made: ${created.failure.message}.`;
 }
 
 interface SecretRequest extends DesiredCertificate {

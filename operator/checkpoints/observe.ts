@@ -22,10 +22,7 @@ export interface ObservedCheckpoints {
   readonly runs: readonly ObservedRun[];
 }
 
-const parseTimeMs = (text: string | undefined) => {
-  const parsed = Date.parse(text ?? "");
-  return Number.isNaN(parsed) ? 0 : parsed;
-};
+const parseTimeMs = (text = "") => Date.parse(text) || 0;
 
 /** Reads the swarm's checkpoints and leaves out invalid objects. */
 export function observeCheckpoints(

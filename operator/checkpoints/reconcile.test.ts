@@ -1,23 +1,13 @@
 /** Runs of checkpoints over a real HTTP API. */
 import { afterAll, expect, test } from "vitest";
 import { checkpoints } from "../api/spec/storage.ts";
-import { createExpectations } from "../apply/expectations.ts";
 import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
-import { clusterPlatform } from "../cluster/platform.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
-import { keyOf } from "../kube/objects.ts";
 import { statusReply } from "../kube/testing/object-storage.ts";
 import { planSwarmCheckpoints, reconcileCheckpoints } from "./reconcile.ts";
 
 const namespace = "bank";
-const {
-  fixture,
-  swarm,
-  spec: given,
-  writer,
-  all,
-  objects,
-} = await createSwarmFixture("quickstart", persistentVolumeClaims);
+const { fixture, context, all } = await createSwarmFixture("quickstart", persistentVolumeClaims);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
 const at = (resource: string, name: string) => ({ resource, namespace, name });
@@ -25,16 +15,12 @@ const at = (resource: string, name: string) => ({ resource, namespace, name });
 /** Starts a run for the checkpoint `mine`, then takes its pod away; the spec asks for a volume of this size. */
 async function run(size: string, storageClassName = "standard") {
   const destination = { pvc: { size, storageClassName } };
-  const spec = { ...given, checkpoints: checkpoints.parse({ everyBlocks: 100, destination }) };
-  const order = { swarm, spec, objects, chainId: "ab".repeat(32), height: 0, held: "", before: undefined };
+  const spec = { ...context.spec, checkpoints: checkpoints.parse({ everyBlocks: 100, destination }) };
+  const input = { ...context, spec, chainId: "ab".repeat(32), height: 0, held: "", before: undefined };
   const result = await reconcileCheckpoints({
-    order,
-    planned: planSwarmCheckpoints(order, Date.UTC(2030, 0, 1)),
-    platform: clusterPlatform("validator-swarm:test", "operators"),
-    key: keyOf(swarm),
+    ...input,
+    planned: planSwarmCheckpoints(input, Date.UTC(2030, 0, 1)),
     validators: [],
-    writer,
-    writes: createExpectations(),
     events: { report: () => {}, flush: async () => {}, dropped: () => 0 },
   });
   const started = fixture.server.objects.remove(at("/v1/pods", "checkpoint-mine"), {}).status === 200;

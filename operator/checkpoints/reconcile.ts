@@ -3,29 +3,24 @@
  * the swarm's reconcile.
  */
 import type { ValidatorSwarmStatus } from "../api/status.ts";
-import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { ApplyContext } from "../apply/context.ts";
 import { contains, sameJson } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import type { Expectations } from "../apply/expectations.ts";
+import { trackWrite } from "../apply/expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import { isSmaller, sizeOf } from "../apply/volumes.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
-import type { ObjectCache } from "../kube/informers.ts";
 import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
-import { type Kind, type KubeObject, keyOf, type ObjectKey, type StoredObject, objectKey } from "../kube/objects.ts";
+import { type Kind, type KubeObject, keyOf, type StoredObject, objectKey } from "../kube/objects.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
 import { isAbandoned, runName, runObjects } from "../objects/checkpoint-run.ts";
 import { checkpointLabel, checkpointVolume } from "../objects/names.ts";
-import type { Platform } from "../objects/platform.ts";
 import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
 import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
 import { type ObservedCheckpoints, observeCheckpoints, policyOf } from "./observe.ts";
 
-export interface CheckpointsInput {
-  readonly swarm: StoredObject;
-  readonly spec: ValidatorSwarmSpec;
-  readonly objects: ObjectCache;
+interface CheckpointsInput extends Pick<ApplyContext, "swarm" | "spec" | "objects"> {
   /** "" before genesis. */
   readonly chainId: string;
   /** Newest proven height of the chain. */
@@ -43,8 +38,8 @@ export interface PlannedCheckpoints {
   readonly last: ValidatorSwarmStatus["lastCheckpoint"];
 }
 
-export function planSwarmCheckpoints(order: CheckpointsInput, now: number): PlannedCheckpoints {
-  const { swarm, spec, objects, before } = order;
+export function planSwarmCheckpoints(input: CheckpointsInput, now: number): PlannedCheckpoints {
+  const { swarm, spec, objects, chainId, height, held, before } = input;
   const observed = observeCheckpoints(swarm, spec, objects);
   const { name, generation = 0, creationTimestamp = "" } = swarm.metadata;
   const plan = planCheckpoints(
@@ -52,9 +47,9 @@ export function planSwarmCheckpoints(order: CheckpointsInput, now: number): Plan
       swarm: name,
       createdAt: Date.parse(creationTimestamp) || 0,
       generation,
-      chainId: order.chainId,
-      height: order.height,
-      held: order.held,
+      chainId,
+      height,
+      held,
       policy: policyOf(spec),
       checkpoints: observed.checkpoints.map(({ seen }) => seen),
       runs: observed.runs,
@@ -73,15 +68,10 @@ function lastOf({ last }: CheckpointPlan): ValidatorSwarmStatus["lastCheckpoint"
   return { name: last.name, height, epoch, stateRoot, completedAt, verified: last.verified };
 }
 
-export interface CheckpointsContext {
-  readonly order: CheckpointsInput;
+export interface CheckpointsContext extends ApplyContext {
+  readonly chainId: string;
   readonly planned: PlannedCheckpoints;
-  readonly platform: Platform;
-  /** Key of the swarm. */
-  readonly key: ObjectKey;
   readonly validators: readonly IdentityLabels[];
-  readonly writer: Writer;
-  readonly writes: Expectations;
   readonly events: EventRecorder;
 }
 
@@ -89,17 +79,17 @@ export interface CheckpointsContext {
 const readTimeoutMs = 900_000;
 
 export async function reconcileCheckpoints(context: CheckpointsContext): Promise<EnsureResult> {
-  const { order, planned, key, writer, writes, events } = context;
+  const { swarm, planned, objects, writer, writes, events } = context;
   const { checkpoints } = planned.observed;
   const objectOf = (name: string) => checkpoints.find(({ seen }) => seen.name === name);
 
   for (const [name, status] of planned.plan.statuses) {
     const found = objectOf(name);
     if (!found || sameJson(found.seen.status, status)) continue;
-    const { apiVersion: version, kind, metadata } = found.object;
+    const { apiVersion, kind, metadata } = found.object;
     const { namespace, uid, resourceVersion } = metadata;
     const target = { name, ...(namespace === undefined ? {} : { namespace }), uid, resourceVersion };
-    const object = { apiVersion: version, kind, metadata: target, status };
+    const object = { apiVersion, kind, metadata: target, status };
     const result = handleWrite(swarmCheckpoints, await writer.applyStatus(swarmCheckpoints, object, { force: true }));
     // Actions wait until their statuses are written.
     if (result.kind !== "ensured") return result;
@@ -108,7 +98,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
     const result = await act(action);
     if (result.kind !== "ensured") return result;
     const about = "checkpoint" in action ? objectOf(action.checkpoint)?.object : undefined;
-    events.report(about ?? order.swarm, {
+    events.report(about ?? swarm, {
       type: "Normal",
       reason: `Checkpoint${action.kind[0]?.toUpperCase()}${action.kind.slice(1)}`,
       action: "ReconcileCheckpoints",
@@ -120,7 +110,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
   async function act(action: CheckpointAction): Promise<EnsureResult> {
     switch (action.kind) {
       case "create":
-        return create(swarmCheckpoints, scheduledCheckpoint(order.swarm, action));
+        return create(swarmCheckpoints, scheduledCheckpoint(swarm, action));
       case "start":
         return start(action);
       case "end":
@@ -130,41 +120,9 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
     }
   }
 
-  async function start({
-    checkpoint: name,
-    command,
-  }: Extract<CheckpointAction, { kind: "start" }>): Promise<EnsureResult> {
-    const found = objectOf(name);
-    if (!found?.destination) return ensured;
-    const { object: owner, spec: asked, destination, seen } = found;
-    const { manifest, manifestDigest } = seen.status ?? {};
-    const retention = order.spec.checkpoints?.retention ?? 0;
-    const run = {
-      swarm: order.swarm,
-      spec: order.spec,
-      name: runName("checkpoint", name),
-      owner,
-      labels: { [checkpointLabel]: owner.metadata.uid },
-      destination,
-      claim: checkpointVolume(order.swarm.metadata.name),
-      command,
-      settings: {
-        chainId: order.chainId,
-        height: asked.height ?? 0,
-        notBelow: asked.height === undefined ? (planned.plan.last?.status.height ?? 0) : 0,
-        verify: asked.verifyByRestore,
-        timeout: readTimeoutMs,
-        // A destination of its own keeps all of its checkpoints.
-        retention: asked.destination === undefined ? retention + (seen.scheduled ? 0 : 1) : 0,
-        // Retention applies only to scheduled checkpoints: manual ones are neither deleted nor counted. Only this run's
-        // checkpoint has no manifest yet.
-        onDemand: checkpoints.flatMap((each) => (!each.seen.scheduled && each.seen.status?.manifest) || []),
-        ...(command === "verify" ? { manifest, manifestDigest, notBelow: 0 } : {}),
-      },
-      validators: context.validators,
-    };
-    for (const { kind, object } of runObjects(run, context.platform)) {
-      const known = order.objects.get(kind, keyOf(object));
+  async function start(action: StartAction): Promise<EnsureResult> {
+    for (const { kind, object } of buildRunObjects(context, action)) {
+      const known = objects.get(kind, keyOf(object));
       if (known && contains(known, object)) continue;
       const result =
         kind === pods
@@ -182,25 +140,57 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
   }
 
   async function remove(kind: Kind, name: string, uid: string): Promise<EnsureResult> {
-    const found = order.objects.get(kind, objectKey(order.swarm.metadata.namespace, name));
+    const found = objects.get(kind, objectKey(swarm.metadata.namespace, name));
     if (found?.metadata.uid !== uid) return ensured;
     const options = { propagation: "Background", ...(isAbandoned(found) && { gracePeriodSeconds: 0 }) } as const;
-    return removeObject({ writer, writes, key }, kind, found, options);
+    return removeObject(context, kind, found, options);
   }
 
   function handleWrite(kind: Kind, result: WriteResult): EnsureResult {
-    if (result.kind === "applied" || result.kind === "unchanged") {
-      writes.expectWrite(key, kind, result.object);
-      return ensured;
-    }
-    if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
     // The object changed or was deleted since it was read, so the next reconcile starts from fresh objects.
-    if (result.kind === "conflict" || result.kind === "gone") return retryNow;
-    return { kind: "refused", message: `${kind.kind}: ${result.message}` };
+    if (result.kind === "conflict" || result.kind === "gone") return { kind: "failed", retryAfterMs: 0 };
+    const tracked = trackWrite(writes, keyOf(swarm), kind, result);
+    return tracked.kind === "refused" ? { ...tracked, message: `${kind.kind}: ${tracked.message}` } : tracked;
   }
 }
 
-const retryNow: EnsureResult = { kind: "failed", retryAfterMs: 0 };
+type StartAction = Extract<CheckpointAction, { kind: "start" }>;
+
+/** Empty when the checkpoint is gone or has no destination. */
+function buildRunObjects(context: CheckpointsContext, { checkpoint: name, command }: StartAction) {
+  const { swarm, spec, chainId, planned } = context;
+  const { checkpoints } = planned.observed;
+  const found = checkpoints.find(({ seen }) => seen.name === name);
+  if (!found?.destination) return [];
+  const { object: owner, spec: requested, destination, seen } = found;
+  const { manifest, manifestDigest } = seen.status ?? {};
+  const retention = spec.checkpoints?.retention ?? 0;
+  const run = {
+    swarm,
+    spec,
+    name: runName("checkpoint", name),
+    owner,
+    labels: { [checkpointLabel]: owner.metadata.uid },
+    destination,
+    claim: checkpointVolume(swarm.metadata.name),
+    command,
+    settings: {
+      chainId,
+      height: requested.height ?? 0,
+      notBelow: requested.height === undefined ? (planned.plan.last?.status.height ?? 0) : 0,
+      verify: requested.verifyByRestore,
+      timeout: readTimeoutMs,
+      // A destination of its own keeps all of its checkpoints.
+      retention: requested.destination === undefined ? retention + (seen.scheduled ? 0 : 1) : 0,
+      // Retention applies only to scheduled checkpoints: manual ones are neither deleted nor counted. Only this run's
+      // checkpoint has no manifest yet.
+      onDemand: checkpoints.flatMap((each) => (!each.seen.scheduled && each.seen.status?.manifest) || []),
+      ...(command === "verify" ? { manifest, manifestDigest, notBelow: 0 } : {}),
+    },
+    validators: context.validators,
+  };
+  return runObjects(run, context.platform);
+}
 
 /**
  * Writes a run's ConfigMap or volume. An existing volume can only grow: the server would reject a smaller size or

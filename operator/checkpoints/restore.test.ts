@@ -22,11 +22,10 @@ async function reconcileOnce(pod: StoredObject, remove: Writer["remove"]) {
   const objects: ObjectCache = { get: () => pod, list: () => [pod], childrenOf: () => [pod], hasReached: () => true };
   const writes = createExpectations();
   const writer = { remove } as Partial<Writer> as Writer;
-  const spec = {} as Parameters<typeof reconcileRestore>[0]["order"]["spec"];
-  const order = { swarm, spec, objects, genesis: undefined, waiting: [], now };
-  const key = keyOf(swarm);
-  const kept = await reconcileRestore({ order, platform: clusterPlatform("image", "operators"), key, writer, writes });
-  return { kept, goesOn: writes.areSatisfied(key, objects) };
+  const spec = {} as Parameters<typeof reconcileRestore>[0]["spec"];
+  const input = { swarm, spec, objects, genesis: undefined, waiting: [], now };
+  const outcome = await reconcileRestore({ ...input, platform: clusterPlatform("image", "operators"), writer, writes });
+  return { outcome, isSatisfied: writes.areSatisfied(keyOf(swarm), objects) };
 }
 
 const message = "pods is forbidden";
@@ -39,9 +38,9 @@ test.each<readonly [RemoveResult, unknown, boolean]>([
   [{ kind: "unavailable", message, retryAfterMs: 7 }, { kind: "failed", retryAfterMs: 7 }, true],
 ])(
   "reconciles wait for the removal of a finished run only when the server accepted it: %j",
-  async (result, kept, goesOn) => {
+  async (result, outcome, isSatisfied) => {
     const finished = { ...run, status: { phase: "Succeeded" } };
-    expect(await reconcileOnce(finished, async () => result)).toEqual({ kept, goesOn });
+    expect(await reconcileOnce(finished, async () => result)).toEqual({ outcome, isSatisfied });
   },
 );
 

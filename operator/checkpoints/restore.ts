@@ -3,25 +3,21 @@
  * that waits for it.
  */
 import { parseGenesis, type Recovery } from "../../protocol/ledger/genesis.ts";
+import type { Finding } from "../apply/status-writer.ts";
+import type { ApplyContext } from "../apply/context.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import type { Expectations } from "../apply/expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
-import { keyOf, type ObjectKey, type StoredObject, textAt, objectKey } from "../kube/objects.ts";
-import type { Writer } from "../kube/writer.ts";
+import { keyOf, type StoredObject, textAt, objectKey } from "../kube/objects.ts";
 import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-run.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
-import type { Platform } from "../objects/platform.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
 import { parseRunResult } from "./observe.ts";
 
-export interface RestoreInput {
-  readonly swarm: StoredObject;
-  readonly spec: ValidatorSwarmSpec;
-  readonly objects: ObjectCache;
+export interface RestoreInput extends Pick<ApplyContext, "swarm" | "spec" | "objects"> {
   /** The genesis document; undefined before it is written. */
   readonly genesis: Uint8Array | undefined;
   /** Identities whose reports say that they wait. */
@@ -30,51 +26,33 @@ export interface RestoreInput {
   readonly now: number;
 }
 
-export interface RestoreContext {
-  readonly order: RestoreInput;
-  readonly platform: Platform;
-  /** Key of the swarm. */
-  readonly key: ObjectKey;
-  readonly writer: Writer;
-  readonly writes: Expectations;
-}
-
 /** Delay between a failed run and the next. */
 const retryMs = 15_000;
 /** Age at which a pod that has not started is made again, ms: the spec may have been corrected since. */
 const startTimeoutMs = 600_000;
 
 /** Why the restore has not succeeded so far, for the swarm's condition `Ready`; undefined when no failure is known. */
-export function restoreFinding({
-  swarm,
-  objects,
-  waiting,
-}: RestoreInput): { readonly reason: string; readonly message: string } | undefined {
+export function restoreFinding({ swarm, objects, waiting }: RestoreInput): Finding | undefined {
   const run = runOf(swarm, objects);
   const end = run && waiting.length > 0 ? readTermination(run) : undefined;
   return end && parseRunResult(end.message).failure;
 }
 
-export async function reconcileRestore({
-  order,
-  platform,
-  key,
-  writer,
-  writes,
-}: RestoreContext): Promise<EnsureResult> {
-  const { swarm, spec, objects, genesis, waiting, now } = order;
+export async function reconcileRestore(context: ApplyContext & RestoreInput): Promise<EnsureResult> {
+  const { swarm, spec, objects, genesis, waiting, now, platform, writer, writes } = context;
+  const key = keyOf(swarm);
   const run = runOf(swarm, objects);
   if (run) {
-    if (isAbandoned(run)) return removeObject({ writer, writes, key }, pods, run, { gracePeriodSeconds: 0 });
+    if (isAbandoned(run)) return removeObject(context, pods, run, { gracePeriodSeconds: 0 });
     const end = readTermination(run);
     // Let a running restore finish: an operator that has just started does not yet know which validators are waiting.
     const over = end ? waiting.length === 0 || now >= end.at + retryMs : isStuck(run, now);
     if (!over || run.metadata.deletionTimestamp !== undefined) return ensured;
-    return removeObject({ writer, writes, key }, pods, run);
+    return removeObject(context, pods, run);
   }
   const recovery = genesis && restoredOf(genesis);
   if (!spec.restoreFrom || !recovery || waiting.length === 0) return ensured;
-  const source = sourceOf(order, spec.restoreFrom);
+  const source = sourceOf(context, spec.restoreFrom);
   if (typeof source === "string") return { kind: "refused", message: source };
   const { chainId, height, stateRoot } = recovery.statement;
   const { manifest, manifestDigest, destination, claim } = source;

@@ -8,7 +8,7 @@ import { clusterPlatform } from "../cluster/platform.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, swarmCheckpoints } from "../kube/kinds.ts";
-import { type KubeObject, keyOf, type StoredObject, textAt } from "../kube/objects.ts";
+import { type KubeObject, type StoredObject, textAt } from "../kube/objects.ts";
 import type { Writer } from "../kube/writer.ts";
 import { scheduledLabel } from "../objects/names.ts";
 import { planSwarmCheckpoints, reconcileCheckpoints } from "./reconcile.ts";
@@ -41,8 +41,8 @@ async function runFor(next: StoredObject): Promise<unknown> {
   const all = [checkpoint("by-hand", false, true), checkpoint("by-the-clock", true, true), next];
   const childrenOf: ObjectCache["childrenOf"] = (kind) => (kind === swarmCheckpoints ? all : []);
   const objects: ObjectCache = { get: () => undefined, list: () => [], childrenOf, hasReached: () => true };
-  const order = { swarm, spec, objects, chainId, height: 9, held: "", before: undefined };
-  const planned = planSwarmCheckpoints(order, Date.parse(creationTimestamp) + 1_000);
+  const input = { swarm, spec, objects, chainId, height: 9, held: "", before: undefined };
+  const planned = planSwarmCheckpoints(input, Date.parse(creationTimestamp) + 1_000);
   const configs: KubeObject[] = [];
   const unchanged = { kind: "unchanged", object: swarm } as const;
   const writer: Partial<Writer> = {
@@ -54,10 +54,9 @@ async function runFor(next: StoredObject): Promise<unknown> {
     create: async () => unchanged,
   };
   await reconcileCheckpoints({
-    order,
+    ...input,
     planned,
     platform: clusterPlatform("image", "operators"),
-    key: keyOf(swarm),
     validators: [],
     writer: writer as Writer,
     writes: createExpectations(),

@@ -1,25 +1,17 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { type Issued, issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { openCredentials } from "./credentials.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "credentials-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 const files = { ca: join(directory, "ca.crt"), cert: join(directory, "tls.crt"), key: join(directory, "tls.key") };
-let first: Issued;
-let second: Issued;
-let ca: string;
-
-beforeAll(async () => {
-  const authority = await makeAuthority("CN=authority");
-  ca = authority.cert;
-  [first, second] = await Promise.all([
-    issueCertificate(authority, "CN=first"),
-    issueCertificate(authority, "CN=second"),
-  ]);
-});
+const authority = await makeAuthority("CN=authority");
+const ca = authority.cert;
+const first = await issueCertificate(authority, "CN=first");
+const second = await issueCertificate(authority, "CN=second");
 
 /** Renews the files as a kubelet renews a Secret: a new directory and one rename. */
 function renew({ cert, key }: Issued, generation: number): void {

@@ -10,11 +10,7 @@ export interface CredentialFiles {
 }
 
 /** Contents of these files. */
-export interface CredentialTexts {
-  readonly ca: string;
-  readonly cert: string;
-  readonly key: string;
-}
+export type CredentialTexts = Readonly<Record<keyof CredentialFiles, string>>;
 
 export type OpenedCredentials =
   | { readonly kind: "open"; readonly current: () => CredentialTexts }

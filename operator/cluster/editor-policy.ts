@@ -96,9 +96,7 @@ export function editorPolicy(metadata: ObjectMeta, lists: Allowlists, namespace?
       metadata,
       spec: {
         failurePolicy: "Fail",
-        matchConstraints: {
-          resourceRules: editorRequests,
-        },
+        matchConstraints: { resourceRules: editorRequests },
         variables: [
           ...Object.entries(lists).map(([list, entries]) => ({ name: list, expression: JSON.stringify(entries) })),
           ...allowlistVariables,

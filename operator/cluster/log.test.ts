@@ -21,7 +21,7 @@ const record: Action = {
 };
 
 test("an action is logged as one line with only its reason and result", () => {
-  const said = lines("info", (log) => {
+  const logged = lines("info", (log) => {
     log.action("bank/quickstart", record, { kind: "done" });
     log.action("bank/quickstart", record, { kind: "refused", message: "No." });
     log.action("bank/quickstart", record, { kind: "outdated", message: "Another." });
@@ -34,11 +34,11 @@ test("an action is logged as one line with only its reason and result", () => {
     reason: "KeysReported",
     why: "It has reported its keys.",
   };
-  expect(said).toEqual([
+  expect(logged).toEqual([
     { level: "info", ...line, result: "done" },
     { level: "warn", ...line, result: "refused", problem: "No." },
   ]);
-  expect(JSON.stringify(said)).not.toContain(secret);
+  expect(JSON.stringify(logged)).not.toContain(secret);
 });
 
 test("elections and watch failures are logged; server messages are truncated", () => {

@@ -19,23 +19,17 @@ writeFileSync(
   }),
 );
 
-function settings(args: readonly string[], env: NodeJS.ProcessEnv = {}): OperatorSettings {
-  const parsed = parseOptions(["--kubeconfig", kubeconfig, "--image", "image:1", ...args], env);
+function settings(args: readonly string[]): OperatorSettings {
+  const parsed = parseOptions(["--kubeconfig", kubeconfig, "--image", "image:1", ...args], {});
   if (parsed.kind !== "run") throw new Error(`exit ${parsed.code}`);
   return parsed.settings;
 }
 
 /** Parses arguments that must be refused; returns the text on standard error. */
-function refused(args: readonly string[], env: NodeJS.ProcessEnv = {}): string {
-  const printed: string[] = [];
-  const write = vi.spyOn(process.stderr, "write").mockImplementation((text) => {
-    printed.push(String(text));
-    return true;
-  });
-  const parsed = parseOptions(args, env);
-  write.mockRestore();
-  expect(parsed).toEqual({ kind: "exit", code: exitCodes.usage.code });
-  return printed.join("");
+function refused(args: readonly string[]): string {
+  using write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  expect(parseOptions(args, {})).toEqual({ kind: "exit", code: exitCodes.usage.code });
+  return write.mock.calls.map(([text]) => text).join("");
 }
 
 test("without options: the whole cluster, one address, the lease in the context's namespace", () => {

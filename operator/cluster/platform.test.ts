@@ -26,15 +26,15 @@ const swarm: StoredObject = {
   metadata: { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" },
 };
 
-function spec(): ValidatorSwarmSpec {
-  return { ...readQuickstart().spec, exposure: { ...readQuickstart().spec.exposure, port: p2p } };
-}
+const quickstart = readQuickstart().spec;
+const spec: ValidatorSwarmSpec = { ...quickstart, exposure: { ...quickstart.exposure, port: p2p } };
+const place = { region: "eu-west", zone: undefined, node: undefined };
 
 const configIn = (object: KubeObject) => textAt(object["data"], "config.json");
 
 test("a validator accepts its configuration: TLS for callers, and peers dialled on the spec's port", () => {
   const config = configObject(
-    { swarm, spec: spec(), identity, region: "eu-west", genesis: undefined, others: identities },
+    { swarm, spec, identity, region: "eu-west", genesis: undefined, others: identities },
     platform,
   );
   const parsed = parseConfig(configIn(config));
@@ -53,8 +53,7 @@ test("a validator accepts its configuration: TLS for callers, and peers dialled 
 });
 
 test("its pod has that port and mounts the swarm's certificate, the headless service names it", () => {
-  const place = { region: "eu-west", zone: undefined, node: undefined };
-  const pod = podObject({ swarm, spec: spec(), identity, revision: "r", place }, platform);
+  const pod = podObject({ swarm, spec, identity, revision: "r", place }, platform);
   const [container] = arrayAt(pod["spec"], "containers");
   expect(arrayAt(container, "ports")).toContainEqual({ name: "p2p", containerPort: p2p });
   expect(arrayAt(container, "volumeMounts").map((each) => textAt(each, "name"))).toContain("tls");
@@ -63,7 +62,7 @@ test("its pod has that port and mounts the swarm's certificate, the headless ser
     name: "tls",
     secret: { secretName: "quickstart-tls", items },
   });
-  const service = serviceObject(swarm, spec(), "quickstart-peers", "peers");
+  const service = serviceObject(swarm, spec, "quickstart-peers", "peers");
   expect(arrayAt(service["spec"], "ports")).toContainEqual({ name: "p2p", port: p2p, targetPort: "p2p" });
 });
 
@@ -72,18 +71,17 @@ test("its pod asks for a zone where nodes have zones, and for none on a cluster 
   const zone = "topology.kubernetes.io/zone";
   for (const labels of [{ [region]: "eu-west", [zone]: "eu-west-1" }, { [region]: "eu-west" }]) {
     const metadata = { name: "n", uid: "n", resourceVersion: "1", labels };
-    const node = readNode({ apiVersion: "v1", kind: "Node", metadata }, spec());
+    const node = readNode({ apiVersion: "v1", kind: "Node", metadata }, spec);
     const place = { region: "eu-west", zone: node.zone, node: node.name };
-    const pod = podObject({ swarm, spec: spec(), identity, revision: "r", place }, platform);
+    const pod = podObject({ swarm, spec, identity, revision: "r", place }, platform);
     expect(pod["spec"]).toMatchObject({ nodeSelector: labels });
     expect(Object.keys(Object(pod["spec"]).nodeSelector)).toEqual(Object.keys(labels));
   }
 });
 
 test("its pod traces where the spec says, and nowhere without an endpoint", () => {
-  const place = { region: "eu-west", zone: undefined, node: undefined };
   const variables = (tracing: ValidatorSwarmSpec["monitoring"]["tracing"]) => {
-    const traced = { ...spec(), monitoring: { ...spec().monitoring, tracing } };
+    const traced = { ...spec, monitoring: { ...spec.monitoring, tracing } };
     const pod = podObject({ swarm, spec: traced, identity, revision: "r", place }, platform);
     const [container] = arrayAt(pod["spec"], "containers");
     return arrayAt(container, "env").filter((each) => textAt(each, "name").startsWith("OTEL_"));
@@ -97,8 +95,7 @@ test("its pod traces where the spec says, and nowhere without an endpoint", () =
 
 test("a variable in the spec overrides the operator's instead of duplicating it", () => {
   const own = { name: "MALLOC_ARENA_MAX", value: "4" };
-  const changed = { ...spec(), podTemplate: { ...spec().podTemplate, env: [own] } };
-  const place = { region: "eu-west", zone: undefined, node: undefined };
+  const changed = { ...spec, podTemplate: { ...spec.podTemplate, env: [own] } };
   const pod = podObject({ swarm, spec: changed, identity, revision: "r", place }, platform);
   const [container] = arrayAt(pod["spec"], "containers");
   expect(arrayAt(container, "env").filter((each) => textAt(each, "name") === own.name)).toEqual([own]);
@@ -116,7 +113,7 @@ function gatewaysOf(desired: ValidatorSwarmSpec, overrides?: Pick<GatewayInput, 
 }
 
 test("a gateway accepts its configuration, with certificates for clients and validators", () => {
-  const { config, template } = gatewaysOf(spec());
+  const { config, template } = gatewaysOf(spec);
   const parsed = parseGatewayConfig(config);
   if (parsed.kind !== "ok") throw new Error(parsed.message);
   expect(parsed.config.listen).toMatchObject({ port: 8_443, tls: { requireClientCertificate: true } });
@@ -129,7 +126,7 @@ test("a gateway accepts its configuration, with certificates for clients and val
     identities.map(({ name }) => `https://${name}.quickstart-peers.bank.svc:7101`),
   );
   const shown = { secretName: "shown", clientCaSecretName: "clients" };
-  const other = gatewaysOf({ ...spec(), gateway: { ...spec().gateway, tls: shown } });
+  const other = gatewaysOf({ ...spec, gateway: { ...spec.gateway, tls: shown } });
   expect(parseGatewayConfig(other.config)).toMatchObject({
     config: { listen: { tls: { cert: "var/lib/swarm/server-tls/tls.crt", ca: "var/lib/swarm/client-ca/ca.crt" } } },
   });
@@ -139,7 +136,7 @@ test("a gateway accepts its configuration, with certificates for clients and val
 test("a gateway is configured with the seats' powers where they differ", () => {
   const powers = (given: readonly number[]) => {
     const validators = given.map((power, i) => ({ name: `seat-${i}-g1`, seat: `seat-${i}`, power }));
-    const { config } = gatewaysOf(spec(), { validators });
+    const { config } = gatewaysOf(spec, { validators });
     const parsed = parseGatewayConfig(config);
     if (parsed.kind !== "ok") throw new Error(parsed.message);
     return parsed.config.validators.map(({ power }) => power);
@@ -151,18 +148,18 @@ test("a gateway is configured with the seats' powers where they differ", () => {
 });
 
 test("a gateway is configured with the retention of previous chains", () => {
-  const { gateway } = spec();
+  const { gateway } = spec;
   const storage = { ...gateway.storage, earlierChainDays: 3_650 };
-  const { config, template } = gatewaysOf({ ...spec(), gateway: { ...gateway, storage } });
+  const { config, template } = gatewaysOf({ ...spec, gateway: { ...gateway, storage } });
   expect(parseGatewayConfig(config)).toMatchObject({ config: { earlierChainDays: 3_650 } });
   // Another template restarts the gateways, which read the field only at their start.
-  expect(template).not.toEqual(gatewaysOf(spec()).template);
+  expect(template).not.toEqual(gatewaysOf(spec).template);
 });
 
 test("a gateway's feeds fit its volume, also twice after a restoration", () => {
-  const { gateway, genesis } = spec();
+  const { gateway, genesis } = spec;
   const bytes = (size: string) =>
-    gatewaysOf({ ...spec(), gateway: { ...gateway, storage: { size } } }).config.limits.feedBytes;
+    gatewaysOf({ ...spec, gateway: { ...gateway, storage: { size } } }).config.limits.feedBytes;
   const feeds = 2 * genesis.institutions.length;
   expect(2 * feeds * bytes("20Gi")).toBeLessThan(20 * 2 ** 30 * 0.7);
   expect(bytes("1Ti")).toBe(8 * 2 ** 30);
@@ -170,7 +167,7 @@ test("a gateway's feeds fit its volume, also twice after a restoration", () => {
 
 test("a gateway gets the residency zone that the spec gives a bank of genesis later, and starts again for it", () => {
   const made = (zone?: string) =>
-    gatewaysOf({ ...spec(), gateway: { ...spec().gateway, institutions: [{ bic: "QSWADEFFXXX", zone }] } });
+    gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions: [{ bic: "QSWADEFFXXX", zone }] } });
   expect(made("EU").config.institutions[0]).toMatchObject({ bic: "QSWADEFFXXX", zone: "EU" });
   expect(made().config.institutions[0].zone).toBeUndefined();
   expect(made("EU").template).not.toEqual(made().template);

@@ -1,17 +1,14 @@
 /** User commands and their authors, from the swarm's API object to the validators' audit trails. */
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { createSwarmFixture, type SwarmFixture } from "../apply/testing/swarm-fixture.ts";
+import { afterAll, expect, test } from "vitest";
+import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
 import { configMaps, validatorSwarms } from "../kube/kinds.ts";
 import { keyOf, readObject, type StoredObject } from "../kube/objects.ts";
 import { orderedByAnnotation, rolloutAnnotation } from "../objects/names.ts";
 import type { AuditedCommand } from "../observe/reports/connection.ts";
 import { auditUserCommands } from "./audit-commands.ts";
 
-let stored: SwarmFixture;
-beforeAll(async () => {
-  stored = await createSwarmFixture("quickstart", configMaps);
-});
-afterAll(() => stored.fixture[Symbol.asyncDispose]());
+const { fixture, objects, writer } = await createSwarmFixture("quickstart", configMaps);
+afterAll(() => fixture[Symbol.asyncDispose]());
 
 const path = { resource: "validatorswarm.io/v1alpha1/validatorswarms", namespace: "bank", name: "quickstart" };
 
@@ -19,7 +16,6 @@ const path = { resource: "validatorswarm.io/v1alpha1/validatorswarms", namespace
  * Reconciles the swarm; `answers` decides whether a validator accepts the command. Returns what validators recorded.
  */
 async function reconcileOnce(localUser?: string, answers: (order: AuditedCommand) => boolean = () => true) {
-  const { fixture, objects, writer } = stored;
   const object = readObject(validatorSwarms, fixture.server.objects.get(path).body) as StoredObject;
   const recorded: AuditedCommand[] = [];
   await auditUserCommands({
@@ -41,15 +37,11 @@ async function reconcileOnce(localUser?: string, answers: (order: AuditedCommand
 }
 
 const merge = (patch: object) =>
-  stored.fixture.server.objects.merge(path, JSON.parse(JSON.stringify(patch)), "kubectl");
+  fixture.server.objects.merge(path, JSON.parse(JSON.stringify(patch)), "kubectl");
 
 test("every command is recorded once, as soon as a validator responds, and again only when reissued", async () => {
-  const { server } = stored.fixture;
-  server.objects.create(
-    path,
-    { metadata: { name: "quickstart", namespace: "bank" }, spec: { replicas: 4 } },
-    "kubectl",
-  );
+  const metadata = { name: "quickstart", namespace: "bank" };
+  fixture.server.objects.create(path, { metadata, spec: { replicas: 4 } }, "kubectl");
   expect(await reconcileOnce("ann", () => false)).toEqual([]);
   expect(await reconcileOnce("ann")).toEqual([{ order: "spec 1: replicas 4", by: "ann", source: "local user" }]);
   expect(await reconcileOnce("ann")).toEqual([]);
@@ -63,13 +55,13 @@ test("a name that a client could have forged is not trusted", async () => {
   // This server has no admission policy.
   merge({ spec: { replicas: 4 }, metadata: { annotations: { [orderedByAnnotation]: "spec 3 ann" } } });
   expect(await reconcileOnce()).toEqual([{ order: "spec 3: replicas 4", by: "", source: "not known" }]);
-  const { body } = stored.fixture.server.objects.get(path);
+  const { body } = fixture.server.objects.get(path);
   expect(JSON.stringify(body)).toContain("spec 3 ann");
 });
 
 test("a deletion is recorded too, though only the devnet's local user can be named", async () => {
   merge({ metadata: { finalizers: ["validatorswarm.io/swarm"] } });
-  stored.fixture.server.objects.remove(path, {});
+  fixture.server.objects.remove(path, {});
   const order = "delete the swarm";
   expect(await reconcileOnce(undefined, () => false)).toEqual([]);
   expect(await reconcileOnce()).toEqual([{ order, by: "", source: "not known" }]);

@@ -1,6 +1,7 @@
 /** State of one reconcile of one swarm, shared by its steps. */
 
 import type { Expectations } from "../apply/expectations.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { Keys } from "../apply/keys.ts";
 import type { ActionResult } from "../apply/perform-action.ts";
 import type { Refusals } from "../apply/refusals.ts";
@@ -38,6 +39,10 @@ export interface ReconcileContext {
   readonly refusals: Refusals;
   readonly statusWriter: StatusWriter;
   readonly onProblem: (swarm: ObjectKey, problem: Finding) => void;
+}
+
+export function applyContextOf({ options, run, object, writes }: ReconcileContext, spec: ValidatorSwarmSpec) {
+  return { swarm: object, spec, platform: options.platform, objects: run.objects, writer: run.writer, writes };
 }
 
 /** Maps a failure to a retry. */

@@ -8,7 +8,7 @@ import { updateRunningPods } from "../apply/running-pods.ts";
 import { expandVolumes } from "../apply/volumes.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
-import type { ReconcileContext } from "./context.ts";
+import { type ReconcileContext, applyContextOf } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import type { RefusalCollector, StatusUpdate } from "./update-status.ts";
 
@@ -18,38 +18,31 @@ export async function ensureResources(
   { status }: StatusUpdate,
   refused: RefusalCollector,
 ): Promise<EnsureResult> {
-  const { options, run, object, writes } = context;
-  const { key, objects, writer, events } = run;
-  const { platform } = options;
+  const { snapshot, genesis, claims, chainId, checkpoints } = observed;
   const { spec } = observed.swarm;
-  const revisions = { swarm: object, spec, objects, writer, writes };
+  const shared = applyContextOf(context, spec);
   const { voting, reachable } = identitiesOf(status);
   // Until reports have shown the newest epoch, seats seem to have their former holders.
   const isCurrent = status.epoch >= (status.operatorState?.epoch ?? 0);
   const gateways =
     isCurrent || spec.hibernate
-      ? await ensureGateways({ ...revisions, validators: reachable, revisions: observed.planned.gateways, platform })
+      ? await ensureGateways({ ...shared, validators: reachable, revisions: observed.planned.gateways })
       : ensured;
-  const exposed = isCurrent ? await ensureSeatServices({ ...revisions, seats: status.seats, platform }) : ensured;
-  const running = await updateRunningPods({
-    ...revisions,
-    snapshot: observed.snapshot,
-    genesis: observed.genesis,
-    platform,
-  });
-  const volumes = await expandVolumes({ claims: observed.claims, spec, key, writer, writes });
-  const order = { order: observed.checkpointsInput, planned: observed.checkpoints, validators: voting };
-  const checkpointed = await reconcileCheckpoints({ ...order, platform, key, writer, writes, events });
-  const restored = await reconcileRestore({ order: observed.restoreInput, platform, key, writer, writes });
+  const exposed = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
+  const running = await updateRunningPods({ ...shared, snapshot, genesis });
+  const volumes = await expandVolumes({ ...shared, claims });
+  const runs = { chainId, planned: checkpoints, validators: voting, events: context.run.events };
+  const checkpointed = await reconcileCheckpoints({ ...shared, ...runs });
+  const restored = await reconcileRestore({ ...shared, ...observed.restoreInput });
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
   refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");
   refused.addResult(restored, "RestoreRefused", "ReconcileRestore");
   refused.addResult(checkpointed, "CheckpointsRefused", "ReconcileCheckpoints");
   refused.addResult(volumes, "VolumesRefused", "ExpandVolumes");
-  const forgotten = await pruneRevisions(revisions, [observed.status, status]);
+  const pruned = await pruneRevisions(shared, [observed.status, status]);
   return (
-    [gateways, exposed, running, checkpointed, restored, forgotten].find(({ kind }) => kind === "failed") ?? volumes
+    [gateways, exposed, running, checkpointed, restored, pruned].find(({ kind }) => kind === "failed") ?? volumes
   );
 }
 

@@ -9,7 +9,7 @@ import { delegateKey } from "../objects/names.ts";
 import { resubmitIntervalMs } from "../observe/governance-relay.ts";
 import { describeAction } from "../plan/explain.ts";
 import { auditUserCommands } from "./audit-commands.ts";
-import { type ReconcileContext, retryAfter } from "./context.ts";
+import { type ReconcileContext, retryAfter, applyContextOf } from "./context.ts";
 import { ensureResources } from "./ensure-resources.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import type { Prerequisites } from "./prerequisites.ts";
@@ -26,38 +26,45 @@ export async function executePlan(
   prepared: Prerequisites,
   updated: StatusUpdate,
 ): Promise<RunResult> {
-  const { options, run, object, writes } = context;
-  const { objects, writer } = run;
   const refused = createRefusalCollector(context, observed, updated);
   for (const { reason, message } of prepared.missing)
     refused.addResult({ kind: "refused", message }, reason, "Prepare");
   // Without its record no pod of the revision can be made.
   if (prepared.recorded.kind === "refused") {
     const finding = { reason: "RevisionNotRecorded", message: prepared.recorded.message };
-    context.onProblem(run.key, finding);
+    context.onProblem(context.run.key, finding);
     refused.add(finding);
     await refused.flush();
     return { kind: "retry" };
   }
   const { deleting } = observed.snapshot.swarm;
   const isIdle = deleting || observed.desired.paused;
-  const { spec } = observed.swarm;
-  const policy = { swarm: object, spec, objects, writer, writes, platform: options.platform };
-  const guarded = isIdle ? ensured : await ensureNetworkPolicy(policy);
+  const shared = applyContextOf(context, observed.swarm.spec);
+  const guarded = isIdle ? ensured : await ensureNetworkPolicy(shared);
   if (guarded.kind === "failed") return retryAfter(guarded);
   refused.addResult(guarded, "ExposureRefused", "EnsureExposure");
   // A deletion is audited before it stops the validators, which cannot record it afterwards.
   const canAudit = !deleting || observed.snapshot.pods.some((pod) => !pod.deleting);
   if (observed.genesis && canAudit) await auditUserCommands(context);
-  const volumes = { claims: observed.claims, spec, key: run.key, writer, writes };
-  const left = deleting ? await applyGatewayRetainPolicy(volumes) : ensured;
-  if (left.kind !== "ensured") {
-    refused.addResult(left, "VolumesRefused", "ApplyRetainPolicy");
+  const retained = deleting ? await applyGatewayRetainPolicy({ ...shared, claims: observed.claims }) : ensured;
+  if (retained.kind !== "ensured") {
+    refused.addResult(retained, "VolumesRefused", "ApplyRetainPolicy");
     await refused.flush();
-    return retryAfter(left);
+    return retryAfter(retained);
   }
   const rest = observed.genesis && !isIdle ? await ensureResources(context, observed, updated, refused) : ensured;
-  const performContext = createPerformContext(context, observed, prepared, updated);
+  const { keys, validators, clock } = context.options;
+  const performContext: PerformContext = {
+    ...shared,
+    swarm: updated.object,
+    snapshot: observed.snapshot,
+    genesis: observed.genesis,
+    validators,
+    operatorKey: prepared.operatorKey,
+    institutionKeys: () => keys.institutions(context.object, institutionsWithoutKeys(shared.spec)),
+    recovery: (secret) => keys.recovery(context.object, secret),
+    now: () => clock.wall(),
+  };
   const stopped = await performAll(context, observed, performContext, refused);
   if (stopped) return stopped;
   await refused.flush();
@@ -88,31 +95,6 @@ async function performAll(
     return retryAfter(result);
   }
   return undefined;
-}
-
-function createPerformContext(
-  { options, run, object, writes }: ReconcileContext,
-  observed: ObservedState,
-  prepared: Prerequisites,
-  updated: StatusUpdate,
-): PerformContext {
-  const { keys, validators, platform, clock } = options;
-  const { spec } = observed.swarm;
-  return {
-    swarm: updated.object,
-    spec,
-    snapshot: observed.snapshot,
-    genesis: observed.genesis,
-    objects: run.objects,
-    writer: run.writer,
-    writes,
-    validators,
-    platform,
-    operatorKey: prepared.operatorKey,
-    institutionKeys: () => keys.institutions(object, institutionsWithoutKeys(spec)),
-    recovery: (secret) => keys.recovery(object, secret),
-    now: () => clock.wall(),
-  };
 }
 
 /** BICs of the institutions whose keys the spec leaves out, and `delegateKey` for their delegate. */

@@ -1,7 +1,7 @@
 /** Observes and plans; nothing is written yet. */
 import type { Problem } from "../api/validation-errors.ts";
 import type { Finding } from "../apply/status-writer.ts";
-import { type CheckpointsInput, type PlannedCheckpoints, planSwarmCheckpoints } from "../checkpoints/reconcile.ts";
+import { type PlannedCheckpoints, planSwarmCheckpoints } from "../checkpoints/reconcile.ts";
 import type { RestoreInput } from "../checkpoints/restore.ts";
 import { chainIdOf } from "../genesis-document.ts";
 import { type Observed, observeSwarm } from "../observe/observe.ts";
@@ -15,7 +15,6 @@ export interface ObservedState extends Observed {
   /** "" before genesis. */
   readonly chainId: string;
   readonly planned: Plan;
-  readonly checkpointsInput: CheckpointsInput;
   readonly checkpoints: PlannedCheckpoints;
   readonly restoreInput: RestoreInput;
 }
@@ -34,23 +33,16 @@ export function observeAndPlan(
   const { desired, swarm, genesis, status: before } = observed;
   const { spec } = swarm;
   const chainId = genesis ? before?.chainId || chainIdOf(genesis) : "";
-  const checkpointsInput = {
-    swarm: object,
-    spec,
-    objects,
-    chainId,
-    height: Math.max(0, ...reports.flatMap(({ height }) => (height.kind === "verified" ? [height.value] : []))),
-    held: whyHeld(desired, observed.snapshot, genesis !== undefined),
-    before,
-  };
-  const checkpoints = planSwarmCheckpoints(checkpointsInput, now);
+  const height = Math.max(0, ...reports.flatMap(({ height }) => (height.kind === "verified" ? [height.value] : [])));
+  const held = whyHeld(desired, observed.snapshot, genesis !== undefined);
+  const checkpoints = planSwarmCheckpoints({ swarm: object, spec, objects, chainId, height, held, before }, now);
   const snapshot = { ...observed.snapshot, checkpoints: spec.checkpoints && checkpoints.plan.standing };
   const waiting = snapshot.reports.flatMap(({ identity, role }) =>
     role === "waiting" ? snapshot.pods.filter(({ name }) => name === identity) : [],
   );
   const restoreInput = { swarm: object, spec, objects, genesis, waiting, now };
   const planned = plan(desired, snapshot, now);
-  return { ...observed, kind: "seen", snapshot, chainId, planned, checkpointsInput, checkpoints, restoreInput };
+  return { ...observed, kind: "seen", snapshot, chainId, planned, checkpoints, restoreInput };
 }
 
 function invalidSpecFinding(problems: readonly Problem[]): Finding {

@@ -1,6 +1,5 @@
 /** The prerequisites of a reconcile's writes, over a real HTTP API. */
 import { afterAll, expect, test } from "vitest";
-import { createExpectations } from "../apply/expectations.ts";
 import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { keyOf } from "../kube/objects.ts";
@@ -8,7 +7,7 @@ import type { ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { ensurePrerequisites, type OperatorKeys } from "./prerequisites.ts";
 
-const { fixture, swarm, spec, writer, objects } = await createSwarmFixture("quickstart", configMaps);
+const { fixture, swarm, spec, writer, objects, writes } = await createSwarmFixture("quickstart", configMaps);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
 /**
@@ -19,7 +18,7 @@ function prepared(genesis: Uint8Array | undefined, error = "") {
   const context = {
     object: swarm,
     run: { key: keyOf(swarm), objects, writer },
-    writes: createExpectations(),
+    writes,
     onProblem: () => {},
     statusWriter: { report: async () => ({ kind: "done", object: swarm }) },
     options: {

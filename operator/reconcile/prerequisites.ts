@@ -8,7 +8,7 @@ import type { ObjectKey, StoredObject } from "../kube/objects.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { SampleWatch } from "../observe/validators.ts";
 import type { SamplingRequest } from "../plan/canary.ts";
-import { type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
+import { type ReconcileContext, reportBlocked, retryAfter, applyContextOf } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 
 /** Delay before a missing Secret is read again; Secrets are not watched. */
@@ -50,8 +50,8 @@ export async function ensurePrerequisites(
   observed: ObservedState,
   keys: OperatorKeys,
 ): Promise<Prerequisites | RunResult> {
-  const { options, run, object, writes } = context;
-  const { key, objects, writer } = run;
+  const { options, run, object } = context;
+  const { key, writer } = run;
   const { spec } = observed.swarm;
   const { deleting } = observed.snapshot.swarm;
   const signs = observed.planned.actions.some(({ kind }) => kind === "write-genesis" || kind === "submit-governance");
@@ -67,9 +67,9 @@ export async function ensurePrerequisites(
   // A running swarm has certificates that serve until they expire, and its pods come back without a signature.
   if (missing[0] && !observed.genesis) return awaitSecret(context, missing[0]);
   if (operatorKey.kind === "ok") subscribe(context, observed, operatorKey);
-  const silence = deleting ? undefined : diagnoseUnreachable(context, observed);
-  if (silence) missing.push(silence);
-  const recorded = deleting ? ensured : await recordRevision({ swarm: object, spec, objects, writer, writes });
+  const unreachable = deleting ? undefined : diagnoseUnreachable(context, observed);
+  if (unreachable) missing.push(unreachable);
+  const recorded = deleting ? ensured : await recordRevision(applyContextOf(context, spec));
   if (recorded.kind === "failed") return retryAfter(recorded);
   return { kind: "prepared", operatorKey, missing, recorded };
 }

@@ -7,7 +7,7 @@ import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { restoreFinding } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { type StoredObject, objectKey } from "../kube/objects.ts";
+import { type StoredObject, keyOf } from "../kube/objects.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { explanationObject } from "../objects/state-config-maps.ts";
@@ -55,8 +55,7 @@ async function writeExplanation(
   refused: readonly Finding[],
 ): Promise<void> {
   const explanation = explanationObject(object, explanationWithRefusals(explanationOf(planned), refused));
-  const { name, namespace } = explanation.metadata;
-  const known = run.objects.get(configMaps, objectKey(namespace, name));
+  const known = run.objects.get(configMaps, keyOf(explanation));
   if (!known || !contains(known, explanation)) await run.writer.apply(configMaps, explanation, { force: true });
 }
 

@@ -9,12 +9,8 @@ import { deployments, persistentVolumeClaims, pods, statefulSets } from "../kube
 import { startListWatch } from "../kube/list-watch.ts";
 import { arrayAt, type Kind, numberAt, pathOf, type StoredObject, textAt } from "../kube/objects.ts";
 
-export interface ModelKubelet {
-  readonly done: Promise<void>;
-}
-
 /** Acts for every node of the cluster until the signal is aborted. */
-export function startModelKubelet(api: ApiClient, signal: AbortSignal): ModelKubelet {
+export function startModelKubelet(api: ApiClient, signal: AbortSignal): { readonly done: Promise<void> } {
   const watch = (kind: Kind, act: (object: StoredObject) => void) =>
     startListWatch({
       api,
@@ -49,26 +45,9 @@ export function startModelKubelet(api: ApiClient, signal: AbortSignal): ModelKub
     const ready = phase === "Running";
     const waiting = isMissing ? { waiting: { reason: "ImagePullBackOff" } } : { running: {} };
     const state = deleting ? { terminated: { exitCode: 0 } } : waiting;
-    patch(
-      pods,
-      object,
-      {
-        status: {
-          phase,
-          podIP: "127.0.0.1",
-          conditions: [{ type: "Ready", status: ready ? "True" : "False" }],
-          containerStatuses: names.map((name) => ({
-            name,
-            ready,
-            restartCount: 0,
-            image: "",
-            imageID: "",
-            state,
-          })),
-        },
-      },
-      "status",
-    );
+    const conditions = [{ type: "Ready", status: ready ? "True" : "False" }];
+    const containerStatuses = names.map((name) => ({ name, ready, restartCount: 0, image: "", imageID: "", state }));
+    patch(pods, object, { status: { phase, podIP: "127.0.0.1", conditions, containerStatuses } }, "status");
   };
   const claim = (object: StoredObject) => {
     if (textAt(object["status"], "phase") === "")

@@ -15,8 +15,6 @@ export interface ModelValidators extends Validators {
   readonly set: (swarm: ObjectKey) => ValidatorSet | undefined;
   /** Makes an identity follow without voting from now on. */
   readonly silence: (swarm: ObjectKey, identity: string) => void;
-  /** Every transaction submitted so far. */
-  readonly submitted: readonly Transaction[];
 }
 
 interface ModelSwarm {
@@ -51,7 +49,6 @@ const stubs: Pick<Validators, "govern" | "noteOrder" | "lastError"> = {
 export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelValidators {
   const swarms = new Map<ObjectKey, ModelSwarm>();
   const keys = new Map<string, PublicKeys>();
-  const submitted: Transaction[] = [];
   const swarmAt = (key: ObjectKey) => {
     const known = swarms.get(key) ?? { targets: [], started: new Set(), silent: new Set(), set: undefined, height: 0 };
     swarms.set(key, known);
@@ -64,7 +61,6 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
   };
 
   return {
-    submitted,
     set: (key) => swarms.get(key)?.set,
     silence(key, identity) {
       swarmAt(key).silent.add(identity);
@@ -121,7 +117,6 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
     },
     async submit(key, transaction) {
       const swarm = swarmAt(key);
-      submitted.push(transaction);
       if (!swarm.set || transaction.epoch !== swarm.set.epoch) return { kind: "refused", reason: "of another epoch" };
       swarm.set = applyTransaction(swarm.set, transaction);
       swarm.height += 100;
@@ -141,15 +136,9 @@ interface Document {
 function genesisSet({ members, parameters, requiredRegions = {}, protocolVersion = 1 }: Document): ValidatorSet {
   return {
     epoch: 0,
-    members: members.map(({ id, power, region, zones, blsKey, peerKey }) => ({
-      id,
-      power,
-      region,
-      zones,
-      blsKey,
-      peerKey,
-      managed: true,
-    })),
+    members: members.map(({ id, power, region, zones, blsKey, peerKey }) => {
+      return { id, power, region, zones, blsKey, peerKey, managed: true };
+    }),
     learners: [],
     parameters,
     requiredRegions,

@@ -60,11 +60,9 @@ function packagePart(folder: string): Part {
 function withoutCode(file: string, text: string): string {
   if (!file.endsWith(".js")) return text;
   const lines = text.split("\n");
+  const end = lines.findIndex((line) => !line.startsWith("//"));
   return lines
-    .slice(
-      0,
-      lines.findIndex((line) => !line.startsWith("//")),
-    )
+    .slice(0, end)
     .map((line) => line.slice(3))
     .join("\n");
 }

@@ -80,7 +80,7 @@ export const chartValues = z.strictObject({
   podAnnotations: stringMap(),
   serviceAccount: z.strictObject({ annotations: stringMap() }).prefault({}),
   resources: anyObject().default(operatorResources),
-  nodeSelector: z.record(z.string(), z.string()).default({}),
+  nodeSelector: stringMap(),
   tolerations: z.array(anyObject()).default([]),
   affinity: anyObject().default({}),
   priorityClassName: z.string().default(""),

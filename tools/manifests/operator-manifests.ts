@@ -117,10 +117,7 @@ function workloadObjects(namespace: string, args: readonly string[]): readonly o
   const probe = (path: string) => ({ httpGet: { path, port: "health" }, periodSeconds: 5, timeoutSeconds: 2 });
   const metadata = { name, namespace, labels };
   return [
-    buildManifest("PodDisruptionBudget", {
-      metadata,
-      spec: { minAvailable: 1, selector: { matchLabels: labels } },
-    }),
+    buildManifest("PodDisruptionBudget", { metadata, spec: { minAvailable: 1, selector: { matchLabels: labels } } }),
     buildManifest("NetworkPolicy", {
       metadata,
       spec: {

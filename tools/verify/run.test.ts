@@ -34,11 +34,11 @@ test("stopping a suite kills every process that it started", async () => {
   const child = `require("node:child_process").spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"])`;
   const program = `console.log(${child}.pid); setInterval(() => {}, 1000)`;
   let pid = 0;
-  const heard = (line: string) => {
+  const onLine = (line: string) => {
     pid = Number(line);
     stop.abort();
   };
-  expect((await run(program, heard, stop.signal)).passed).toBe(false);
+  expect((await run(program, onLine, stop.signal)).passed).toBe(false);
   await expect.poll(() => isAlive(pid)).toBe(false);
 });
 

@@ -1,14 +1,12 @@
 /** One run for a SwarmCheckpoint: writes a checkpoint, restores it as a check, and removes old ones. */
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { sleep } from "../../lib/async/sleep.ts";
 import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
-import { StorageFaultError } from "../storage/fault.ts";
 import type { CheckpointConfig } from "./config.ts";
 import type { ObjectStore } from "./object-store.ts";
-import { rehearseRestore, withOpenVolume } from "./restore-rehearsal.ts";
+import { withScratchVolume, rehearseRestore } from "./restore-rehearsal.ts";
 import { pruneCheckpoints, recordVerification } from "./retention.ts";
 import { archiveTrails } from "./trail-archive.ts";
 import type { Source, TrailSource } from "./validator-source.ts";
@@ -39,10 +37,10 @@ export async function runBackup(options: RunOptions): Promise<RunOutcome> {
   const { config, now, onStep = () => {} } = options;
   const result = await writeFromAny(options).catch(async (error: unknown) => {
     // The store may be full; pruning may free space for the next run.
-    if (error instanceof StoreError) await catchStoreError(runPruning(options));
+    if (error instanceof StoreError) await catchStoreError(pruneIfConfigured(options));
     throw error;
   });
-  if (result.kind === "failed") return { failure: toOutcomeFailure(result) };
+  if (result.kind === "failed") return toFailedOutcome(result);
   const { manifest, key, digest, chunks, bytes } = result;
   const { chainId, height, epoch, stateRoot } = manifest;
   const described = { chainId, height, epoch, stateRoot, manifest: key, manifestDigest: digest, chunks, bytes };
@@ -54,7 +52,7 @@ export async function runBackup(options: RunOptions): Promise<RunOutcome> {
   onStep({ written, ...verified, failure: killed("stored the audit trails") });
   const archived = await catchStoreError(runTrailArchival(options));
   onStep({ written, ...verified, failure: killed("removed old checkpoints"), ...archived });
-  const removed = await catchStoreError(runPruning(options));
+  const removed = await catchStoreError(pruneIfConfigured(options));
   // A rejected audit trail takes precedence over a pruning failure.
   return { written, ...verified, ...removed, ...archived };
 }
@@ -87,7 +85,7 @@ async function writeFromAny(options: RunOptions): Promise<WrittenCheckpoint | Fa
         transferDeadline.extend();
         options.onProgress(progress);
       };
-      const attempt = await withScratchVolume(config, "write", (volume) =>
+      const attempt = await withScratchVolume(join(config.scratch, "write"), (volume) =>
         writeCheckpoint({ ...options, ...config, source, volume, signal, onProgress }),
       );
       if (attempt.kind === "written") return attempt;
@@ -103,15 +101,20 @@ async function writeFromAny(options: RunOptions): Promise<WrittenCheckpoint | Fa
 /** Stores the parts of the validators' audit trails that the store lacks. */
 export async function runTrailArchival(options: RunOptions): Promise<Pick<RunOutcome, "archived">> {
   // The next run resumes where this one ends.
-  return {
-    archived: await archiveTrails({ ...options, chainId: options.config.chainId, signal: createRunDeadline(options) }),
-  };
+  const signal = createRunDeadline(options);
+  return { archived: await archiveTrails({ ...options, chainId: options.config.chainId, signal }) };
 }
 
-async function runPruning({ config, store, now }: RunOptions): Promise<Pick<RunOutcome, "pruned" | "failure">> {
-  if (config.retention === 0 && config.drop.length === 0) return {};
-  const done = await pruneCheckpoints(store, pruneOptions(config, now()));
-  if (done.kind === "failed") return { failure: toOutcomeFailure(done) };
+async function pruneIfConfigured(options: RunOptions): Promise<RunOutcome> {
+  const { retention, drop } = options.config;
+  return retention === 0 && drop.length === 0 ? {} : runPruning(options);
+}
+
+export async function runPruning({ config, store, now }: RunOptions): Promise<RunOutcome> {
+  const { chainId, retention, onDemand, drop } = config;
+  const keep = retention === 0 ? Number.POSITIVE_INFINITY : retention;
+  const done = await pruneCheckpoints(store, { chainId, keep, onDemand, drop, now: now() });
+  if (done.kind === "failed") return toFailedOutcome(done);
   const { kind: _, ...counts } = done;
   return { pruned: counts };
 }
@@ -123,36 +126,10 @@ export async function runVerification(
   digest: string | undefined,
 ): Promise<Pick<RunOutcome, "verification" | "failure">> {
   const opened = await openManifest(store, key, { chainId: config.chainId, height: config.notBelow, digest });
-  if (opened.kind === "failed") return { failure: toOutcomeFailure(opened) };
+  if (opened.kind === "failed") return toFailedOutcome(opened);
   const rehearsed = await rehearseRestore({ store, opened, scratch: join(config.scratch, "restore"), onProgress });
-  if (rehearsed.kind === "failed") return { failure: toOutcomeFailure(rehearsed) };
+  if (rehearsed.kind === "failed") return toFailedOutcome(rehearsed);
   return { verification: await recordVerification(store, opened.manifest, opened.digest, rehearsed, now()) };
 }
 
-export const pruneOptions = ({ chainId, retention, onDemand, drop }: CheckpointConfig, now: number) => ({
-  chainId,
-  keep: retention === 0 ? Number.POSITIVE_INFINITY : retention,
-  onDemand,
-  drop,
-  now,
-});
-
-const toOutcomeFailure = ({ reason, message }: Failure) => ({ reason, message });
-
-/** Runs the work on an empty scratch volume and removes it afterwards. Errors of the disk are part of the outcome. */
-export async function withScratchVolume<T>(
-  { scratch }: Pick<CheckpointConfig, "scratch">,
-  name: string,
-  work: Parameters<typeof withOpenVolume<T>>[1],
-): Promise<T | Failure> {
-  const folder = join(scratch, name);
-  await rm(folder, { recursive: true, force: true });
-  try {
-    return await withOpenVolume(folder, work);
-  } catch (error) {
-    if (!(error instanceof StorageFaultError)) throw error;
-    return failed("ScratchFailed", `the scratch volume: ${error.message}`);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
-}
+export const toFailedOutcome = ({ reason, message }: Failure) => ({ failure: { reason, message } });

@@ -3,11 +3,13 @@ import { readFileSync } from "node:fs";
 import { z } from "zod";
 
 const path = z.string().min(1).max(4_096);
+const hash = z.string().regex(/^[0-9a-f]{64}$/);
+const manifestKey = z.string().min(1).max(1_024);
 const count = z.int().min(0).max(Number.MAX_SAFE_INTEGER);
 
 const schema = z.strictObject({
   /** Hexadecimal. */
-  chainId: z.string().regex(/^[0-9a-f]{64}$/),
+  chainId: hash,
   /** Validators to ask. Each identity on a seat has an audit trail of its own. */
   validators: z
     .array(z.strictObject({ identity: z.string().min(1).max(253), url: z.url({ protocol: /^https?$/ }) }))
@@ -52,18 +54,15 @@ const schema = z.strictObject({
   /** Number of newest checkpoints that are kept when others are removed; 0: none is removed. */
   retention: z.int().min(0).max(10_001).default(0),
   /** Keys of on-demand checkpoints' manifests: kept whatever their age, and not counted towards `retention`. */
-  onDemand: z.array(z.string().min(1).max(1_024)).max(10_000).default([]),
+  onDemand: z.array(manifestKey).max(10_000).default([]),
   /** Keys of manifests to remove, whatever their age. */
-  drop: z.array(z.string().min(1).max(1_024)).max(10_000).default([]),
+  drop: z.array(manifestKey).max(10_000).default([]),
   /** Key of the manifest to verify or to restore from. */
-  manifest: z.string().min(1).max(1_024).optional(),
+  manifest: manifestKey.optional(),
   /** SHA-256 of the manifest, hexadecimal. */
-  manifestDigest: z
-    .string()
-    .regex(/^[0-9a-f]{64}$/)
-    .optional(),
+  manifestDigest: hash.optional(),
   /** State to restore to the validators: the height and the root (hexadecimal) in the recovery statement. */
-  restore: z.strictObject({ height: z.int().min(1), stateRoot: z.string().regex(/^[0-9a-f]{64}$/) }).optional(),
+  restore: z.strictObject({ height: z.int().min(1), stateRoot: hash}).optional(),
   /** Timeout for requests to validators, ms. Each received checkpoint part extends it by one second. */
   timeout: z.int().min(1_000).max(86_400_000).default(3_600_000),
 });

@@ -1,5 +1,5 @@
 /** A store in a directory, such as a mounted volume. */
-import { type FileHandle, open, readdir, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { open, readdir, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
@@ -26,18 +26,7 @@ export function openDirectoryStore(root: string): ObjectStore {
     await syncFolder(dirname(path));
   }
 
-  const get = (key: string, maxBytes: number): Promise<Uint8Array | undefined> =>
-    wrapErrors(
-      (async () => {
-        const file = await ignoreNotFound(open(at(key), "r"));
-        if (!file) return undefined;
-        try {
-          return await readUpTo(file, maxBytes);
-        } finally {
-          await file.close();
-        }
-      })(),
-    );
+  const get = (key: string, maxBytes: number) => wrapErrors(ignoreNotFound(readUpTo(at(key), maxBytes)));
 
   async function* walk(folder: string): AsyncGenerator<StoredObject> {
     const entries = (await ignoreNotFound(readdir(at(folder), { withFileTypes: true }))) ?? [];
@@ -83,7 +72,9 @@ async function touch(path: string): Promise<void> {
   await utimes(path, now, now);
 }
 
-async function readUpTo(file: FileHandle, maxBytes: number): Promise<Uint8Array> {
+async function readUpTo(path: string, maxBytes: number): Promise<Uint8Array> {
+  const file = await open(path, "r");
+  try {
   const { size } = await file.stat();
   const into = new Uint8Array(Math.min(size, maxBytes));
   let done = 0;
@@ -93,6 +84,9 @@ async function readUpTo(file: FileHandle, maxBytes: number): Promise<Uint8Array>
     done += bytesRead;
   }
   return into.subarray(0, done);
+  } finally {
+ await file.close();
+ }
 }
 
 async function ignoreNotFound<T>(work: Promise<T>): Promise<T | undefined> {
@@ -104,13 +98,7 @@ async function ignoreNotFound<T>(work: Promise<T>): Promise<T | undefined> {
   }
 }
 
-async function wrapErrors<T>(work: Promise<T>): Promise<T> {
-  try {
-    return await work;
-  } catch (error) {
-    throw toStoreError(error);
-  }
-}
+const wrapErrors = <T>(work: Promise<T>): Promise<T> => work.catch((error) => Promise.reject(toStoreError(error)));
 
 async function* wrapIteratorErrors<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
   try {

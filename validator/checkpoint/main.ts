@@ -9,11 +9,11 @@ import { openGovernanceKey } from "../../lib/keys/governance-key.ts";
 import { createKeyring } from "../../lib/keys/keyring.ts";
 import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
-import { catchStoreError, pruneOptions, runBackup, runTrailArchival, runVerification } from "./backup-run.ts";
+import { runPruning, toFailedOutcome, catchStoreError, runBackup, runTrailArchival, runVerification } from "./backup-run.ts";
 import { type CheckpointConfig, readConfig } from "./config.ts";
 import { openDestination } from "./destination.ts";
 import { type RestoreOptions, restoreChain } from "./restore.ts";
-import { listCheckpoints, pruneCheckpoints } from "./retention.ts";
+import { type ListedCheckpoint, listCheckpoints } from "./retention.ts";
 import { createValidatorSource } from "./validator-source.ts";
 import { openManifest } from "./verify.ts";
 
@@ -43,25 +43,20 @@ const noManifestOutcome: RunOutcome = {
 
 const commands: Readonly<Record<string, Command>> = {
   take: runBackup,
-  verify: (options) => {
+  verify: async (options) => {
     const { manifest, manifestDigest } = options.config;
     return manifest === undefined
-      ? Promise.resolve(noManifestOutcome)
+      ? noManifestOutcome
       : runVerification(options, manifest, manifestDigest);
   },
-  prune: async ({ config, store, now }) => {
-    const done = await pruneCheckpoints(store, pruneOptions(config, now()));
-    if (done.kind === "failed") return { failure: { reason: done.reason, message: done.message } };
-    const { kind: _, ...pruned } = done;
-    return { pruned };
-  },
+  prune: runPruning,
   trails: runTrailArchival,
   restore: restoreChain,
   recovery: async ({ config, store }) => {
     const { manifest, manifestDigest } = config;
     if (manifest === undefined) return noManifestOutcome;
     const opened = await openManifest(store, manifest, { chainId: config.chainId, digest: manifestDigest });
-    if (opened.kind === "failed") return { failure: { reason: opened.reason, message: opened.message } };
+    if (opened.kind === "failed") return toFailedOutcome(opened);
     const settledHeight = Number(values["settled-height"]);
     const chainName = values["chain-name"] ?? "";
     const keyring = createKeyring();
@@ -84,7 +79,7 @@ const commands: Readonly<Record<string, Command>> = {
   },
 };
 
-function formatListEntry(each: Awaited<ReturnType<ReturnType<typeof listCheckpoints>["next"]>>["value"]): string {
+function formatListEntry(each: ListedCheckpoint): string {
   if (each.kind === "unreadable") return JSON.stringify({ manifest: each.key, failure: each.failure });
   const { height, epoch, stateRoot, time } = each.manifest;
   const { key: manifest, digest: manifestDigest, verification } = each;
@@ -107,12 +102,8 @@ const { values, positionals } = parseArgs({
 function openClients(config: CheckpointConfig, signal: AbortSignal) {
   try {
     const validators = config.validators.map(({ identity, url }) => createValidatorSource(identity, url, config.tls));
-    return {
-      store: openDestination(config, signal),
-      sources: validators,
-      members: validators,
-      trailSources: validators,
-    };
+    const store = openDestination(config, signal);
+    return { store, sources: validators, members: validators, trailSources: validators };
   } catch (error) {
     return `a file that the configuration names: ${error instanceof Error ? error.message : String(error)}`;
   }

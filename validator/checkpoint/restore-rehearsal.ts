@@ -41,14 +41,24 @@ export interface RehearseOptions {
 }
 
 /** Rejects with `StoreError` when the destination does not answer. */
-export async function rehearseRestore(options: RehearseOptions): Promise<Rehearsal | Failure> {
+export function rehearseRestore(options: RehearseOptions): Promise<Rehearsal | Failure> {
   const { scratch } = options;
-  await rm(scratch, { recursive: true, force: true });
-  try {
+  return withScratchFolder(scratch, async () => {
     const verified = await withOpenVolume(scratch, (volume) => installCheckpoint(options, volume));
     if (verified.kind === "failed") return verified;
     options.onProgress({ step: "replaying", chunks: 0, bytes: 0 });
-    return await withOpenVolume(scratch, (volume) => replayTail(volume, verified));
+    return withOpenVolume(scratch, (volume) => replayTail(volume, verified));
+  });
+}
+
+/** Runs the work on an empty scratch volume and removes it afterwards. Errors of the disk are part of the outcome. */
+export const withScratchVolume = <T>(scratch: string, work: (volume: Store) => Promise<T>): Promise<T | Failure> =>
+  withScratchFolder(scratch, () => withOpenVolume(scratch, work));
+
+async function withScratchFolder<T>(scratch: string, work: () => Promise<T>): Promise<T | Failure> {
+  await rm(scratch, { recursive: true, force: true });
+  try {
+    return await work();
   } catch (error) {
     if (!(error instanceof StorageFaultError)) throw error;
     return failed("ScratchFailed", `the scratch volume: ${error.message}`);
@@ -59,10 +69,8 @@ export async function rehearseRestore(options: RehearseOptions): Promise<Rehears
 
 /** Opens a volume like a starting validator and closes it after the work. Throws `StorageFaultError` if it cannot. */
 export async function withOpenVolume<T>(directory: string, work: (volume: Store) => Promise<T>): Promise<T> {
-  const opening = await openStore(createNodeDisk(directory), directory, {
-    segmentBytes: 16 << 20,
-    minFreeBytes: 32 << 20,
-  });
+  const options = { segmentBytes: 16 << 20, minFreeBytes: 32 << 20 };
+  const opening = await openStore(createNodeDisk(directory), directory, options);
   if (opening.kind === "fault") throw new StorageFaultError(opening.fault);
   try {
     return await work(opening.store);

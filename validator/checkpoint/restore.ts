@@ -1,10 +1,12 @@
 /** Sends the members of a restored chain their initial state, once the whole checkpoint has been verified. */
 
+import { join } from "node:path";
+import { withScratchVolume } from "./restore-rehearsal.ts";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { sleep } from "../../lib/async/sleep.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
-import { createRunDeadline, type RunOptions, withScratchVolume } from "./backup-run.ts";
+import { createRunDeadline, type RunOptions, toFailedOutcome } from "./backup-run.ts";
 import type { CheckpointConfig } from "./config.ts";
 import type { ObjectStore } from "./object-store.ts";
 import type { RestoreTarget } from "./validator-source.ts";
@@ -21,11 +23,10 @@ export interface RestoreOptions extends RunOptions {
 export async function restoreChain(options: RestoreOptions): Promise<RunOutcome> {
   const { config, store, members, now } = options;
   const opened = await openRestoreManifest(store, config);
-  if (opened.kind === "failed") return { failure: toOutcomeFailure(opened) };
-  const verified = await withScratchVolume(config, "restore", (volume) =>
-    verifyStoredCheckpoint(store, opened, volume),
-  );
-  if (verified.kind === "failed") return { failure: toOutcomeFailure(verified) };
+  if (opened.kind === "failed") return toFailedOutcome(opened);
+  const scratch = join(config.scratch, "restore");
+  const verified = await withScratchVolume(scratch, (volume) => verifyStoredCheckpoint(store, opened, volume));
+  if (verified.kind === "failed") return toFailedOutcome(verified);
 
   const waiting = new Set(members);
   let last = failed("NoSource", "no validator waits for a state");
@@ -37,13 +38,13 @@ export async function restoreChain(options: RestoreOptions): Promise<RunOutcome>
       // A member that restarted has lost the earlier parts and rejects the rest. Resend everything once.
       if (sent.kind === "failed" && sent.reason === "Forged")
         sent = await sendState(store, opened, member, options.signal);
-      if (sent.kind === "given") waiting.delete(member);
+      if (sent.kind === "sent") waiting.delete(member);
       else last = sent;
-      if (last.reason === "Forged") return { failure: toOutcomeFailure(last) };
+      if (last.reason === "Forged") return toFailedOutcome(last);
     }
     if (waiting.size > 0) await sleep(retryMs, deadline);
   }
-  if (waiting.size > 0) return { failure: toOutcomeFailure(last) };
+  if (waiting.size > 0) return toFailedOutcome(last);
   const { manifest, digest } = opened;
   const { chainId, height, epoch, stateRoot } = manifest;
   const sizes = { chunks: manifest.state.length + manifest.keys.length, bytes: stateBytesOf(opened) };
@@ -64,15 +65,11 @@ async function openRestoreManifest(
   const opened = isReplaced ? await openManifest(store, manifest, expected) : named;
   if (opened.kind === "failed") return opened;
   const { height, stateRoot } = opened.manifest;
-  if (height !== wanted.height || stateRoot !== wanted.stateRoot)
-    return failed(
-      "Forged",
-      `the checkpoint is of height ${height} and root ${stateRoot}, not what the statement names`,
-    );
-  return opened;
+  if (height === wanted.height && stateRoot === wanted.stateRoot) return opened;
+  return failed("Forged", `the checkpoint is of height ${height} and root ${stateRoot}, not what the statement names`);
 }
 
-type SendResult = { readonly kind: "given" } | Failure;
+type SendResult = { readonly kind: "sent" } | Failure;
 
 async function sendState(
   store: ObjectStore,
@@ -82,7 +79,7 @@ async function sendState(
 ): Promise<SendResult> {
   try {
     const phase = await member.getPhase(signal);
-    if (phase === "runs") return { kind: "given" };
+    if (phase === "runs") return { kind: "sent" };
     if (phase === "waits-for-genesis") return failed("NoSource", `${member.name} has no genesis document yet`);
     let index = 0;
     for (const kind of ["state", "keys"] as const)
@@ -92,16 +89,13 @@ async function sendState(
         await member.provideState(index++, { case: kind, value: read.bytes }, signal);
       }
     await member.provideState(index, { case: "end", value: true }, signal);
-    return { kind: "given" };
+    return { kind: "sent" };
   } catch (error) {
     if (error instanceof StoreError) return failed(error.reason, error.message);
-    const { code, rawMessage } = ConnectError.from(error);
-    const reason = code === Code.FailedPrecondition ? "Forged" : "NoSource";
     if (!(error instanceof ConnectError)) throw error;
-    return failed(reason, `${member.name}: ${rawMessage}`);
+    return failed(error.code === Code.FailedPrecondition ? "Forged" : "NoSource", `${member.name}: ${error.rawMessage}`);
   }
 }
 
 const stateBytesOf = ({ manifest: { state, keys } }: OpenedManifest) =>
   [...state, ...keys].reduce((sum, { size }) => sum + size, 0);
-const toOutcomeFailure = ({ reason, message }: Failure) => ({ reason, message });

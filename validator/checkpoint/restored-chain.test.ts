@@ -63,14 +63,14 @@ function chainOf(restored: Recovery, first = 0): Chain {
 }
 
 async function sendState(chain: Chain, volume: Store): Promise<StateReceiverResult> {
-  const intake = createStateReceiver(chain, chain.genesis.restored!, volume);
+  const receiver = createStateReceiver(chain, chain.genesis.restored!, volume);
   let index = 0;
   for (const part of recorded.parts) {
     if (part.kind !== "state" && part.kind !== "keys") continue;
-    const result = await intake.receivePart({ index: index++, kind: part.kind, content: part.content });
+    const result = await receiver.receivePart({ index: index++, kind: part.kind, content: part.content });
     if (result.kind !== "more") return result;
   }
-  return intake.receivePart({ index, kind: "end", content: new Uint8Array(0) });
+  return receiver.receivePart({ index, kind: "end", content: new Uint8Array(0) });
 }
 
 describe("a restored chain's first state", () => {
@@ -97,35 +97,26 @@ describe("a restored chain's first state", () => {
   });
 
   test("is refused without the governance set's signature, for another root, and with a key used before", async () => {
-    const by = async (chain: Chain) => withOpenVolume(folder(), (volume) => sendState(chain, volume));
-    expect(await by(chainOf(await recoveryBy(outsider)))).toMatchObject({
+    const restore = async (chain: Chain) => withOpenVolume(folder(), (volume) => sendState(chain, volume));
+    expect(await restore(chainOf(await recoveryBy(outsider)))).toMatchObject({
       kind: "refused",
       reason: expect.stringContaining("0 good signatures"),
     });
-    expect(await by(chainOf(await recoveryBy(governor, { stateRoot: "ab".repeat(32) })))).toMatchObject({
-      kind: "refused",
-    });
-    expect(await by(chainOf(await recoveryBy(governor, { height: head.height + 1 })))).toMatchObject({
-      kind: "refused",
-    });
-    expect(await by(chainOf(await recoveryBy(governor, { chainId: digest("cd".repeat(32)) })))).toMatchObject({
-      kind: "refused",
-    });
-    expect(await by(chainOf(await recoveryBy(governor), 1))).toMatchObject({ kind: "refused" });
+    const changes = [{ stateRoot: "ab".repeat(32) }, { height: head.height + 1 }, { chainId: digest("cd".repeat(32)) }];
+    for (const change of changes)
+      expect(await restore(chainOf(await recoveryBy(governor, change)))).toMatchObject({ kind: "refused" });
+    expect(await restore(chainOf(await recoveryBy(governor), 1))).toMatchObject({ kind: "refused" });
   });
 
   test("rejects out-of-order parts, and part 0 restarts the transfer", async () => {
     const chain = chainOf(await recoveryBy(governor));
     await withOpenVolume(folder(), async (volume) => {
-      const intake = createStateReceiver(chain, chain.genesis.restored!, volume);
+      const receiver = createStateReceiver(chain, chain.genesis.restored!, volume);
+      const send = (index: number, kind: "state" | "end", content: Uint8Array) => receiver.receivePart({ index, kind, content });
       const state = recorded.parts.find(({ kind }) => kind === "state") as { content: Uint8Array };
-      expect(await intake.receivePart({ index: 0, kind: "state", content: state.content })).toEqual({ kind: "more" });
-      expect(await intake.receivePart({ index: 2, kind: "state", content: state.content })).toMatchObject({
-        kind: "refused",
-      });
-      expect(await intake.receivePart({ index: 0, kind: "end", content: new Uint8Array(0) })).toMatchObject({
-        kind: "refused",
-      });
+      expect(await send(0, "state", state.content)).toEqual({ kind: "more" });
+      expect(await send(2, "state", state.content)).toMatchObject({ kind: "refused" });
+      expect(await send(0, "end", new Uint8Array(0))).toMatchObject({ kind: "refused" });
     });
   });
 

@@ -21,11 +21,7 @@ const forged = (reason: string): TailCheck => ({ kind: "forged", reason });
 export function checkTail(
   keys: MemberKeys,
   height: Height,
-  {
-    blocks,
-    certificate,
-    to,
-  }: { readonly blocks: readonly Block[]; readonly certificate: Certificate; readonly to: Height },
+  { blocks, certificate, to }: Omit<Tail, "finalization"> & { readonly certificate: Certificate },
 ): TailCheck {
   const { chainId, epoch } = keys.config;
   for (const [i, { header }] of blocks.entries()) {

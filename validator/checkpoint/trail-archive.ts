@@ -47,13 +47,8 @@ export async function archiveTrails(options: ArchiveTrailsOptions): Promise<Arch
   const signed = await readSignedUntil(options.store, options.chainId);
   // All are asked at once, because the blocks in each trail name heads of the others.
   const done = await mapConcurrently(options.trailSources, (source) => archiveTrail(options, source, signed));
-  const archived = { trails: 0, files: 0, bytes: 0 };
-  for (const { trails, files, bytes } of done) {
-    archived.trails += trails;
-    archived.files += files;
-    archived.bytes += bytes;
-  }
-  return archived;
+  const total = (name: keyof ArchiveCounts) => done.reduce((sum, counts) => sum + counts[name], 0);
+  return { trails: total("trails"), files: total("files"), bytes: total("bytes") };
 }
 
 async function archiveTrail(

@@ -7,7 +7,7 @@ import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import { decodeBlock } from "../../protocol/codec/block.ts";
 import { decodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
-import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { type CheckpointHead, AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { waitsForState } from "../rpc/host.ts";
 
 export interface SourceHead {
@@ -132,10 +132,8 @@ export function createValidatorSource(
       }
     } catch (error) {
       const { code, rawMessage } = ConnectError.from(error);
-      yield failed(
-        "NoSource",
-        `${identity}: ${code === Code.Unavailable ? rawMessage : `${Code[code]}: ${rawMessage}`}`,
-      );
+      const prefix = code === Code.Unavailable ? identity : `${identity}: ${Code[code]}`;
+      yield failed("NoSource", `${prefix}: ${rawMessage}`);
     }
   }
   return {
@@ -157,15 +155,7 @@ export function createValidatorSource(
 }
 
 function decodeHead(
-  head: {
-    readonly height: bigint;
-    readonly genesis: Uint8Array;
-    readonly proof?: { readonly header: Uint8Array; readonly body: Uint8Array } | undefined;
-    readonly finalization: Uint8Array;
-    readonly handovers: readonly Uint8Array[];
-    readonly lastFinalization: Uint8Array;
-    readonly replayTo: bigint;
-  },
+  head: CheckpointHead,
   identity: string,
 ): SourcePart {
   const block = head.proof && decodeBlock(head.proof);

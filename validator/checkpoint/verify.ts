@@ -15,8 +15,7 @@ import {
 } from "../../protocol/checkpoint/manifest.ts";
 import { decodeBlock } from "../../protocol/codec/block.ts";
 import { decodeCertificate } from "../../protocol/codec/certificate.ts";
-import type { Block } from "../../protocol/consensus/types.ts";
-import { height as toHeight } from "../../protocol/consensus/types.ts";
+import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { parseCanonicalJson, parseGenesis } from "../../protocol/ledger/genesis.ts";
 import { createMemoryKeys } from "../../protocol/ledger/memory-keys.ts";
@@ -222,4 +221,4 @@ async function readBlock(
     : failed("Corrupted", `a block: ${decoded.error.reason}`);
 }
 
-export const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, "hex"));
+const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, "hex"));

@@ -14,11 +14,11 @@ import { readConfig } from "./config.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { restoreChain } from "./restore.ts";
-import { rehearseRestore, withOpenVolume } from "./restore-rehearsal.ts";
-import { type RecordedCheckpoint, recordCheckpoint, recordedSource } from "./testing/recorded-checkpoint.ts";
+import { rehearseRestore } from "./restore-rehearsal.ts";
+import { writeParts, type RecordedCheckpoint, recordCheckpoint, recordedSource } from "./testing/recorded-checkpoint.ts";
 import type { RestoreTarget, Source, SourcePart } from "./validator-source.ts";
 import { openManifest } from "./verify.ts";
-import { type WrittenCheckpoint, writeCheckpoint } from "./write.ts";
+import { type WrittenCheckpoint } from "./write.ts";
 
 let recorded: RecordedCheckpoint;
 let root: string;
@@ -33,19 +33,7 @@ afterAll(() => rm(root, { recursive: true, force: true }));
 
 async function write(parts: readonly SourcePart[], directory = folder(), chainId = recorded.chainId, notBelow = 0) {
   const store = openDirectoryStore(directory);
-  const result = await withOpenVolume(folder(), (volume) =>
-    writeCheckpoint({
-      store,
-      source: recordedSource(parts),
-      chainId,
-      height: 0,
-      notBelow,
-      replay: 1,
-      volume,
-      onProgress: () => {},
-      signal: new AbortController().signal,
-    }),
-  );
+  const result = await writeParts(parts, folder(), { store, chainId, notBelow });
   return { result, store, directory };
 }
 
@@ -75,12 +63,8 @@ describe("writing", () => {
   test("a second run writes nothing twice", async () => {
     const { result, directory } = await writeRecorded();
     const again = await write(recorded.parts, directory);
-    expect(again.result).toMatchObject({
-      kind: "written",
-      key: result.key,
-      digest: result.digest,
-      reused: result.chunks,
-    });
+    const { key, digest, chunks } = result;
+    expect(again.result).toMatchObject({ kind: "written", key, digest, reused: chunks });
   });
 
   test("a chunk that was overwritten with other bytes of the same size is rewritten", async () => {
@@ -166,8 +150,8 @@ describe("reading", () => {
 /** Returns the options of a run with these settings. */
 async function runOptions(store: ObjectStore, settings: object) {
   const file = join(root, "config.json");
-  const places = { destination: { directory: root }, scratch: folder() };
-  await writeFile(file, JSON.stringify({ chainId: recorded.chainId, ...places, ...settings }));
+  const paths = { destination: { directory: root }, scratch: folder() };
+  await writeFile(file, JSON.stringify({ chainId: recorded.chainId, ...paths, ...settings }));
   const read = readConfig(file);
   if (read.kind === "invalid") throw new Error(read.message);
   return {

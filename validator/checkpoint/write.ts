@@ -4,6 +4,7 @@
  * run can continue.
  */
 
+import { toHex } from "../../protocol/codec/bytes.ts";
 import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import {
   type Chunk,
@@ -16,8 +17,7 @@ import {
 } from "../../protocol/checkpoint/manifest.ts";
 import { encodeBlock, encodeHeader } from "../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
-import type { Block } from "../../protocol/consensus/types.ts";
-import { height as toHeight } from "../../protocol/consensus/types.ts";
+import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
 import { type CheckpointPart, importCheckpoint } from "../driver/catch-up/checkpoint-verification.ts";
 import { encodeHandovers } from "../driver/catch-up/handover-transfer.ts";
 import type { Store } from "../storage/types.ts";
@@ -107,13 +107,13 @@ export async function writeCheckpoint(options: WriteOptions): Promise<WrittenChe
       epoch: header.epoch,
       stateRoot: header.root,
       time: header.time,
-      header: hex(encodeHeader(header)),
-      certificate: hex(encodeCertificate(head.finalization)),
+      header: toHex(encodeHeader(header)),
+      certificate: toHex(encodeCertificate(head.finalization)),
       body: await chunks.write(encodeBlock(head.block).body),
       genesis: await chunks.write(head.genesis),
       handovers,
       ...content.written,
-      replay: { to: head.replayTo, blocks: above.written, certificate: hex(encodeCertificate(head.lastFinalization)) },
+      replay: { to: head.replayTo, blocks: above.written, certificate: toHex(encodeCertificate(head.lastFinalization)) },
     };
     await chunks.flush();
     return await commitManifest(options, encodeManifest(manifest), chunks.written);
@@ -213,29 +213,20 @@ async function writeTailBlocks(
   for (;;) {
     const part = (await stream.next()).value as SourcePart | undefined;
     if (part?.kind === "failed") return part;
-    const short = missingBatch(blocks.at(-1), written.at(-1), head.replayTo);
+    const block = blocks.at(-1);
+    const batches = written.at(-1)?.batches;
     if (part?.kind === "batch") {
-      const block = blocks.at(-1);
-      const batches = written.at(-1)?.batches;
       if (!block || !batches || !isBatchOf(block, batches.length, part.content))
         return failed("Forged", `${name} sent a batch that its block does not name`);
       batches.push(await chunks.write(part.content));
       continue;
     }
-    if (short) return failed("Forged", `${name} left out batches of block ${blocks.at(-1)?.header.height}`);
+    if (block && block.header.height <= head.replayTo && batches?.length !== block.body.batches.length) return failed("Forged", `${name} left out batches of block ${block.header.height}`);
     if (part?.kind !== "block") return { kind: "above", blocks, written, next: part };
     const { header, body } = encodeBlock(part.block);
     blocks.push(part.block);
-    written.push({ header: hex(header), body: await chunks.write(body), batches: [] });
+    written.push({ header: toHex(header), body: await chunks.write(body), batches: [] });
   }
-}
-
-function missingBatch(
-  block: Block | undefined,
-  written: Manifest["replay"]["blocks"][number] | undefined,
-  to: number,
-): boolean {
-  return block !== undefined && block.header.height <= to && written?.batches.length !== block.body.batches.length;
 }
 
 /** Stores state and keys while the check reads them. */
@@ -266,5 +257,3 @@ async function readNextPart(stream: AsyncIterator<SourcePart>, name: string): Pr
   const { value, done } = await stream.next();
   return done ? failed("NoSource", `${name} sent nothing`) : value;
 }
-
-const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");

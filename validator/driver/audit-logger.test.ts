@@ -11,7 +11,7 @@ import { sampleBundle, samplePayments } from "../../protocol/codec/testing/sampl
 import { lateViews } from "../../protocol/consensus/parameters.ts";
 import { type Certificate, epoch, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { type AuditLoggerOptions, createAuditLogger } from "./audit-logger.ts";
-import { createSwarm } from "./testing/swarm.ts";
+import { startSwarm } from "./testing/swarm.ts";
 
 const emptyCertificate: Certificate = {
   kind: "nullify",
@@ -22,21 +22,18 @@ const emptyCertificate: Certificate = {
   signature: new Uint8Array(96),
 };
 
-function createTestLogger(notes: AuditRecord[], state = {}) {
-  const trail = { logRecord: (record: AuditRecord) => notes.push(record) };
+function createTestLogger() {
+  const logged: AuditRecord[] = [];
+  const trail = { logRecord: (record: AuditRecord) => logged.push(record) };
   const clock = { now: () => ({ monotonic: 0, wall: 0 }) };
   const membership = () => ({ seatOf: () => undefined });
-  return createAuditLogger({
-    clock,
-    store: { trail },
-    membership,
-    state: () => state,
-  } as unknown as AuditLoggerOptions);
+  const state = () => ({ config: { epoch: 0 }, finalized: { view: 0 }, view: 1 });
+  const options = { clock, store: { trail }, membership, state } as unknown as AuditLoggerOptions;
+  return { auditLogger: createAuditLogger(options), logged };
 }
 
 test("a batch's audit record has the UETR of every payment, including those in bundles", () => {
-  const notes: AuditRecord[] = [];
-  const auditLogger = createTestLogger(notes);
+  const { auditLogger, logged } = createTestLogger();
   const messages = [sampleBundle, samplePayments];
   auditLogger.logBatch(buildBatch(1, messages));
   const uetrs = messages.flatMap(({ header, records }) =>
@@ -45,38 +42,36 @@ test("a batch's audit record has the UETR of every payment, including those in b
       return toHex(records.subarray(at, at + 16));
     }),
   );
-  expect(notes.map(extractSearchFields)).toMatchObject([{ what: "batch", payments: uetrs }]);
+  expect(logged.map(extractSearchFields)).toMatchObject([{ what: "batch", payments: uetrs }]);
 });
 
 test("in a flood of certificates only the first and the genuine ones are logged", () => {
-  const notes: AuditRecord[] = [];
-  const auditLogger = createTestLogger(notes, { config: { epoch: 0 }, finalized: { view: 0 }, view: 1 });
+  const { auditLogger, logged } = createTestLogger();
   const flood = Array.from({ length: 1_000 }, () => ({ ...emptyCertificate }));
   for (const [i, certificate] of flood.entries())
     expect(
       auditLogger.logReceived("learner", { kind: "certificate", certificate }, Buffer.of(i % 256)),
     ).toBeUndefined();
-  const first = notes.length;
+  const first = logged.length;
   expect(first).toBeLessThan(20);
   for (const genuine of [flood[0]!, flood[200]!, flood[200]!, { ...emptyCertificate }])
     auditLogger.logCertificate(genuine);
-  expect(notes.slice(first).map(({ content }) => content[0])).toEqual([200]);
+  expect(logged.slice(first).map(({ content }) => content[0])).toEqual([200]);
 });
 
 test("large messages are logged only once the core accepts them", () => {
-  const notes: AuditRecord[] = [];
-  const auditLogger = createTestLogger(notes, { config: { epoch: 0 }, finalized: { view: 0 }, view: 1 });
+  const { auditLogger, logged } = createTestLogger();
   const large = Array.from({ length: 14 }, () => ({ ...emptyCertificate }));
   for (const certificate of large)
     auditLogger.logReceived("learner", { kind: "certificate", certificate }, new Uint8Array(10 * 1024));
-  expect(notes.length).toBe(1);
+  expect(logged.length).toBe(1);
   auditLogger.logCertificate(large[9]!);
-  expect(notes.length).toBe(2);
+  expect(logged.length).toBe(2);
 });
 
 test("a leader that repeats its vote before it proposes hides no proposal, and the repetitions are counted", async () => {
   const flood = 30;
-  const swarm = createSwarm({
+  const swarm = await startSwarm({
     seed: 1,
     trails: true,
     port(_, port) {
@@ -95,7 +90,6 @@ test("a leader that repeats its vote before it proposes hides no proposal, and t
       };
     },
   });
-  await swarm.startAll();
   // A view's count is logged `lateViews` later, and only if another member led it.
   await swarm.until(() => swarm.status(1).view > lateViews + 16, 600_000);
   const { trail } = swarm.nodes[1]!.store!;

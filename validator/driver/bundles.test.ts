@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { buildBatch } from "../../protocol/codec/batch.ts";
 import { hashEntry, readEntry } from "../../protocol/codec/bundle.ts";
 import {
@@ -55,99 +55,97 @@ test("a payment is found by its receiver alone, for any sender and kind of messa
   expect(await find(0, "alone", 3, AbortSignal.abort())).toBeUndefined();
 });
 
-describe("a bundle", () => {
-  test("settles payments of many institutions, each of which can be queried as if submitted alone", async () => {
-    const swarm = await startSwarm({ seed });
-    const made = swarm.bundle(entries);
-    expect(await submit(swarm, 0, made)).toEqual({ kind: "accepted", messageHash: messageHash(made.message) });
-    await swarm.until(allSettled(swarm, 2), 20_000);
-    const { services } = swarm.driver(2);
-    const signed = checkMessage(made.message);
-    if (signed.kind === "refused") throw new Error(signed.error.reason);
+test("a bundle settles payments of many institutions, each of which can be queried as if submitted alone", async () => {
+  const swarm = await startSwarm({ seed });
+  const made = swarm.bundle(entries);
+  expect(await submit(swarm, 0, made)).toEqual({ kind: "accepted", messageHash: messageHash(made.message) });
+  await swarm.until(allSettled(swarm, 2), 20_000);
+  const { services } = swarm.driver(2);
+  const signed = checkMessage(made.message);
+  if (signed.kind === "refused") throw new Error(signed.error.reason);
 
-    for (const [i, { id, institution = 0 }] of entries.entries()) {
-      const settled = i === 1 ? 0 : 1;
-      const entry = signed.value.records.slice(128 * i, 128 * i + 128);
-      const name = hashEntry(entry);
-      const creditors = settled === 1 ? [institution + 1] : [];
-      const state = await awaitResult(swarm, services.message(institution, messageKey(id)));
-      const outcome = { institution, messageHash: name, payments: 1, settled, creditors };
-      expect(state).toMatchObject({ kind: "settled", outcome });
-      const payment = await awaitResult(swarm, services.payment(institution, readRecord(entry, 0).uetr));
-      expect(payment).toMatchObject({
-        kind: "settled",
-        code: receiptCode(settled === 1 ? "settled" : "insufficient-funds"),
-        record: entry.subarray(0, 64),
-      });
-      const vault = await awaitResult(swarm, services.privatePayload(name));
-      if (vault.kind !== "found") throw new Error(vault.reason);
-      expect(vault).toMatchObject({ signed: entry, institution, creditors });
-      const items = decodePrivatePayload(vault.content);
-      expect(items).toMatchObject({ value: [{ content: new TextEncoder().encode(`${entries[i]?.private} 0`) }] });
-      expect(readEntry(entry, 0).messageKey).toEqual(messageKey(id));
-    }
-    // A client that may read one entry may not read the whole bundle.
-    expect(await awaitResult(swarm, services.privatePayload(messageHash(made.message)))).toMatchObject({
-      kind: "none",
+  for (const [i, { id, institution = 0 }] of entries.entries()) {
+    const settled = i === 1 ? 0 : 1;
+    const entry = signed.value.records.slice(128 * i, 128 * i + 128);
+    const name = hashEntry(entry);
+    const creditors = settled === 1 ? [institution + 1] : [];
+    const state = await awaitResult(swarm, services.message(institution, messageKey(id)));
+    const outcome = { institution, messageHash: name, payments: 1, settled, creditors };
+    expect(state).toMatchObject({ kind: "settled", outcome });
+    const payment = await awaitResult(swarm, services.payment(institution, readRecord(entry, 0).uetr));
+    expect(payment).toMatchObject({
+      kind: "settled",
+      code: receiptCode(settled === 1 ? "settled" : "insufficient-funds"),
+      record: entry.subarray(0, 64),
     });
+    const vault = await awaitResult(swarm, services.privatePayload(name));
+    if (vault.kind !== "found") throw new Error(vault.reason);
+    expect(vault).toMatchObject({ signed: entry, institution, creditors });
+    const items = decodePrivatePayload(vault.content);
+    expect(items).toMatchObject({ value: [{ content: new TextEncoder().encode(`${entries[i]?.private} 0`) }] });
+    expect(readEntry(entry, 0).messageKey).toEqual(messageKey(id));
+  }
+  // A client that may read one entry may not read the whole bundle.
+  expect(await awaitResult(swarm, services.privatePayload(messageHash(made.message)))).toMatchObject({
+    kind: "none",
   });
+});
 
-  test("resubmitted, or with its payments in another one, changes nothing and waits for nothing", async () => {
-    const swarm = await startSwarm({ seed });
-    const made = swarm.bundle(entries);
+test("a bundle resubmitted, or with its payments in another one, changes nothing and waits for nothing", async () => {
+  const swarm = await startSwarm({ seed });
+  const made = swarm.bundle(entries);
+  await submit(swarm, 0, made);
+  await swarm.until(allSettled(swarm, 2), 20_000);
+  expect(await submit(swarm, 1, made)).toMatchObject({ kind: "accepted", height: expect.any(Number) });
+  const other = swarm.bundle(entries.toReversed());
+  expect(await submit(swarm, 1, other)).toMatchObject({ kind: "accepted" });
+  await swarm.until(() => swarm.status(1).queuedPayments === 0, 20_000);
+  expect(swarm.settled(1)).toBe(2);
+  const alone = swarm.submit(3, swarm.message({ id: "a", amount: 5 }));
+  await swarm.until(() => alone.result !== undefined, 20_000);
+  expect(alone.result).toMatchObject({ kind: "refused", code: "DU01" });
+});
+
+test("a bundle whose entries all settled is evicted first, and displaces no rejected message", async () => {
+  const swarm = await startSwarm({ seed, limits: { rememberedMessages: 2, rememberedBundles: 1 } });
+  const bundles = [entries, [{ id: "d" }], [{ id: "e" }]].map((some) => swarm.bundle(some));
+  for (const [i, made] of bundles.entries()) {
     await submit(swarm, 0, made);
-    await swarm.until(allSettled(swarm, 2), 20_000);
-    expect(await submit(swarm, 1, made)).toMatchObject({ kind: "accepted", height: expect.any(Number) });
-    const other = swarm.bundle(entries.toReversed());
-    expect(await submit(swarm, 1, other)).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => swarm.status(1).queuedPayments === 0, 20_000);
-    expect(swarm.settled(1)).toBe(2);
-    const alone = swarm.submit(3, swarm.message({ id: "a", amount: 5 }));
-    await swarm.until(() => alone.result !== undefined, 20_000);
-    expect(alone.result).toMatchObject({ kind: "refused", code: "DU01" });
-  });
+    await swarm.until(() => swarm.settled(0) === 2 + i, 20_000);
+  }
+  const isSettled = async (institution: number, key: Uint8Array) =>
+    (await awaitResult(swarm, swarm.driver(0).services.message(institution, key))).kind === "settled";
+  for (const [i, { message }] of bundles.entries())
+    expect(await isSettled(multipleInstitutions, messageHash(message))).toBe(i !== 1);
+  expect(await isSettled(1, messageKey("b"))).toBe(true);
+  expect(await isSettled(0, messageKey("d"))).toBe(true);
+  expect(await submit(swarm, 0, bundles[1]!)).toMatchObject({ kind: "accepted" });
+  await swarm.until(() => swarm.status(0).queuedPayments === 0, 20_000);
+  expect(swarm.settled(0)).toBe(4);
+});
 
-  test("whose entries all settled is evicted first, and displaces no rejected message", async () => {
-    const swarm = await startSwarm({ seed, limits: { rememberedMessages: 2, rememberedBundles: 1 } });
-    const bundles = [entries, [{ id: "d" }], [{ id: "e" }]].map((some) => swarm.bundle(some));
-    for (const [i, made] of bundles.entries()) {
-      await submit(swarm, 0, made);
-      await swarm.until(() => swarm.settled(0) === 2 + i, 20_000);
-    }
-    const isSettled = async (institution: number, key: Uint8Array) =>
-      (await awaitResult(swarm, swarm.driver(0).services.message(institution, key))).kind === "settled";
-    for (const [i, { message }] of bundles.entries())
-      expect(await isSettled(multipleInstitutions, messageHash(message))).toBe(i !== 1);
-    expect(await isSettled(1, messageKey("b"))).toBe(true);
-    expect(await isSettled(0, messageKey("d"))).toBe(true);
-    expect(await submit(swarm, 0, bundles[1]!)).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => swarm.status(0).queuedPayments === 0, 20_000);
-    expect(swarm.settled(0)).toBe(4);
-  });
+test("a bundle is refused at admission when no institution in it delegated to its signer, and when it was altered", async () => {
+  const swarm = await startSwarm({ seed });
+  const forged = swarm.bundle(entries);
+  forged.message[170]! ^= 1;
+  expect(await submit(swarm, 0, forged)).toMatchObject({ kind: "refused", code: "DS17" });
+  const undelegated = entries.map((entry) => ({ ...entry, private: "x" }));
+  const revoke = allMembers.map((i) =>
+    swarm.governance(i, { kind: "delegate-institution", bic: swarm.chain.genesis.institutions[i]!.bic }),
+  );
+  for (const { bytes } of revoke) await awaitResult(swarm, swarm.driver(0).services.submitGovernance(bytes));
+  expect(swarm.driver(0).services.directory().institutions.length).toBe(4);
+  await swarm.until(() => allMembers.every((i) => swarm.status(i).executedHeight > 5), 60_000);
+  expect(await submit(swarm, 0, swarm.bundle(undelegated))).toMatchObject({ kind: "refused", code: "DS0H" });
+});
 
-  test("is refused at admission when no institution in it delegated to its signer, and when it was altered", async () => {
-    const swarm = await startSwarm({ seed });
-    const forged = swarm.bundle(entries);
-    forged.message[170]! ^= 1;
-    expect(await submit(swarm, 0, forged)).toMatchObject({ kind: "refused", code: "DS17" });
-    const undelegated = entries.map((entry) => ({ ...entry, private: "x" }));
-    const revoke = allMembers.map((i) =>
-      swarm.governance(i, { kind: "delegate-institution", bic: swarm.chain.genesis.institutions[i]!.bic }),
-    );
-    for (const { bytes } of revoke) await awaitResult(swarm, swarm.driver(0).services.submitGovernance(bytes));
-    expect(swarm.driver(0).services.directory().institutions.length).toBe(4);
-    await swarm.until(() => allMembers.every((i) => swarm.status(i).executedHeight > 5), 60_000);
-    expect(await submit(swarm, 0, swarm.bundle(undelegated))).toMatchObject({ kind: "refused", code: "DS0H" });
-  });
-
-  test("survives a crash of all members right after it was accepted", async () => {
-    const swarm = await startSwarm({ seed });
-    const made = swarm.bundle(entries);
-    await submit(swarm, 0, made);
-    for (const i of allMembers) swarm.crash(i);
-    await swarm.startAll();
-    await swarm.until(allSettled(swarm, 2), 60_000);
-    const state = await awaitResult(swarm, swarm.driver(1).services.message(1, messageKey("b")));
-    expect(state).toMatchObject({ kind: "settled", outcome: { settled: 0 } });
-  });
+test("a bundle survives a crash of all members right after it was accepted", async () => {
+  const swarm = await startSwarm({ seed });
+  const made = swarm.bundle(entries);
+  await submit(swarm, 0, made);
+  for (const i of allMembers) swarm.crash(i);
+  await swarm.startAll();
+  await swarm.until(allSettled(swarm, 2), 60_000);
+  const state = await awaitResult(swarm, swarm.driver(1).services.message(1, messageKey("b")));
+  expect(state).toMatchObject({ kind: "settled", outcome: { settled: 0 } });
 });

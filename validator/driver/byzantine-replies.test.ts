@@ -8,7 +8,7 @@ import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { assembleCertificate } from "../../protocol/crypto/certificates.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Store } from "../storage/types.ts";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
 import { allMembers, expectSameRoots, submitUntilAccepted, tamperWithReplies } from "./testing/swarm-helpers.ts";
 
 const byzantine = 3;
@@ -22,7 +22,7 @@ const tamperWithBlocks = (change: (truth: FetchBlocksReply) => Partial<FetchBloc
     return encodeBlocks({ ...reply, blocks: blocks.map(encodeBlock) });
   });
 const falseHeight = height(1e12);
-const boasting = tamperWithBlocks(() => ({ finalizedHeight: falseHeight }));
+const inflateHeight = tamperWithBlocks(() => ({ finalizedHeight: falseHeight }));
 
 const byzantinePenalties = (swarm: Swarm) =>
   new Set(
@@ -34,8 +34,7 @@ const byzantinePenalties = (swarm: Swarm) =>
   );
 
 test("a height that only one member claims makes no validator unready, and is penalized", async () => {
-  const swarm = createSwarm({ seed: 61, port: boasting });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 61, port: inflateHeight });
   swarm.crash(2);
   for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 2, `a${i}`);
   await swarm.start(2);
@@ -48,23 +47,18 @@ test("a height that only one member claims makes no validator unready, and is pe
 test("a missed block is fetched, whatever height another member claims", async () => {
   let last = Number.POSITIVE_INFINITY;
   // The third member never gets the proposal of the last view for which the Byzantine member sends one.
-  const deaf = (port: SimNetworkPort): SimNetworkPort => ({
+  const dropProposal = (port: SimNetworkPort): SimNetworkPort => ({
     ...port,
     onBroadcast: (handler) =>
       port.onBroadcast((from, bytes) => {
         const gossip = decodeGossip(bytes);
-        if (
-          gossip.kind === "ok" &&
-          gossip.value.kind === "proposal" &&
-          gossip.value.proposal.block.header.view === last
-        )
-          return;
-        handler(from, bytes);
+        const message = gossip.kind === "ok" ? gossip.value : undefined;
+        if (message?.kind !== "proposal" || message.proposal.block.header.view !== last) handler(from, bytes);
       }),
   });
   const swarm = createSwarm({
     seed: 62,
-    port: (index, port) => boasting(index, index === 2 ? deaf(port) : port),
+    port: (index, port) => inflateHeight(index, index === 2 ? dropProposal(port) : port),
     observe(index, event) {
       if (index === byzantine && event.kind === "vote-cast" && event.vote === "notarize" && event.view === last)
         swarm.world.schedule(1, () => swarm.crash(byzantine));
@@ -80,14 +74,13 @@ test("a missed block is fetched, whatever height another member claims", async (
 });
 
 test("a claim to have pruned old blocks triggers no checkpoint sync while other peers have them", async () => {
-  const swarm = createSwarm({
+  const swarm = await startSwarm({
     seed: 63,
     limits: { replyBlocks: 4 },
     parameters: { checkpointInterval: 5, idleInterval: 50 },
     // The member at this index is asked first.
     port: tamperWithBlocks(({ finalizedHeight }) => ({ lowestHeight: finalizedHeight }), 0),
   });
-  await swarm.startAll();
   swarm.crash(2);
   await submitUntilAccepted(swarm, 0, "a");
   await swarm.until(() => swarm.status(0).finalizedHeight > 12, 10_000);
@@ -99,23 +92,17 @@ test("a claim to have pruned old blocks triggers no checkpoint sync while other 
 
 test("invented blocks get their sender penalized and cause no delay", async () => {
   const invented = ({ blocks, finalizedHeight }: FetchBlocksReply): readonly Block[] =>
-    blocks
-      .slice(-1)
-      .map(({ header: { bodyHash: _, reveal, ...header }, body }) =>
-        sealBlock(
-          { ...header, view: view(header.view + 1_000), height: height(finalizedHeight + 1_000) },
-          body,
-          reveal,
-        ),
-      );
-  const swarm = createSwarm({
+    blocks.slice(-1).map(({ header: { bodyHash: _, reveal, ...header }, body }) => {
+      const ahead = { ...header, view: view(header.view + 1_000), height: height(finalizedHeight + 1_000) };
+      return sealBlock(ahead, body, reveal);
+    });
+  const swarm = await startSwarm({
     seed: 64,
     port: tamperWithBlocks((truth) => ({
       blocks: invented(truth),
       finalizedHeight: height(truth.finalizedHeight + 1_000),
     })),
   });
-  await swarm.startAll();
   swarm.crash(2);
   for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 2, `a${i}`);
   await swarm.start(2);
@@ -136,14 +123,14 @@ async function rejoinAfterPruning(after: number, tamper = (truth: FetchBlocksRep
   let first: number | undefined;
   let keys: Store["keys"] | undefined;
   /** Number of executed keys that the third has whenever it refuses what a peer sent. */
-  const keysThen: (number | undefined)[] = [];
-  const swarm = createSwarm({
+  const keyCounts: (number | undefined)[] = [];
+  const swarm = await startSwarm({
     seed: 65,
     keys(node, own) {
       if (node === 2) keys = own;
       return own;
     },
-    observe: (node, { kind }) => node === 2 && kind === "peer-penalized" && keysThen.push(keys?.size),
+    observe: (node, { kind }) => node === 2 && kind === "peer-penalized" && keyCounts.push(keys?.size),
     parameters: { checkpointInterval: interval, idleInterval: 50 },
     port: tamperWithReplies((index, protocol, bytes) => {
       const truth = protocol === "fetch-blocks" ? decodeBlocks(bytes) : undefined;
@@ -154,14 +141,13 @@ async function rejoinAfterPruning(after: number, tamper = (truth: FetchBlocksRep
       return encodeBlocks({ ...reply, blocks: [], finalization: undefined, lowestHeight: height(lowest) });
     }),
   });
-  await swarm.startAll();
   swarm.crash(2);
   await submitUntilAccepted(swarm, 0, "a");
-  const stands = (index: number) => {
+  const isAtTarget = (index: number) => {
     const { finalizedHeight, executedHeight } = swarm.status(index);
     return executedHeight === finalizedHeight && executedHeight === 2 * interval + after;
   };
-  await swarm.until(() => stands(0) && stands(1), 10_000);
+  await swarm.until(() => isAtTarget(0) && isAtTarget(1), 10_000);
   swarm.crash(3);
   const { finalizedHeight } = swarm.status(0);
   lowest = finalizedHeight - (after || interval);
@@ -171,7 +157,7 @@ async function rejoinAfterPruning(after: number, tamper = (truth: FetchBlocksRep
   await swarm.until(() => [0, 1, 2].every((i) => swarm.status(i).executedHeight > finalizedHeight + 1), 5_000);
   expect(swarm.nodes[2]!.events).toContainEqual(expect.objectContaining({ kind: "catch-up", source: "checkpoint" }));
   await expectSameRoots(swarm, [0, 1, 2]);
-  return { swarm, keysThen };
+  return { swarm, keyCounts };
 }
 
 test.each([
@@ -192,10 +178,10 @@ test("merely notarized blocks are not accepted on top of a checkpoint", async ()
     return { ...truth, finalization: made.kind === "assembled" ? made.certificate : undefined };
   };
   const { genesisConfig: config, signersOf: swarmSigners } = createSwarm({ seed: 65 });
-  const { swarm, keysThen } = await rejoinAfterPruning(2, notarized);
+  const { swarm, keyCounts } = await rejoinAfterPruning(2, notarized);
   expect(swarm.network.penalties.map(({ reason }) => reason)).toEqual([
     "no-chain: blocks that are no chain, or that no finalization makes final",
   ]);
   // A rejected checkpoint must leave nothing behind: its keys would void payments that are still to be executed.
-  expect(keysThen).toEqual([0]);
+  expect(keyCounts).toEqual([0]);
 });

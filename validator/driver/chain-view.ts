@@ -47,16 +47,8 @@ export function createChainView(
     if (now === source) return institutions;
     source = now;
     institutions = now.map((institution, index) => {
-      const {
-        bic,
-        key: text,
-        certificateSubject,
-        suspended,
-        reachableParties = [],
-        retired = [],
-        delegate,
-      } = institution;
-      const key = hexToBytes(text);
+      const { bic, certificateSubject, suspended, reachableParties = [], retired = [], delegate } = institution;
+      const key = hexToBytes(institution.key);
       const keys = [
         { key, until: Number.POSITIVE_INFINITY },
         ...retired.toReversed().map((before) => ({ key: hexToBytes(before.key), until: before.until })),

@@ -19,7 +19,7 @@ import { decodeHandover } from "../../protocol/ledger/proof-codec.ts";
 import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import type { Reply } from "./ports.ts";
 import { keysPart } from "./queries/peer-requests.ts";
-import { startSwarm, createSwarm } from "./testing/swarm.ts";
+import { startSwarm } from "./testing/swarm.ts";
 import { awaitResult,
   allMembers,
   allSettled,
@@ -264,7 +264,7 @@ describe("checkpoints", () => {
 test("a peer that leaves executed keys out of its checkpoint is refused with the reason, and another is asked", async () => {
   // The peer that is asked first lies, the others do not.
   let byzantine: number | undefined;
-  const swarm = createSwarm({
+  const swarm = await startSwarm({
     seed: 21,
     parameters: { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200 },
     port: tamperWithReplies((index, protocol, truth) => {
@@ -280,7 +280,6 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
       return encodeCheckpointPart({ ...part.value, content });
     }),
   });
-  await swarm.startAll();
   for (let i = 0; i < 4; i++) await submitUntilAccepted(swarm, i, `a${i}`);
   swarm.crash(3);
   for (let i = 0; i < 12; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);

@@ -21,19 +21,7 @@ export interface EffectsOptions
 }
 
 export function createEffectDispatcher(options: EffectsOptions): (effect: Effect) => void {
-  const {
-    observe,
-    onFatal,
-    timers,
-    outbox,
-    equivocationDetector,
-    staleStateCheck,
-    batchFetcher,
-    blocks,
-    commits,
-    settlement,
-    status,
-  } = options;
+  const { observe, timers, outbox, commits, status } = options;
   return (effect) => {
     switch (effect.kind) {
       case "cast":
@@ -50,8 +38,8 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
         return options.verify(effect);
       case "keep-certificate":
         options.auditLogger.logCertificate(effect.certificate);
-        equivocationDetector.certified(effect.certificate);
-        staleStateCheck.certified(effect.certificate);
+        options.equivocationDetector.certified(effect.certificate);
+        options.staleStateCheck.certified(effect.certificate);
         return commits.storeCertificate(effect.certificate);
       case "broadcast":
         return outbox.send(effect.message);
@@ -60,15 +48,15 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
       case "clear-timer":
         return timers.clear(effect.timer);
       case "fetch-batches":
-        return batchFetcher.fetch(effect.batches, effect.from);
+        return options.batchFetcher.fetch(effect.batches, effect.from);
       case "fetch-blocks":
-        return blocks.fetch(effect);
+        return options.blocks.fetch(effect);
       case "fetch-views":
-        return void options.fetchViews(effect).catch(onFatal);
+        return void options.fetchViews(effect).catch(options.onFatal);
       case "commit":
         return commits.commit(effect.block, effect.finalization);
       case "settle":
-        settlement.settle(effect.height, effect.finalization);
+        options.settlement.settle(effect.height, effect.finalization);
         return status.changed();
       case "report-evidence":
         return options.evidenceReporter.reportFromCore(effect);

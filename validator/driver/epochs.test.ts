@@ -13,6 +13,7 @@ import {
   submitUntilAccepted,
   submitUntilSettled,
 } from "./testing/swarm-helpers.ts";
+import { seatRotation } from "./testing/governance-transactions.ts";
 
 describe("epochs", () => {
   test("a governance transaction closes the epoch: the next begins on every validator, and one that slept follows", async () => {
@@ -147,23 +148,13 @@ test("a seat that was given new keys is dialled where the seat was", async () =>
       inner.setPeers(peers);
     },
   });
-  const swarm = createSwarm({ seed: 35, port });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 35, port });
   const bls = blsSigner(new Uint8Array(32).fill(7));
   const peer = ed25519Signer(new Uint8Array(32).fill(8));
-  const [blsKey, peerKey] = [bytesToHex(bls.publicKey), bytesToHex(peer.publicKey)];
-  const rotation = swarm.governance(0, {
-    kind: "rotate-seat",
-    epoch: 0,
-    seat: "seat-3",
-    currentKey: swarm.genesisConfig.members[3]!.blsKey,
-    blsKey,
-    peerKey,
-    proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
-  });
+  const rotation = swarm.governance(0, seatRotation(swarm, 3, { bls, peer }));
   expect(await swarm.driver(0).services.submitGovernance(rotation.bytes)).toMatchObject({ kind: "accepted" });
   await swarm.until(() => swarm.status(0).epoch === 1, 20_000);
-  expect(dialled.get(0)).toContainEqual({ peer: peerKey, addresses: ["/sim/seat-3"] });
+  expect(dialled.get(0)).toContainEqual({ peer: bytesToHex(peer.publicKey), addresses: ["/sim/seat-3"] });
   expect(dialled.get(0)?.map(({ peer: name }) => name)).not.toContain(swarm.nodes[3]!.name);
 });
 
@@ -191,7 +182,7 @@ test("a learner executes to the same root and never votes; a peer that the chain
 
 test("a seat proven to equivocate has no power from the next epoch on, and settlement goes on without its region", async () => {
   const parameters = { epochBlocks: 12, idleInterval: 50, suspectAfter: 200, suspectBlocks: 5 };
-  const swarm = createSwarm({
+  const swarm = await startSwarm({
     seed: 33,
     parameters,
     twins: [3],
@@ -200,7 +191,6 @@ test("a seat proven to equivocate has no power from the next epoch on, and settl
     // With another clock the twins' proposals differ.
     clock: (node) => ({ offset: node === 4 ? 300 : 0 }),
   });
-  await swarm.startAll();
   const powers = (i: number) =>
     swarm
       .driver(i)

@@ -2,13 +2,13 @@
  * Seats get new keys one after the other, as in every blue-green rollout, and their former holders are removed. A
  * validator that was offline meanwhile lists peers that no longer exist.
  */
-import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { decodeCheckpointPart, encodeCheckpointPart } from "../../protocol/codec/peer-requests.ts";
 import { extractHandovers } from "./catch-up/handover-transfer.ts";
 import type { Network } from "./ports.ts";
 import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
 import { submitUntilAccepted } from "./testing/swarm-helpers.ts";
+import { seatRotation } from "./testing/governance-transactions.ts";
 
 const away = 3;
 
@@ -21,15 +21,7 @@ async function replaceKeys(swarm: Swarm, seats: readonly number[]): Promise<void
   for (const seat of seats) {
     await submitUntilAccepted(swarm, seat, `last of ${seat}`);
     const next = swarm.signersOf(4 + seat);
-    const { bytes } = swarm.governance(seat, {
-      kind: "rotate-seat",
-      epoch: seat,
-      seat: `seat-${seat}`,
-      currentKey: swarm.genesisConfig.members[seat]!.blsKey,
-      blsKey: bytesToHex(next.bls.publicKey),
-      peerKey: bytesToHex(next.peer.publicKey),
-      proofOfPossession: bytesToHex(next.bls.provePossession(next.peer.publicKey)),
-    });
+    const { bytes } = swarm.governance(seat, seatRotation(swarm, seat, next, seat));
     expect(await swarm.driver(4).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
     await swarm.until(() => successors.every((i) => swarm.status(i).epoch === seat + 1), 20_000);
   }

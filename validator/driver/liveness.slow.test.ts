@@ -8,7 +8,7 @@ import { indexFilling } from "../simulator/strategies/index-filling.ts";
 import { regionErasing } from "../simulator/strategies/region-erasing.ts";
 import { createByzantineSwarm } from "./testing/byzantine.ts";
 import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
-import { submitAndAwait, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
+import { refuseRequests, submitAndAwait, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
 
 
 test("invented batches delay payments only in their author's own views, and it is reported", async () => {
@@ -42,13 +42,7 @@ test("invented batches delay payments only in their author's own views, and it i
 test("a member whose vote is needed fetches a block's batches that were not pushed to it", async () => {
   const swarm = createSwarm({
     seed: 1,
-    port: (node, port) => ({
-      ...port,
-      onRequest: (handler) =>
-        port.onRequest((from, protocol, bytes) =>
-          node === 3 && protocol === "batch" ? Promise.reject(new Error("busy")) : handler(from, protocol, bytes),
-        ),
-    }),
+    port: refuseRequests((node, protocol) => node === 3 && protocol === "batch"),
   });
   // It receives no announcement of the batch either.
   swarm.network.tap((_from, _to, bytes) => {
@@ -75,7 +69,7 @@ test("a region whose votes arrive in time stays required, even if a member omits
   expect(swarm.settled(1)).toBeGreaterThanOrEqual(9);
 });
 
-test("clocks that were ahead together and are put right: blocks go on, and the chain's time waits", async () => {
+test("clocks that were ahead together and are corrected: blocks go on, and the chain's time waits", async () => {
   const swarm = await startSwarm({ seed: 1 });
   const step = (by: number) => {
     for (const node of swarm.nodes) node.clock.stepWall(by);
@@ -91,8 +85,7 @@ test("clocks that were ahead together and are put right: blocks go on, and the c
 });
 
 test("a member whose clock has always been 7 s slow comes to vote for every block", async () => {
-  const swarm = createSwarm({ seed: 1, clock: (node) => (node === 2 ? { offset: -7_000 } : {}) });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 1, clock: (node) => (node === 2 ? { offset: -7_000 } : {}) });
   await swarm.until(() => swarm.status(0).finalizedHeight >= 8, 15_000);
   const { events } = swarm.nodes[2]!;
   const before = events.length;

@@ -3,7 +3,7 @@ import { parseBatch } from "../../protocol/codec/batch.ts";
 import { minActivationDelayBlocks } from "../../protocol/ledger/governance-actions.ts";
 import { type RuleBook, ruleBook } from "../../protocol/ledger/rules.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, type Swarm } from "./testing/swarm.ts";
 import { allSettled, expectSameRoots, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
 
 const parameters = { idleInterval: 50 };
@@ -21,9 +21,8 @@ const settledOf = async (swarm: Swarm, id: string) => {
 
 test("governance brings the next rules into force at a height; a release without them says so, halts there, and its successor goes on", async () => {
   const releases: (RuleBook | undefined)[] = [rulesOfTwo, rulesOfTwo, rulesOfTwo, ruleBook];
-  const swarm = createSwarm({ seed: 81, parameters, rules: (node) => releases[node] });
-  await swarm.startAll();
-  const status = (node: number) => swarm.status(node);
+  const swarm = await startSwarm({ seed: 81, parameters, rules: (node) => releases[node] });
+  const { status } = swarm;
   await submitUntilAccepted(swarm, 0, "first");
   const height = status(0).finalizedHeight + minActivationDelayBlocks + 16;
   const activation = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
@@ -63,8 +62,7 @@ test("governance brings the next rules into force at a height; a release without
 });
 
 test("payments go on while the next version comes into force", async () => {
-  const swarm = createSwarm({ seed: 83, parameters, rules: () => rulesOfTwo });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 83, parameters, rules: () => rulesOfTwo });
   const status = () => swarm.status(0);
   const height = status().finalizedHeight + minActivationDelayBlocks + 16;
   const activation = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
@@ -91,7 +89,7 @@ test("learners that try the next rules agree with each other, beside a real exec
   // Node 6 computes the next rules differently, and node 7 does not have them.
   const other: RuleBook = new Map([...ruleBook, [2, ruleBook.get(1)!]]);
   const releases: Readonly<Record<number, RuleBook>> = { 4: rulesOfTwo, 5: rulesOfTwo, 6: other, 7: ruleBook };
-  const swarm = createSwarm({
+  const swarm = await startSwarm({
     seed: 82,
     learners: 4,
     parameters,
@@ -99,7 +97,6 @@ test("learners that try the next rules agree with each other, beside a real exec
     rehearseProtocol: 2,
     rules: (node) => releases[node],
   });
-  await swarm.startAll();
   const rehearsed = async (node: number) => (await swarm.driver(node).services.chainReport(0, [])).rehearsed;
   const executed = () => Math.min(...[4, 5, 6, 7].map((node) => swarm.status(node).executedHeight));
   await swarm.until(() => executed() >= blocks, 60_000);

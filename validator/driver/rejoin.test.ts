@@ -22,12 +22,8 @@ test("a batch of an old block, sent to a member that forgot it in a restart, cos
   const timeouts = () =>
     swarm.nodes[0]!.events.filter((event) => event.kind === "consensus" && event.event.kind === "timed-out").length;
   const before = timeouts();
-  void swarm.nodes[3]!.port.request(
-    swarm.nodes[2]!.name,
-    "batch",
-    encodeBatchPush({ batch: batch!, privates: [] }),
-    1_000,
-  );
+  const push = encodeBatchPush({ batch: batch!, privates: [] });
+  void swarm.nodes[3]!.port.request(swarm.nodes[2]!.name, "batch", push, 1_000);
   await swarm.world.runFor(30_000);
   expect(isHeld(2)).toBe(true);
   expect(timeouts() - before).toBeGreaterThan(0);
@@ -37,7 +33,7 @@ test("a batch of an old block, sent to a member that forgot it in a restart, cos
 const [away, fourth] = [2, 3];
 const others = [0, 1, fourth];
 /** Blocks come fast, and the log soon drops them. */
-const forgetful = { segmentBytes: 1 << 13, limits: { replyBlocks: 8 } };
+const shortRetention = { segmentBytes: 1 << 13, limits: { replyBlocks: 8 } };
 const parameters = { checkpointInterval: 6, idleInterval: 100 };
 
 /** Runs until these members have dropped the blocks that the absent one lacks. */
@@ -47,19 +43,19 @@ async function leaveBehind(swarm: Swarm, who: readonly number[]): Promise<void> 
 }
 
 test("a slow member that alone retains old blocks does not delay a validator that can sync a checkpoint", async () => {
-  let lies = false;
+  let isByzantine = false;
   const swarm: Swarm = createSwarm({
-    ...forgetful,
+    ...shortRetention,
     seed: 5,
     parameters,
     store: (node, store) => (node === fourth ? Object.create(store, { prune: { value: async () => {} } }) : store),
     port: (node, port) => ({
       ...port,
-      broadcast: (bytes) => (lies && node === fourth ? undefined : port.broadcast(bytes)),
+      broadcast: (bytes) => (isByzantine && node === fourth ? undefined : port.broadcast(bytes)),
       onRequest: (handler) =>
         port.onRequest(async (from, protocol, bytes) => {
           const asked = protocol === "fetch-blocks" ? decodeFetchBlocks(bytes) : undefined;
-          if (!lies || node !== fourth) return handler(from, protocol, bytes);
+          if (!isByzantine || node !== fourth) return handler(from, protocol, bytes);
           if (protocol === "fetch-checkpoint") throw new Error("later");
           if (asked?.kind !== "ok" || asked.value.tip !== undefined) return handler(from, protocol, bytes);
           await new Promise<void>((resolve) => swarm.world.schedule(4_000, resolve));
@@ -73,7 +69,7 @@ test("a slow member that alone retains old blocks does not delay a validator tha
   // The Byzantine member is the nearest to the one that rejoins, and is asked first.
   for (const [from, to] of [[away, fourth] as const, [fourth, away] as const])
     swarm.network.link(swarm.nodes[from]!.name, swarm.nodes[to]!.name, { delay: [0.1, 0.2] });
-  lies = true;
+  isByzantine = true;
   await swarm.world.runFor(500);
   const { finalizedHeight } = swarm.status(0);
   await swarm.start(away);
@@ -89,7 +85,7 @@ test("a checkpoint is available for rejoining when an epoch ended before its las
     parameters: { idleInterval: 1_000 },
   });
   const swarm: Swarm = createSwarm({
-    ...forgetful,
+    ...shortRetention,
     seed: 5,
     parameters,
     observe(node, event) {

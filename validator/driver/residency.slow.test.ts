@@ -8,7 +8,7 @@ import { zeroDigest } from "../../protocol/consensus/types.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, StreamProtocol } from "./ports.ts";
 import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
-import { allMembers, allSettled, expectSameRoots, submitUntilAccepted } from "./testing/swarm-helpers.ts";
+import { refuseRequests, allMembers, allSettled, expectSameRoots, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 const before = [["EU"], ["EU"], ["EU"], []] as const;
 const message = { id: "a", zone: 1, private: "Erika Mustermann" };
@@ -22,7 +22,7 @@ async function moveZone(swarm: Swarm, zones: readonly (readonly string[])[] = [[
 const epochOf = (swarm: Swarm, index: number) => swarm.status(index).epoch;
 
 /** Changes a node's requests to other nodes. */
-const asking =
+const rewriteRequests =
   (rewrite: (index: number, to: string, protocol: StreamProtocol, bytes: Uint8Array) => Uint8Array) =>
   (index: number, port: SimNetworkPort): Network => ({
     ...port,
@@ -48,22 +48,10 @@ test.each([
   ["joined a zone", 3, [["EU"], ["EU"], ["EU"], []], [["EU"], ["EU"], ["EU"], ["EU"]]],
   ["went from one zone to another", 2, [["EU"], ["EU"], ["EU"], ["EU", "US"]], [["EU"], ["EU"], ["US"], ["EU", "US"]]],
 ] as const)(
-  "who was away while it %s executes and votes again, though one gives no batches",
+  "a member that was offline while it %s executes and votes again, though a peer serves no batches",
   async (_, away, zones, next) => {
-    const swarm = createSwarm({
-      seed: 43,
-      zones,
-      port: (index, port) => ({
-        ...port,
-        onRequest: (handler) =>
-          port.onRequest((from, protocol, bytes) =>
-            index === 0 && protocol === "fetch-batches"
-              ? Promise.reject(new Error("no"))
-              : handler(from, protocol, bytes),
-          ),
-      }),
-    });
-    await swarm.startAll();
+    const port = refuseRequests((index, protocol) => index === 0 && protocol === "fetch-batches");
+    const swarm = await startSwarm({ seed: 43, zones, port });
     const others = allMembers.filter((i) => i !== away);
     const isExecuted = (payments: number) => () =>
       swarm.nodes[0]!.events.reduce((sum, event) => sum + (event.kind === "block-executed" ? event.settled : 0), 0) ===
@@ -89,7 +77,7 @@ test("the sender of a private payload that does not match its commitment is pena
   const swarm = createSwarm({
     seed: 41,
     zones: before,
-    port: asking((index, _to, protocol, bytes) => {
+    port: rewriteRequests((index, _to, protocol, bytes) => {
       const push = decodeBatchPush(bytes);
       if (index !== 0 || protocol !== "batch" || push.kind === "refused") return bytes;
       const content = swarm.privateOf(other) ?? new Uint8Array(0);
@@ -110,21 +98,14 @@ test("a retried push carries no private data to a member that has left the zone 
     seed: 42,
     zones: before,
     port(index, port) {
-      const intercepted = asking((_index, to, protocol, bytes) => {
+      const intercepted = rewriteRequests((_index, to, protocol, bytes) => {
         const push = decodeBatchPush(bytes);
         if (protocol === "batch" && push.kind === "ok")
           carried.push({ epoch: epochOf(swarm, 0), to, isPrivate: push.value.privates.length > 0 });
         return bytes;
       })(index, port);
       // No peer accepts or serves the batch, so it stays in flight.
-      const refusing = (protocol: StreamProtocol) => protocol === "batch" || protocol === "fetch-batches";
-      return {
-        ...intercepted,
-        onRequest: (handler) =>
-          intercepted.onRequest((from, protocol, bytes) =>
-            refusing(protocol) ? Promise.reject(new Error("later")) : handler(from, protocol, bytes),
-          ),
-      };
+      return refuseRequests((_, protocol) => protocol === "batch" || protocol === "fetch-batches")(index, intercepted);
     },
   });
   await swarm.startAll();
@@ -146,7 +127,7 @@ const hasPrivate = (swarm: Swarm, index: number, bytes: Uint8Array) =>
 
 test("a member that does not know yet that it joined a zone does not count as a holder there", async () => {
   let isBehind = true;
-  const swarm = createSwarm({
+  const swarm = await startSwarm({
     seed: 46,
     zones: before,
     port(index, port) {
@@ -158,7 +139,6 @@ test("a member that does not know yet that it joined a zone does not count as a 
       };
     },
   });
-  await swarm.startAll();
   await moveZone(swarm);
   await swarm.until(() => [0, 1, 2].every((i) => epochOf(swarm, i) === 1), 20_000);
   // The batch's author is a third of the zone, so acceptance depends on the member that is behind.
@@ -217,7 +197,7 @@ test("private payloads are fetched from any holder, however many members outside
 test("a member that restarts before executing a block fetches the block's missing private payloads", async () => {
   const late = 2;
   let isBare = true;
-  const swarm = createSwarm({
+  const swarm = await startSwarm({
     seed: 48,
     port: (index, port) => ({
       ...port,
@@ -231,7 +211,6 @@ test("a member that restarts before executing a block fetches the block's missin
       },
     }),
   });
-  await swarm.startAll();
   swarm.crash(late);
   await submitUntilAccepted(swarm, 0, "first");
   const order = { id: "second", private: "Erika Mustermann" };
@@ -257,16 +236,12 @@ test("a member that withholds private payloads and finalize votes delays its zon
     port(index, port) {
       if (index !== 0) return port;
       return {
-        ...port,
+        ...refuseRequests((_, protocol) => protocol === "fetch-batches")(index, port),
         request(peer, protocol, bytes, timeoutMs) {
           const push = decodeBatchPush(bytes);
           const bare = protocol === "batch" && push.kind === "ok" && encodeBatchPush({ ...push.value, privates: [] });
           return port.request(peer, protocol, bare || bytes, timeoutMs);
         },
-        onRequest: (handler) =>
-          port.onRequest((from, protocol, bytes) =>
-            protocol === "fetch-batches" ? Promise.reject(new Error("no")) : handler(from, protocol, bytes),
-          ),
       };
     },
   });
@@ -289,7 +264,7 @@ test("a member that rejoins by checkpoint reports a zone's payment as settled on
   const zones = [["EU"], ["EU"], [], [], [], [], []];
   const swarm = await startSwarm({ seed: 47, members: 7, zones, parameters, segmentBytes: 1 << 14 });
   const [present, away, late] = [0, 1, 6];
-  const status = (index: number) => swarm.status(index);
+  const { status } = swarm;
   const stateAt = async (index: number) => (await swarm.driver(index).services.message(0, messageKey(message.id))).kind;
   swarm.crash(late);
   await swarm.until(() => status(present).settledHeight >= 40, 20_000);

@@ -20,11 +20,11 @@ test.each([
   ["became final at once and ended the epoch, so that no member repeats the finalization", true, 24],
 ])("a member votes again after it missed a long chain that %s", async (_, finalizes, epochBlocks) => {
   const limits = { replyBlocks: 4 };
-  const arena = createHarness({ seed: 1, faulty: [byzantine], parameters: { maxTimeout: 200, epochBlocks }, limits });
-  const { swarm } = arena;
-  for (const i of arena.correct) await swarm.start(i);
-  const status = (member: number) => swarm.status(member);
-  await arena.until(() => status(0).finalizedHeight > 0, 10_000, "liveness", "a first block is final");
+  const harness = createHarness({ seed: 1, faulty: [byzantine], parameters: { maxTimeout: 200, epochBlocks }, limits });
+  const { swarm } = harness;
+  for (const i of harness.correct) await swarm.start(i);
+  const { status } = swarm;
+  await harness.until(() => status(0).finalizedHeight > 0, 10_000, "liveness", "a first block is final");
   const { view: first, finalizedHeight: height } = status(0);
   const nameOf = (member: number) => swarm.nodes[member]!.name;
   for (const other of others) {
@@ -34,33 +34,33 @@ test.each([
 
   let isSilent = false;
   const ends = new Map<number, Gossip>();
-  const puppet = createScriptedMember(arena, byzantine, (message) => {
+  const faulty = createScriptedMember(harness, byzantine, (message) => {
     if (isSilent) return;
     if (message.kind === "certificate" && message.certificate.kind !== "finalize")
       ends.set(message.certificate.view, message);
     // The absent member learns how a view ended only after nullifying it, so it may not finalize the view's block.
     if (!finalizes && message.kind === "vote" && message.vote.signer === away && message.vote.kind === "nullify") {
       const end = ends.get(message.vote.view);
-      if (end) puppet.send(end, [away]);
+      if (end) faulty.send(end, [away]);
     }
     if (message.kind !== "proposal" || message.proposal.block.header.proposer === away) return;
     const { hash, header } = message.proposal.block;
     if (header.epoch !== swarm.genesisConfig.epoch) return;
-    say("notarize", header.view, hash);
-    if (finalizes && (header.closing || header.view > first + views)) say("finalize", header.view, hash);
+    sendVote("notarize", header.view, hash);
+    if (finalizes && (header.closing || header.view > first + views)) sendVote("finalize", header.view, hash);
   });
-  const say = (kind: VoteKind, at: number, block = zeroDigest) =>
-    puppet.send({ kind: "vote", vote: puppet.vote({ kind, view: view(at), block }) }, others);
+  const sendVote = (kind: VoteKind, at: number, block = zeroDigest) =>
+    faulty.send({ kind: "vote", vote: faulty.vote({ kind, view: view(at), block }) }, others);
   const isOver = () => (finalizes ? status(0).finalizedHeight > height : status(away).view > first + views);
   while (!isOver()) {
     const at = status(0).view;
-    if (!others.includes(electLeader(swarm.genesisConfig, view(at)))) say("nullify", at);
-    await arena.runFor(50);
+    if (!others.includes(electLeader(swarm.genesisConfig, view(at)))) sendVote("nullify", at);
+    await harness.runFor(50);
   }
 
   isSilent = true;
   swarm.network.heal();
   const { finalizedHeight } = status(0);
   expect(finalizedHeight > height + 4 * limits.replyBlocks).toBe(finalizes);
-  await swarm.until(() => arena.correct.every((i) => status(i).finalizedHeight > finalizedHeight), 5_000);
+  await swarm.until(() => harness.correct.every((i) => status(i).finalizedHeight > finalizedHeight), 5_000);
 });

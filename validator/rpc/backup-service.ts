@@ -10,8 +10,8 @@ import { AdminService, type CheckpointPartSchema } from "../../protocol/proto/va
 import type { BackupPart } from "../driver/services.ts";
 import { callerKey, mayOperate } from "./authorization.ts";
 import { streamKey } from "./concurrency-limit.ts";
-import { forbidden, invalid, noChain, retryLater } from "./errors.ts";
-import { type Host, statusWithoutChain } from "./host.ts";
+import { forbidden, invalid, retryLater } from "./errors.ts";
+import { requireServices, type Host } from "./host.ts";
 import type { Middleware } from "./middleware.ts";
 import { createWatchers } from "./stream-limits.ts";
 
@@ -38,8 +38,7 @@ export function routeBackup(router: ConnectRouter, { host, calls, readers }: Bac
       if (!mayOperate(context.values.get(callerKey), readers)) throw forbidden("read checkpoints");
       if (height > Number.MAX_SAFE_INTEGER) throw invalid("height", "is above 2^53 − 1");
       if (replay > maxReplayBlocks) throw invalid("replay", `is at most ${maxReplayBlocks}`);
-      const services = host.services();
-      if (!services) throw noChain(statusWithoutChain(host).notReady);
+      const services = requireServices(host);
       const release = checkpointReaders.acquire(context.values.get(callerKey));
       const readDeadline = createTransferDeadline(maxReadMs);
       const signal = AbortSignal.any([context.signal, readDeadline.signal]);

@@ -33,16 +33,13 @@ const auditedMethods: Readonly<Record<string, AuditFields>> = {
   ProvideState: (request) => ("index" in request && request.index === 0 ? {} : undefined),
 };
 
-/** `code`: `ok`, or gRPC's name of the failure. */
 export type RecordAction = (party: string, act: AuditAction) => void;
 
+/** `code`: `ok`, or gRPC's name of the failure. */
 export function auditCall(record: RecordAction, context: HandlerContext, request: object, code: string): void {
   const facts = auditedMethods[context.method.name]?.(request);
   if (!facts) return;
   const caller = context.values.get(callerKey);
-  record(caller.kind === "local" ? "local" : caller.subject || "anonymous", {
-    act: context.method.name,
-    ...facts,
-    code,
-  });
+  const party = caller.kind === "local" ? "local" : caller.subject || "anonymous";
+  record(party, { act: context.method.name, ...facts, code });
 }

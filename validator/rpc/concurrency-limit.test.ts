@@ -21,14 +21,14 @@ afterEach(async () => {
 /** Starts a validator with private payloads of this size, and counts how often it looks for one. */
 async function start(size: number) {
   const { services } = scriptedServices();
-  let sought = 0;
+  let lookups = 0;
   services.privatePayload = async () => {
-    sought += 1;
+    lookups += 1;
     return { kind: "found", content: new Uint8Array(size), signed: new Uint8Array(1), institution: 0, creditors: [] };
   };
   const server = await startTestServer(scriptedHost(services));
   closers.push(server.rpc.close);
-  return { ...server, sought: () => sought };
+  return { ...server, lookups: () => lookups };
 }
 
 const messages = [new Uint8Array(32)];
@@ -44,21 +44,21 @@ const getPrivate = (session: ClientHttp2Session) =>
   call(session, "GetPrivate", toBinary(GetPrivateRequestSchema, create(GetPrivateRequestSchema, { messages })));
 
 test("a client that does not read its responses gets no more, and its further calls are queued until it does", async () => {
-  const { url, sought } = await start(1 << 20);
+  const { url, lookups } = await start(1 << 20);
   const session = connect(url, { settings: { initialWindowSize: 65_535 } });
   closers.push(() => session.destroy());
   const calls = Array.from({ length: 40 }, () => getPrivate(session));
   // Calls arrive in order, so this one is answered once all of them are there.
   await once(call(session, "GetDirectory", new Uint8Array(0)), "response");
-  expect(sought()).toBe(12);
+  expect(lookups()).toBe(12);
 
   // Others of the same party do not wait for them.
   expect((await createClients(url).settlement.getPrivate({ messages })).contents).toHaveLength(1);
-  expect(sought()).toBe(13);
+  expect(lookups()).toBe(13);
 
   calls.pop()?.close(constants.NGHTTP2_CANCEL);
   await Promise.all(calls.map((each) => once(each.resume(), "end")));
-  expect(sought()).toBe(40);
+  expect(lookups()).toBe(40);
 });
 
 test("calls are refused while too much is unread, and what is under way on their connection goes on", async () => {
@@ -76,7 +76,7 @@ test("calls are refused while too much is unread, and what is under way on their
 
 test("a client that reads nothing at all loses its connection, and with it its responses and slots", async () => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
-  const { url, rpc, metrics, sought } = await start(8 << 20);
+  const { url, rpc, metrics, lookups } = await start(8 << 20);
   // It passes calls on, and reads no answer.
   const relay = createServer((from) => {
     const to = connectTcp(rpc.port, "127.0.0.1");
@@ -96,7 +96,7 @@ test("a client that reads nothing at all loses its connection, and with it its r
   await once(session, "connect");
   session.setLocalWindowSize(largest);
   for (let i = 0; i < 4; i++) getPrivate(session);
-  await expect.poll(sought).toBe(4);
+  await expect.poll(lookups).toBe(4);
 
   const { admin } = createClients(url);
   await admin.getStatus({});
@@ -161,11 +161,11 @@ test.each<[string, (leave: AbortController) => void]>([
 
 test("final blocks are looked up one at a time, however many a client requests", async () => {
   const { services } = scriptedServices();
-  let [looking, most] = [0, 0];
+  let [active, peak] = [0, 0];
   services.finality = async () => {
-    most = Math.max(most, ++looking);
+    peak = Math.max(peak, ++active);
     for (let turn = 0; turn < 100; turn++) await new Promise((resolve) => setImmediate(resolve));
-    looking -= 1;
+    active -= 1;
     return undefined;
   };
   const process = scriptedHost(services);
@@ -173,19 +173,19 @@ test("final blocks are looked up one at a time, however many a client requests",
   closers.push(health.close);
   const answers = Array.from({ length: 20 }, () => fetch(`http://127.0.0.1:${health.port}/final-block`));
   expect((await Promise.all(answers)).map(({ status }) => status)).toEqual(Array(20).fill(404));
-  expect(most).toBe(1);
+  expect(peak).toBe(1);
 });
 
 test("queued calls are bounded, and get their slots in order", async () => {
-  const line = createFairSemaphore<string>(1, 1);
-  const leave = await line.acquire("a", new EventEmitter());
+  const semaphore = createFairSemaphore<string>(1, 1);
+  const leave = await semaphore.acquire("a", new EventEmitter());
   const served: number[] = [];
   const waiting = Array.from({ length: 2_048 }, async (_, i) => {
-    const next = await line.acquire("a", new EventEmitter());
+    const next = await semaphore.acquire("a", new EventEmitter());
     served.push(i);
     next();
   });
-  await expect(line.acquire("a", new EventEmitter())).rejects.toMatchObject({ code: Code.ResourceExhausted });
+  await expect(semaphore.acquire("a", new EventEmitter())).rejects.toMatchObject({ code: Code.ResourceExhausted });
   leave();
   await Promise.all(waiting);
   expect(served).toEqual([...served.keys()]);

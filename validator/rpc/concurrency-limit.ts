@@ -53,24 +53,24 @@ export interface FairSemaphore<Key> {
 /** Creates `capacity` slots, of which one party may hold `maxPerKey` while there is no other. */
 export function createFairSemaphore<Key>(capacity: number, maxPerKey: number): FairSemaphore<Key> {
   const quota = createQuota<Key>(capacity, maxPerKey);
-  const waiting = new Set<{ readonly who: Key; readonly go: () => void }>();
+  const waiting = new Set<{ readonly key: Key; readonly grant: () => void }>();
 
-  function release(who: Key): void {
-    quota.release(who, 1);
+  function release(key: Key): void {
+    quota.release(key, 1);
     for (const next of waiting) {
-      if (!quota.tryAcquire(next.who, 1)) continue;
+      if (!quota.tryAcquire(next.key, 1)) continue;
       waiting.delete(next);
-      next.go();
+      next.grant();
     }
   }
 
   return {
-    async acquire(who, call) {
-      if (!quota.tryAcquire(who, 1)) {
+    async acquire(key, call) {
+      if (!quota.tryAcquire(key, 1)) {
         if (waiting.size === maxWaiting)
           throw retryLater(Code.ResourceExhausted, `${maxWaiting} calls like this one wait already`, 1_000);
         const { promise, resolve, reject } = Promise.withResolvers<void>();
-        const next = { who, go: resolve };
+        const next = { key, grant: resolve };
         const drop = () => {
           waiting.delete(next);
           reject(callerGone());
@@ -80,7 +80,7 @@ export function createFairSemaphore<Key>(capacity: number, maxPerKey: number): F
         await promise;
         call.off("close", drop);
       }
-      return () => release(who);
+      return () => release(key);
     },
   };
 }

@@ -20,11 +20,6 @@ export function queueFull(retryAfterMs: number): ConnectError {
   return retryLater(Code.ResourceExhausted, "the queue of payments is full", retryAfterMs);
 }
 
-/** The process runs no chain. `why`: the reason as in its status. */
-export function noChain(why: string): ConnectError {
-  return retryLater(Code.Unavailable, `this validator ${why}`, 1_000);
-}
-
 /** The caller has disconnected or cancelled. */
 export function callerGone(): ConnectError {
   return new ConnectError("the caller has gone", Code.Canceled);

@@ -1,9 +1,10 @@
 /** The services' interface to their process, implemented by `main.ts`. */
+import { Code } from "@connectrpc/connect";
 import type { StatePart } from "../driver/catch-up/state-receiver.ts";
 import type { ValidatorServices } from "../driver/services.ts";
 import type { AuditTrail } from "../storage/trail.ts";
 import type { RecordAction } from "./call-audit.ts";
-import { noChain } from "./errors.ts";
+import { retryLater } from "./errors.ts";
 
 /** Public keys of the seat's identity. */
 export interface PublicIdentity {
@@ -72,6 +73,6 @@ export function statusWithoutChain(host: Host): { readonly role: "waiting" | "re
 /** Returns the running chain's services. Throws UNAVAILABLE, with the reason, while there is no chain. */
 export function requireServices(host: Host): ValidatorServices {
   const services = host.services();
-  if (!services) throw noChain(statusWithoutChain(host).notReady);
+  if (!services) throw retryLater(Code.Unavailable, `this validator ${statusWithoutChain(host).notReady}`, 1_000);
   return services;
 }

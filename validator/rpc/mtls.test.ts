@@ -98,7 +98,7 @@ async function expectDenied(call: Promise<unknown>): Promise<void> {
   expect(await codeOf(call)).toBe(Code.PermissionDenied);
 }
 
-describe("who may connect", () => {
+describe("connections", () => {
   test("a certificate of the authority, over HTTP/2 with TLS", async () => {
     expect((await as(bankA).admin.getStatus({})).seat).toBe("one");
   });
@@ -244,8 +244,8 @@ describe("what a certificate may read", () => {
   });
 
   test("all settlements are an operator's to watch, an institution's its own", async () => {
-    const first = async (who: Issued, institution: number): Promise<void> => {
-      for await (const _ of as(who).settlement.watchSettlements({ fromHeight: 1n, institution })) return;
+    const first = async (caller: Issued, institution: number): Promise<void> => {
+      for await (const _ of as(caller).settlement.watchSettlements({ fromHeight: 1n, institution })) return;
     };
     expect(await codeOf(first(operator, allInstitutions))).toBe("ok");
     expect(await codeOf(first(bankB, 1))).toBe("ok");
@@ -254,14 +254,14 @@ describe("what a certificate may read", () => {
   });
 });
 
-test("only operators say who gave an order", async () => {
+test("only operators record orders", async () => {
   await expectDenied(as(bankA).admin.noteOrder({ order: "restart", by: "ann" }));
   expect(await codeOf(as(operator).admin.noteOrder({ order: "restart", by: "ann" }))).toBe("ok");
 });
 
 describe("the backup role", () => {
-  const read = async (who: Issued, replay = 1): Promise<void> => {
-    for await (const _ of as(who).admin.readCheckpoint({ height: 0n, replay })) return;
+  const read = async (caller: Issued, replay = 1): Promise<void> => {
+    for await (const _ of as(caller).admin.readCheckpoint({ height: 0n, replay })) return;
   };
 
   test("checkpoints are read by backup clients and operators, and by no institution", async () => {
@@ -324,7 +324,7 @@ test("a subject is written as RFC 4514 does, so that no value can pass for two",
 test("a revoked certificate does not get in, and ends the connections that it opened", async () => {
   const own = await issueCertificate(authority, "CN=validator one");
   const [lost, kept] = [as(bankA), as(bankB)];
-  const states = () => Promise.all([lost, kept, as(bankA), as(bankB)].map((who) => codeOf(who.admin.getStatus({}))));
+  const states = () => Promise.all([lost, kept, as(bankA), as(bankB)].map((caller) => codeOf(caller.admin.getStatus({}))));
   expect(await states()).toEqual(["ok", "ok", "ok", "ok"]);
   const renew = (clientCa: string) => server.rpc.renew({ cert: own.cert, key: own.key, clientCa });
   renew(authority.cert + (await createCrl(authority, bankA)));

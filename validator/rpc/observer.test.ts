@@ -4,20 +4,13 @@ import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../protoc
 import type { DriverEvent } from "../driver/services.ts";
 import { startHealthServer } from "./health.ts";
 import { logEvents } from "./log-events.ts";
-import { createLog } from "./logging.ts";
 import { createMetrics } from "./metrics.ts";
 import { type MetricRow, metricTable } from "./metrics-table.ts";
 import { createObservation, observeStore } from "./observer.ts";
 import { createPhaseClock } from "./phase-timing.ts";
 import { createReachability } from "./reachability.ts";
 import { generateValidatorDocs } from "./reference-docs.ts";
-import { scriptedHost, scriptedServices, status } from "./testing/servers.ts";
-
-function captureLog(level: string) {
-  const lines: Record<string, unknown>[] = [];
-  const log = createLog({ level, seat: "one", destination: { write: (line) => void lines.push(JSON.parse(line)) } });
-  return { log, lines };
-}
+import { captureLog, scriptedHost, scriptedServices, status } from "./testing/servers.ts";
 
 /** Feeds a driver's events at chosen times. */
 function startObservation(peers: readonly string[] = []) {
@@ -130,6 +123,9 @@ describe("counters", () => {
     expect(observation.settlementLatency()).toEqual({ p50: 129, p99: 254 });
   });
 
+});
+
+describe("faults", () => {
   test("disk, quarantine and regions show as states and as log lines", async () => {
     const { at, value, lines } = startObservation();
     at(0, { kind: "disk", healthy: false, fault: "no-space: log/7" });

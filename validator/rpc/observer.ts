@@ -158,28 +158,6 @@ type StatelessEvent = Exclude<
 
 function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): void {
   switch (event.kind) {
-    case "batch-sealed":
-      return;
-    case "batch-available":
-      return metrics.record("batch_available_seconds", {}, event.milliseconds / 1000);
-    case "batch-stored":
-      metrics.count("batches_total", { source: event.source });
-      return metrics.count("batch_bytes_total", { source: event.source }, event.bytes);
-    case "queue":
-      metrics.set("ingress_queue_payments", {}, event.payments);
-      return metrics.set("ingress_queue_bytes", {}, event.bytes);
-    case "block-final":
-      metrics.count("consensus_blocks_total", {});
-      return metrics.set("consensus_height", { state: "final" }, event.height);
-    case "block-executed":
-      metrics.set("consensus_height", { state: "executed" }, event.height);
-      metrics.count("ledger_payments_total", { result: "settled" }, event.settled);
-      return metrics.count("ledger_payments_total", { result: "rejected" }, event.rejected);
-    case "block-settled":
-      return metrics.set("consensus_height", { state: "settled" }, event.height);
-    case "history":
-      metrics.set("storage_history_height", {}, event.from);
-      return metrics.set("storage_history_bytes", {}, event.bytes);
     case "peer-penalized":
       metrics.count("network_penalties_total", {});
       return log("peer-penalized", { peer: event.peer, reason: event.reason });
@@ -224,6 +202,38 @@ function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): vo
     case "checkpoint":
       metrics.set("storage_checkpoint_height", {}, event.height);
       return log("checkpoint", { height: event.height });
+    default:
+      return observeProgress(event, metrics);
+  }
+}
+
+type ProgressEvent = Extract<DriverEvent, { kind: `batch-${string}` | `block-${string}` | "queue" | "history" }>;
+
+/** Counts batches and blocks, which are too frequent for the log. */
+function observeProgress(event: ProgressEvent, metrics: Metrics): void {
+  switch (event.kind) {
+    case "batch-sealed":
+      return;
+    case "batch-available":
+      return metrics.record("batch_available_seconds", {}, event.milliseconds / 1000);
+    case "batch-stored":
+      metrics.count("batches_total", { source: event.source });
+      return metrics.count("batch_bytes_total", { source: event.source }, event.bytes);
+    case "queue":
+      metrics.set("ingress_queue_payments", {}, event.payments);
+      return metrics.set("ingress_queue_bytes", {}, event.bytes);
+    case "block-final":
+      metrics.count("consensus_blocks_total", {});
+      return metrics.set("consensus_height", { state: "final" }, event.height);
+    case "block-executed":
+      metrics.set("consensus_height", { state: "executed" }, event.height);
+      metrics.count("ledger_payments_total", { result: "settled" }, event.settled);
+      return metrics.count("ledger_payments_total", { result: "rejected" }, event.rejected);
+    case "block-settled":
+      return metrics.set("consensus_height", { state: "settled" }, event.height);
+    case "history":
+      metrics.set("storage_history_height", {}, event.from);
+      return metrics.set("storage_history_bytes", {}, event.bytes);
     default:
       event satisfies never;
   }

@@ -22,7 +22,7 @@ import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from "@connectrpc/connect-node";
 import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { createRevocationCheck, parseTrustStore } from "../../lib/net/revocation.ts";
-import { isLoopback } from "../config.ts";
+import { type ValidatorConfig, isLoopback } from "../config.ts";
 import { type Caller, callerKey, callerOf, certificateOf } from "./authorization.ts";
 import { streamKey } from "./concurrency-limit.ts";
 import { callerGone, invalid, retryLater } from "./errors.ts";
@@ -43,11 +43,7 @@ export interface RpcServerOptions {
   /** 0 takes a free one. */
   readonly port: number;
   readonly tls: TlsPems | undefined;
-  readonly limits: {
-    readonly inFlightBytes: number;
-    readonly streamsPerConnection: number;
-    readonly connections: number;
-  };
+  readonly limits: ValidatorConfig["rpc"]["limits"];
   readonly routes: (router: ConnectRouter) => void;
   /** Returns whether the caller is known. All unknown callers share one part of the connections. */
   readonly knows: (caller: Caller) => boolean;
@@ -95,6 +91,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   if (!options.tls && !isLoopback(options.host))
     throw new Error(`${options.host} is not a loopback address: TLS is required`);
   const { metrics, log } = options;
+  const logRefusal = (reason: string) => log("rpc-connection-refused", { reason });
   const budget = createBudget(options.limits.inFlightBytes);
   const shutdown = new AbortController();
   const partyOf = (caller: Caller) => (caller.kind === "certificate" && options.knows(caller) ? caller.subject : "");
@@ -136,25 +133,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     });
   };
 
-  const settings = {
-    enablePush: false,
-    maxConcurrentStreams: options.limits.streamsPerConnection,
-    // A whole message can be sent at once. Together the streams may exceed the session's window, which they share.
-    initialWindowSize: 1 << 20,
-    maxHeaderListSize: 16_384,
-  };
-  const common = { settings, ...sessionLimits, unknownProtocolTimeout: 1_000 };
-  const secured = options.tls
-    ? createSecureServer({
-        ...common,
-        ...secureContext(options.tls),
-        allowHTTP1: false,
-        requestCert: true,
-        rejectUnauthorized: true,
-        handshakeTimeout: 10_000,
-      })
-    : undefined;
-  const server: Http2Server = secured ?? createServer(common);
+  const { server, secured } = createHttp2Server(options);
   limitConnections(server, { maxOpen: options.limits.connections, firstRequestMs: 10_000, admits });
   server.on("request", handle);
   server.on("connection", (socket: Socket) => {
@@ -163,14 +142,12 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   });
   const maxPerCertificate = Math.ceil(options.limits.connections * maxCertificateFraction);
   function admits(session: ServerHttp2Session): boolean {
-    session.on("error", (error) => log("rpc-connection-refused", { reason: error.message }));
+    session.on("error", (error) => logRefusal(error.message));
     const caller = callerOf(session);
     const party = partyOf(caller);
     const isSame = (other: ServerHttp2Session) => partyOf(callers.get(other) ?? anonymous) === party;
     if (caller.kind === "certificate" && [...sessions].filter(isSame).length >= maxPerCertificate) {
-      log("rpc-connection-refused", {
-        reason: `${party || "an unknown caller"} has ${maxPerCertificate} connections already`,
-      });
+      logRefusal(`${party || "an unknown caller"} has ${maxPerCertificate} connections already`);
       // Its connection stays, without answers: a client cut off at once returns at once, and handshakes delay the others.
       return false;
     }
@@ -181,8 +158,8 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     session.once("close", () => sessions.delete(session));
     return true;
   }
-  server.on("tlsClientError", (error: Error) => log("rpc-connection-refused", { reason: error.message }));
-  server.on("sessionError", (error) => log("rpc-connection-refused", { reason: error.message }));
+  server.on("tlsClientError", (error: Error) => logRefusal(error.message));
+  server.on("sessionError", (error) => logRefusal(error.message));
   metrics.beforeScrape(() => metrics.set("rpc_connections", {}, sessions.size));
   metrics.beforeScrape(() => metrics.set("ingress_in_flight_bytes", {}, budget.used()));
 
@@ -208,6 +185,29 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
       clearTimeout(force);
     },
   };
+}
+
+function createHttp2Server(options: RpcServerOptions) {
+  const settings = {
+    enablePush: false,
+    maxConcurrentStreams: options.limits.streamsPerConnection,
+    // A whole message can be sent at once. Together the streams may exceed the session's window, which they share.
+    initialWindowSize: 1 << 20,
+    maxHeaderListSize: 16_384,
+  };
+  const common = { settings, ...sessionLimits, unknownProtocolTimeout: 1_000 };
+  const secured = options.tls
+    ? createSecureServer({
+        ...common,
+        ...secureContext(options.tls),
+        allowHTTP1: false,
+        requestCert: true,
+        rejectUnauthorized: true,
+        handshakeTimeout: 10_000,
+      })
+    : undefined;
+  const server: Http2Server = secured ?? createServer(common);
+  return { server, secured };
 }
 
 /** Ends a call that takes too long. If its answer is a stream, only the request has to come in time. */

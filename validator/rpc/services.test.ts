@@ -20,11 +20,11 @@ import {
   status,
 } from "./testing/servers.ts";
 
-async function start(options: Parameters<typeof startTestServer>[1] = {}) {
+async function start(options: Parameters<typeof startTestServer>[1] = {}, protocol?: "connect" | "grpc") {
   const script = scriptedServices();
   const server = await startTestServer(scriptedHost(script.services), options);
   onTestFinished(() => server.rpc.close());
-  return { ...server, script };
+  return { ...server, ...createClients(server.url, {}, protocol), script };
 }
 
 async function errorOf(call: Promise<unknown>): Promise<ConnectError> {
@@ -40,13 +40,11 @@ async function inFlightBytes(metrics: Metrics): Promise<number> {
   return Number(/^ingress_in_flight_bytes\{.*\} (.*)$/m.exec((await metrics.scrape()).text)?.[1]);
 }
 
-for (const protocol of ["connect", "grpc"] as const) {
-  describe(`over ${protocol}`, () => {
+describe.each(["connect", "grpc"] as const)("over %s", (protocol) => {
     test("a message and its private payload reach the validator byte for byte, and its acceptance comes back", async () => {
-      const { url, script, metrics } = await start();
+      const { settlement, script, metrics } = await start({}, protocol);
       const message = paymentMessage(0, 1_000);
-      const answer = await createClients(url, {}, protocol).settlement.submit({
-        message,
+      const answer = await settlement.submit({        message,
         private: Uint8Array.of(7, 8),
       });
       expect(answer.outcome).toBe(Outcome.ACCEPTED);
@@ -61,44 +59,41 @@ for (const protocol of ["connect", "grpc"] as const) {
     });
 
     test("no private payload is not an empty one", async () => {
-      const { url, script } = await start();
-      await createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) });
+      const { settlement, script } = await start({}, protocol);
+      await settlement.submit({ message: paymentMessage(0) });
       expect(script.submitted[0]?.privatePayload).toBeUndefined();
     });
 
     test("a refusal is an answer with a reason code, not an error", async () => {
-      const { url, script } = await start();
+      const { settlement, script } = await start({}, protocol);
       script.answerSubmit = async () => ({ kind: "refused", code: "DU01", reason: "message id used before" });
-      const answer = await createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) });
+      const answer = await settlement.submit({ message: paymentMessage(0) });
       expect(answer).toMatchObject({ outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "message id used before" });
     });
 
     test("a full queue is RESOURCE_EXHAUSTED with advice when to retry", async () => {
-      const { url, script } = await start();
+      const { settlement, script } = await start({}, protocol);
       script.answerSubmit = async () => ({ kind: "overloaded", retryAfterMs: 1_250 });
-      const error = await errorOf(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
+      const error = await errorOf(settlement.submit({ message: paymentMessage(0) }));
       expect(error.code).toBe(Code.ResourceExhausted);
       expect(error.metadata.get("retry-after-ms")).toBe("1250");
       expect(error.findDetails(RetryInfoSchema)[0]?.retryDelay).toMatchObject({ seconds: 1n, nanos: 250_000_000 });
     });
 
     test("a validator that cannot accept now is UNAVAILABLE and says why", async () => {
-      const { url, script } = await start();
+      const { settlement, script } = await start({}, protocol);
       script.answerSubmit = async () => ({ kind: "not-ready", reason: "quarantined" });
-      const error = await errorOf(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
-      expect([error.code, error.rawMessage, error.metadata.get("retry-after-ms")]).toEqual([
-        Code.Unavailable,
-        "quarantined",
-        "1000",
-      ]);
+      const error = await errorOf(settlement.submit({ message: paymentMessage(0) }));
+      expect([error.code, error.rawMessage]).toEqual([Code.Unavailable, "quarantined"]);
+      expect(error.metadata.get("retry-after-ms")).toBe("1000");
     });
 
     test("a bug answers INTERNAL without its details, which go to the log", async () => {
-      const { url, script, lines } = await start();
+      const { settlement, script, lines } = await start({}, protocol);
       script.answerSubmit = async () => {
         throw new Error("table of secrets");
       };
-      const error = await errorOf(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
+      const error = await errorOf(settlement.submit({ message: paymentMessage(0) }));
       expect([error.code, error.rawMessage]).toEqual([Code.Internal, "internal error"]);
       expect(lines).toContainEqual(
         expect.objectContaining({ event: "rpc-failed", method: "Submit", error: "table of secrets", level: "error" }),
@@ -106,15 +101,16 @@ for (const protocol of ["connect", "grpc"] as const) {
     });
 
     test("settlements come from a height on, and the validator's cursor closes when the client leaves", async () => {
-      const { url, script } = await start();
+      const { settlement, script } = await start({}, protocol);
       script.blocks.push(settledBlock(2), settledBlock(3));
       const leave = new AbortController();
       const seen: bigint[] = [];
       const watch = async (): Promise<void> => {
-        for await (const block of createClients(url, {}, protocol).settlement.watchSettlements(
+        const blocks = settlement.watchSettlements(
           { fromHeight: 2n, institution: allInstitutions },
           { signal: leave.signal },
-        )) {
+        );
+for await (const block of blocks) {
           seen.push(block.height);
           expect(block.messages[0]).toMatchObject({ settled: 1, rejected: 1, creditors: [1] });
           expect([...(block.messages[0]?.reasons ?? [])]).toEqual([0, 4]);
@@ -125,17 +121,17 @@ for (const protocol of ["connect", "grpc"] as const) {
       expect(seen).toEqual([2n, 3n]);
       await expect.poll(script.ended).toBe(1);
     });
-  });
-}
+});
 
 test("an institution's stream has the messages it sent or receives, and empty blocks keep the order", async () => {
   const { url } = await start();
   const heights = async (institution: number): Promise<number[]> => {
     const leave = new AbortController();
-    for await (const block of createClients(url).settlement.watchSettlements(
+    const blocks = createClients(url).settlement.watchSettlements(
       { fromHeight: 1n, institution },
       { signal: leave.signal },
-    )) {
+    );
+for await (const block of blocks) {
       const messages = block.messages.length;
       leave.abort();
       return [Number(block.height), messages];
@@ -157,7 +153,7 @@ test("watching from below what is kept is OUT_OF_RANGE, and says from where on i
 });
 
 test("queries answer what the validator knows", async () => {
-  const { settlement } = createClients((await start()).url);
+  const { settlement } = await start();
   expect(await settlement.getMessage({ institution: 0, messageKey: new Uint8Array(32) })).toMatchObject({
     state: State.SETTLED,
     height: 1n,
@@ -185,8 +181,7 @@ test("queries answer what the validator knows", async () => {
 });
 
 test("private payloads come together: those that are here, in the order asked, as many as fit into an answer", async () => {
-  const { url, script } = await start();
-  const { settlement } = createClients(url);
+  const { settlement, script } = await start();
   const named = (...names: readonly number[]) => names.map((name) => new Uint8Array(32).fill(name));
   const sizes = async (...names: readonly number[]) =>
     (await settlement.getPrivate({ messages: named(...names) })).contents.map(({ length }) => length);
@@ -205,7 +200,7 @@ test("private payloads come together: those that are here, in the order asked, a
 });
 
 test("an institution the chain does not have is unknown, whatever its number", async () => {
-  const { settlement } = createClients((await start()).url);
+  const { settlement } = await start();
   const institution = 0xffff_fffe;
   expect((await settlement.getMessage({ institution, messageKey: new Uint8Array(32) })).state).toBe(State.UNKNOWN);
   expect((await settlement.getPayment({ institution, uetr: new Uint8Array(16) })).state).toBe(State.UNKNOWN);
@@ -213,7 +208,7 @@ test("an institution the chain does not have is unknown, whatever its number", a
 });
 
 test("keys of a wrong length are refused by name", async () => {
-  const { settlement } = createClients((await start()).url);
+  const { settlement } = await start();
   const errors = await Promise.all([
     errorOf(settlement.getPayment({ institution: 0, uetr: new Uint8Array(15) })),
     errorOf(settlement.getMessage({ institution: 0, messageKey: new Uint8Array(31) })),
@@ -226,14 +221,10 @@ test("keys of a wrong length are refused by name", async () => {
 
 describe("bounds", () => {
   test("a message of the largest size passes, one byte more is refused", async () => {
-    const { url, script } = await start();
-    const { settlement } = createClients(url);
-    expect((await settlement.submit({ message: new Uint8Array(maxPaymentMessageBytes) })).outcome).toBe(
-      Outcome.ACCEPTED,
-    );
-    expect((await errorOf(settlement.submit({ message: new Uint8Array(maxPaymentMessageBytes + 1) }))).code).toBe(
-      Code.InvalidArgument,
-    );
+    const { settlement, script } = await start();
+    const submit = (bytes: number) => settlement.submit({ message: new Uint8Array(bytes) });
+    expect((await submit(maxPaymentMessageBytes)).outcome).toBe(Outcome.ACCEPTED);
+    expect((await errorOf(submit(maxPaymentMessageBytes + 1))).code).toBe(Code.InvalidArgument);
     expect(script.submitted.length).toBe(1);
   });
 
@@ -250,7 +241,7 @@ describe("bounds", () => {
     });
 
   test("small methods take small requests only", async () => {
-    const { admin, settlement } = createClients((await start()).url);
+    const { admin, settlement } = await start();
     const errors = await Promise.all([
       errorOf(settlement.getPrivate({ messages: [new Uint8Array(8_192)] })),
       errorOf(admin.submitGovernance({ transaction: new Uint8Array(70_000) })),
@@ -260,8 +251,7 @@ describe("bounds", () => {
 
   test("submissions in flight are bounded in bytes: the next has to retry, and passes once they are answered", async () => {
     const config = configFrom({ rpc: { host: "127.0.0.1", port: 0, limits: { inFlightBytes: 8_388_608 } } }).rpc;
-    const { url, script, metrics } = await start({ config });
-    const { settlement } = createClients(url);
+    const { settlement, script, metrics } = await start({ config });
     const { promise: released, resolve: release } = Promise.withResolvers<void>();
     script.answerSubmit = async () => {
       await released;
@@ -284,8 +274,7 @@ describe("bounds", () => {
 
   test("watchers are bounded, and a slot is freed when one disconnects", async () => {
     const config = configFrom({ rpc: { host: "127.0.0.1", port: 0, limits: { watchers: 1 } } }).rpc;
-    const { url } = await start({ config });
-    const { admin } = createClients(url);
+    const { admin } = await start({ config });
     const leave = new AbortController();
     const first = admin.watchStatus({ intervalMs: 50 }, { signal: leave.signal })[Symbol.asyncIterator]();
     expect((await first.next()).value).toMatchObject({ seat: "one" });
@@ -300,25 +289,24 @@ describe("bounds", () => {
 });
 
 describe("malformed requests", () => {
-  const send = (
+  const fetchStatus = (
     url: string,
     headers: Record<string, string>,
     body: Uint8Array,
-  ): Promise<{ readonly status: number; readonly body: string }> =>
+  ): Promise<number> =>
     new Promise((resolve, reject) => {
       const session = connect(url);
       session.on("error", reject);
       const stream = session.request({ ":method": "POST", ...headers });
       let code = 0;
-      const chunks: Buffer[] = [];
       stream.on("response", (response) => {
         code = Number(response[":status"]);
       });
-      stream.on("data", (chunk: Buffer) => chunks.push(chunk));
+      stream.resume();
       stream.on("error", () => {});
       stream.on("close", () => {
         session.close();
-        resolve({ status: code, body: Buffer.concat(chunks).toString() });
+        resolve(code);
       });
       stream.end(body);
     });
@@ -353,7 +341,7 @@ describe("malformed requests", () => {
     ["an invalid host", { ":path": submit, ":authority": "a:b" }, new Uint8Array(0), 415],
   ])("%s", async (_, headers, body, expected) => {
     const { url, script } = await start();
-    expect((await send(url, headers, body)).status).toBe(expected);
+    expect(await fetchStatus(url, headers, body)).toBe(expected);
     expect(script.submitted).toEqual([]);
     expect((await createClients(url).settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
   });
@@ -361,7 +349,7 @@ describe("malformed requests", () => {
 
 describe("administration", () => {
   test("status carries every field", async () => {
-    const { admin } = createClients((await start()).url);
+    const { admin } = await start();
     expect(await admin.getStatus({})).toMatchObject({
       seat: "one",
       region: "eu-west",
@@ -408,7 +396,7 @@ describe("administration", () => {
   });
 
   test("governance answers with the hash or the reason", async () => {
-    const { admin } = createClients((await start()).url);
+    const { admin } = await start();
     expect((await admin.submitGovernance({ transaction: Uint8Array.of(1, 2) })).transactionHash.length).toBe(32);
     const error = await errorOf(admin.submitGovernance({ transaction: Uint8Array.of(1) }));
     expect([error.code, error.rawMessage]).toEqual([

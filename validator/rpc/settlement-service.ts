@@ -55,10 +55,8 @@ const maxPrivateResponseBytes = 4 << 20;
 /** Stands for every institution in `WatchSettlements`. */
 export const allInstitutions = 0xffff_ffff;
 
-export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
-  const { host, calls, metrics, telemetry } = options;
-  const { unary, stream } = calls;
-  const actsForAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), options.gateways);
+function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
+  const actsForAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), gateways);
   const actsFor = (context: HandlerContext, institutions: readonly number[]): boolean =>
     actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, requireServices(host).directory());
   /** Returns whether the caller may submit the message. For a bundle it must act for the institution of every entry. */
@@ -66,7 +64,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     if (header.kind !== creditBundle) return actsFor(context, [header.institution]);
     return actsForAll(context) || [...institutionsOf(records).values()].every((each) => actsFor(context, [each]));
   };
-  const isOperator = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), options.operators);
+  const isOperator = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), operators);
   /** Returns whether the institution exists. Requests may contain any u32. */
   const exists = (institution: number): boolean => institution < requireServices(host).directory().institutions.length;
   /** Returns whether the caller may read a message's outcome: its sender, credited institutions, operators. */
@@ -76,7 +74,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     return state.kind === "settled" && state.outcome !== undefined && actsFor(context, state.outcome.creditors);
   };
   /** Returns a bundle's state to callers that may submit it. For others it does not exist. */
-  const bundleFor = async (context: HandlerContext, hash: Uint8Array): Promise<MessageState> => {
+  const readBundle = async (context: HandlerContext, hash: Uint8Array): Promise<MessageState> => {
     const state = await requireServices(host).message(multipleInstitutions, hash);
     if (actsForAll(context)) return state;
     const { entries, codes } = (state.kind === "settled" && state.outcome) || {};
@@ -84,6 +82,20 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       entries && codes?.every((_, i) => actsFor(context, [readEntryOutcome(entries, codes, i).institution]));
     return isOwn ? state : { kind: "unknown" };
   };
+  /** Returns a payment's state. Throws PERMISSION_DENIED if the caller may not read its message. */
+  const readPayment = async (context: HandlerContext, institution: number, uetr: Uint8Array) => {
+      const state = await requireServices(host).payment(institution, uetr);
+      if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
+        throw forbidden("read this payment");
+      return state;
+  };
+  return { actsForAll, actsFor, maySubmit, isOperator, exists, mayRead, readBundle, readPayment };
+}
+
+export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
+  const { host, calls, metrics, telemetry } = options;
+  const { unary, stream } = calls;
+  const { actsForAll, actsFor, maySubmit, isOperator, exists, mayRead, readBundle, readPayment } = createAccessChecks(options);
 
   router.rpc(
     SettlementService.method.submit,
@@ -140,7 +152,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     SettlementService.method.getMessage,
     unary(async ({ institution, messageKey }, context) => {
       requireLength("message_key", messageKey, 32);
-      if (institution === multipleInstitutions) return messageStateMessage(await bundleFor(context, messageKey));
+      if (institution === multipleInstitutions) return messageStateMessage(await readBundle(context, messageKey));
       if (!exists(institution)) return messageStateMessage({ kind: "unknown" });
       if (!(await mayRead(context, institution, messageKey))) throw forbidden("read this message");
       return messageStateMessage(await requireServices(host).message(institution, messageKey));
@@ -152,10 +164,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     unary(async ({ institution, uetr }, context) => {
       requireLength("uetr", uetr, 16);
       if (!exists(institution)) return paymentStateMessage({ kind: "unknown" });
-      const state = await requireServices(host).payment(institution, uetr);
-      if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
-        throw forbidden("read this payment");
-      return paymentStateMessage(state);
+      return paymentStateMessage(await readPayment(context, institution, uetr));
     }),
   );
 
@@ -175,9 +184,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       requireLength("uetr", uetr, 16);
       const from = safeNumber("from_epoch", fromEpoch);
       if (!exists(institution)) throw new ConnectError("the chain has no such institution", Code.NotFound);
-      const state = await requireServices(host).payment(institution, uetr);
-      if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
-        throw forbidden("read this payment");
+      await readPayment(context, institution, uetr);
       const proof = await requireServices(host).proof(institution, uetr, from);
       if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
       return { proof: proof.bytes };

@@ -1,4 +1,4 @@
-import { createServer } from "node:http";
+import { type RequestListener, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
@@ -34,14 +34,8 @@ const batch = digest("aa".repeat(32));
 function settle(telemetry: Telemetry, traceparents: readonly string[]): void {
   telemetry.observe({ kind: "batch-sealed", digest: batch, messages: 1, payments: 1, bytes: 300, traceparents });
   telemetry.observe({ kind: "batch-available", digest: batch, milliseconds: 3 });
-  telemetry.observe({
-    kind: "block-final",
-    height: 9,
-    view: 9,
-    block: digest("bb".repeat(32)),
-    batches: [batch],
-    payments: 1,
-  });
+  const block = digest("bb".repeat(32));
+  telemetry.observe({ kind: "block-final", height: 9, view: 9, block, batches: [batch], payments: 1 });
   telemetry.observe({ kind: "block-settled", height: 8 });
   telemetry.observe({ kind: "block-settled", height: 10 });
 }
@@ -79,15 +73,8 @@ test("what is not traced leaves no span and nothing in memory", () => {
 
 test("traces of messages that never settle are bounded", () => {
   const { telemetry, exporter } = recordSpans();
-  for (let i = 0; i < 2_000; i++)
-    telemetry.observe({
-      kind: "batch-sealed",
-      digest: digest(i.toString(16).padStart(64, "0")),
-      messages: 1,
-      payments: 1,
-      bytes: 1,
-      traceparents: [gateway],
-    });
+  const sealed = { kind: "batch-sealed", messages: 1, payments: 1, bytes: 1, traceparents: [gateway] } as const;
+  for (let i = 0; i < 2_000; i++) telemetry.observe({ ...sealed, digest: digest(i.toString(16).padStart(64, "0")) });
   expect(exporter.getFinishedSpans().length).toBe(2_000 - 1_024);
 });
 
@@ -108,10 +95,23 @@ test("traceparents read back as written, and nothing else is one", () => {
   );
 });
 
+/** Traces one submission and shuts down, with a collector that answers like this. */
+async function exportSpanTo(respond: RequestListener): Promise<void> {
+  const collector = createServer(respond);
+  await new Promise<void>((listening) => collector.listen(0, "127.0.0.1", listening));
+  // The exporter reads this variable itself.
+  process.env["OTEL_EXPORTER_OTLP_ENDPOINT"] = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
+  const telemetry = await startTelemetry(process.env, "one", "1");
+  telemetry.submission(gateway).end("accepted");
+  await telemetry.close();
+  delete process.env["OTEL_EXPORTER_OTLP_ENDPOINT"];
+  collector.close();
+}
+
 test("without an endpoint nothing is exported; with one, spans arrive by OTLP over HTTP", async () => {
   expect(await startTelemetry({}, "one", "1")).toBe(noTelemetry);
   const { promise: arrived, resolve } = Promise.withResolvers<string>();
-  const collector = createServer((request, response) => {
+  await exportSpanTo((request, response) => {
     const chunks: Buffer[] = [];
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
     request.on("end", () => {
@@ -119,28 +119,13 @@ test("without an endpoint nothing is exported; with one, spans arrive by OTLP ov
       resolve(`${request.url} ${Buffer.concat(chunks).toString("latin1")}`);
     });
   });
-  await new Promise<void>((listening) => collector.listen(0, "127.0.0.1", listening));
-  // The exporter reads this variable itself.
-  process.env["OTEL_EXPORTER_OTLP_ENDPOINT"] = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
-  const telemetry = await startTelemetry(process.env, "one", "1");
-  telemetry.submission(gateway).end("accepted");
-  await telemetry.close();
   const body = await arrived;
   expect(body).toMatch(/^\/v1\/traces /);
   expect(body).toContain("submit");
-  delete process.env["OTEL_EXPORTER_OTLP_ENDPOINT"];
-  collector.close();
 });
 
 test("an unresponsive collector does not fail the shutdown", async () => {
-  const collector = createServer((request, response) => {
+  await exportSpanTo((request, response) => {
     request.resume().on("end", () => response.writeHead(400).end());
   });
-  await new Promise<void>((listening) => collector.listen(0, "127.0.0.1", listening));
-  process.env["OTEL_EXPORTER_OTLP_ENDPOINT"] = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
-  const telemetry = await startTelemetry(process.env, "one", "1");
-  telemetry.submission(gateway).end("accepted");
-  await telemetry.close();
-  delete process.env["OTEL_EXPORTER_OTLP_ENDPOINT"];
-  collector.close();
 });

@@ -73,11 +73,8 @@ export function createTracing(api: TracingApi, close: () => Promise<void>): Tele
         const parents = event.traceparents.map(parseTraceparent).filter((context) => context !== undefined);
         if (parents.length === 0) return;
         const trace: BatchTrace = { parents, spans: [] };
-        startSpans(trace, "batch", {
-          "batch.digest": event.digest,
-          "batch.payments": event.payments,
-          "batch.bytes": event.bytes,
-        });
+        const { digest, payments, bytes } = event;
+        startSpans(trace, "batch", { "batch.digest": digest, "batch.payments": payments, "batch.bytes": bytes });
         traces.set(event.digest, trace);
         const [oldest] = traces;
         if (traces.size > maxTracedBatches && oldest) {
@@ -155,7 +152,7 @@ export async function startTelemetry(
   if (!environment.OTEL_EXPORTER_OTLP_ENDPOINT) return noTelemetry;
   const [
     api,
-    { BatchSpanProcessor, NodeTracerProvider, ParentBasedSampler, TraceIdRatioBasedSampler },
+    sdk,
     { OTLPTraceExporter },
     { resourceFromAttributes },
     names,
@@ -166,6 +163,7 @@ export async function startTelemetry(
     import("@opentelemetry/resources"),
     import("@opentelemetry/semantic-conventions"),
   ]);
+  const { BatchSpanProcessor, NodeTracerProvider, ParentBasedSampler, TraceIdRatioBasedSampler } = sdk;
   const share = Number(environment.OTEL_TRACES_SAMPLER_ARG ?? "0.01");
   const provider = new NodeTracerProvider({
     resource: resourceFromAttributes({

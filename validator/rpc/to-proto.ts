@@ -59,22 +59,12 @@ export function messageStateMessage(state: MessageState): MessageInitShape<typeo
 }
 
 export function paymentStateMessage(state: PaymentState): MessageInitShape<typeof GetPaymentResponseSchema> {
-  switch (state.kind) {
-    case "unknown":
-      return { state: State.UNKNOWN };
-    case "pending":
-      return { state: State.PENDING, messageKey: state.messageKey, record: state.record };
-    case "ordered":
-      return { state: State.ORDERED, height: BigInt(state.height), messageKey: state.messageKey, record: state.record };
-    case "settled":
-      return {
-        state: State.SETTLED,
-        height: BigInt(state.height),
-        reason: state.code,
-        messageKey: state.messageKey,
-        record: state.record,
-      };
-  }
+  if (state.kind === "unknown") return { state: State.UNKNOWN };
+  const { messageKey, record } = state;
+  if (state.kind === "pending") return { state: State.PENDING, messageKey, record };
+  const height = BigInt(state.height);
+  if (state.kind === "ordered") return { state: State.ORDERED, height, messageKey, record };
+  return { state: State.SETTLED, height, reason: state.code, messageKey, record };
 }
 
 export function directoryMessage(directory: Directory): MessageInitShape<typeof GetDirectoryResponseSchema> {

@@ -20,12 +20,12 @@ test("a search ends when its caller has gone", async () => {
   await rpc.close();
 });
 
-test("no further payload is sought once the caller has gone", async () => {
+test("no further payload is looked up once the caller has gone", async () => {
   const { services } = scriptedServices();
   const [begun, found] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  let sought = 0;
+  let lookups = 0;
   services.privatePayload = async () => {
-    sought += 1;
+    lookups += 1;
     begun.resolve();
     await found.promise;
     return { kind: "none", reason: "it is not here" };
@@ -42,6 +42,6 @@ test("no further payload is sought once the caller has gone", async () => {
   await admin.getStatus({});
   found.resolve();
   await expect.poll(async () => (await metrics.scrape()).text).toMatch(/GetPrivate.*canceled/);
-  expect(sought).toBe(1);
+  expect(lookups).toBe(1);
   await rpc.close();
 });

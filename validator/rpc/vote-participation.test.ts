@@ -20,9 +20,9 @@ const enters = (view: number): DriverEvent => ({
 
 /** Returns the outcomes reported for the first view, for `ann` and `bob` only. */
 function firstViewOutcomes(...events: readonly DriverEvent[]) {
-  const hear = createParticipationTracker(["ann", "bob"]);
+  const track = createParticipationTracker(["ann", "bob"]);
   const closing = Array.from({ length: evaluationDelayViews }, (_, i) => enters(i + 2));
-  return [enters(1), ...events, ...closing].flatMap(hear).map(({ member, outcome }) => `${member} ${outcome}`);
+  return [enters(1), ...events, ...closing].flatMap(track).map(({ member, outcome }) => `${member} ${outcome}`);
 }
 
 describe("a view is evaluated once, some views later", () => {
@@ -41,16 +41,16 @@ describe("a view is evaluated once, some views later", () => {
 });
 
 test("votes slightly ahead of this validator are remembered, votes far ahead are not", () => {
-  const hear = createParticipationTracker(["ann"]);
+  const track = createParticipationTracker(["ann"]);
   const events = [enters(1), vote("ann", "notarize", 2), vote("ann", "notarize", 1_000), enters(2), enters(1_000)];
-  expect(events.flatMap(hear).map(({ outcome }) => outcome)).toEqual(["missed", "voted"]);
+  expect(events.flatMap(track).map(({ outcome }) => outcome)).toEqual(["missed", "voted"]);
   // View 1,000 was entered only after the vote for it, which was too far ahead to be remembered.
-  expect(hear(enters(1_000 + evaluationDelayViews)).map(({ outcome }) => outcome)).toEqual(["missed"]);
+  expect(track(enters(1_000 + evaluationDelayViews)).map(({ outcome }) => outcome)).toEqual(["missed"]);
 });
 
 test("an epoch brings its own members and counts its views anew", () => {
-  const hear = createParticipationTracker(["ann"]);
-  for (const event of [enters(1), enters(2)]) expect(hear(event)).toEqual([]);
-  expect(hear({ kind: "epoch", epoch: 1, powers: [1, 1], others: ["cyd"] })).toEqual([]);
-  expect([enters(1), enters(1 + evaluationDelayViews)].flatMap(hear)).toEqual([{ member: "cyd", outcome: "missed" }]);
+  const track = createParticipationTracker(["ann"]);
+  for (const event of [enters(1), enters(2)]) expect(track(event)).toEqual([]);
+  expect(track({ kind: "epoch", epoch: 1, powers: [1, 1], others: ["cyd"] })).toEqual([]);
+  expect([enters(1), enters(1 + evaluationDelayViews)].flatMap(track)).toEqual([{ member: "cyd", outcome: "missed" }]);
 });

@@ -5,7 +5,7 @@ import type { Network, PeerName } from "../driver/ports.ts";
 import type { SimNetworkPort } from "./ports/sim-network.ts";
 import type { ByzantineMember, Strategy } from "./strategies/strategy.ts";
 
-/** A puppet without its functions for sending. `names`: peer names by seat. */
+/** A Byzantine member without its functions for sending. `names`: peer names by seat. */
 export type StrategyEnvironment = Omit<ByzantineMember, "broadcast" | "send" | "push"> & {
   readonly names: readonly PeerName[];
 };
@@ -13,11 +13,11 @@ export type StrategyEnvironment = Omit<ByzantineMember, "broadcast" | "send" | "
 /** Time that a strategy's push may take, ms. */
 const pushMs = 1_000;
 
-export function createByzantineNetwork(port: SimNetworkPort, strategy: Strategy, body: StrategyEnvironment): Network {
-  const { names } = body;
+export function createByzantineNetwork(port: SimNetworkPort, strategy: Strategy, environment: StrategyEnvironment): Network {
+  const { names } = environment;
   const encoded = (message: Gossip | Uint8Array) => (message instanceof Uint8Array ? message : encodeGossip(message));
   const { onSend, onReceive, onRequest, refuse, onReply } = strategy.misbehave({
-    ...body,
+    ...environment,
     broadcast: (message) => port.broadcast(encoded(message)),
     send(to, message) {
       const name = names[to];

@@ -30,5 +30,5 @@ export function createDiskFaults(swarm: Swarm, log: (line: string) => void) {
     log(`${node} has a flipped bit in ${path} at ${offset}`);
   }
 
-  return { copy, putBack: restoreOldCopy, rot: flipBit };
+  return { copy, restoreOldCopy, flipBit };
 }

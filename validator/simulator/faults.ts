@@ -29,9 +29,9 @@ const faults: readonly FaultKind[] = [
     name: "crash",
     weight: 5,
     apply(world) {
-      // A rotten disk's losses only show after a crash, so its node is preferred.
-      const rotten = world.rotten.filter((node) => world.isUp(node) && world.swarm.world.random() < 0.5);
-      const node = pick(world, rotten.length > 0 ? rotten : up(world));
+      // A corruptible disk's losses only show after a crash, so its node is preferred.
+      const corruptible = world.corruptible.filter((node) => world.isUp(node) && world.swarm.world.random() < 0.5);
+      const node = pick(world, corruptible.length > 0 ? corruptible : up(world));
       if (node === undefined) return undefined;
       world.crash(node);
       return `crash of ${node}`;

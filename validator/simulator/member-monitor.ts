@@ -46,21 +46,6 @@ export function createMemberMonitor(options: MemberMonitorOptions) {
     recorder.record({ kind: "executed", node, height, root });
   }
 
-  /** Checks a disk that was just opened for the batches of all blocks with a vote that are not final. */
-  function checkPayload(node: number): void {
-    const store = swarm.nodes[node]?.store;
-    if (!store) return;
-    const finalHeight = store.recovered.finalized?.block.header.height ?? 0;
-    const voted = new Set<string>();
-    for (const fact of recorder.facts)
-      if (fact.kind === "sent-vote" && fact.node === node) voted.add(fact.ballot.block);
-    for (const [hash, { header, body }] of recorder.blocks) {
-      if (!voted.has(hash) || header.height <= finalHeight) continue;
-      for (const { digest: batch } of body.batches)
-        if (!store.hasBatch(batch)) recorder.record({ kind: "payload-missing", node, block: hash, batch });
-    }
-  }
-
   /** Each member's finalize votes by block, and the time of the last one that lacked nothing. Votes are repeated. */
   const finalized = new Map<number, { readonly blocks: Set<Digest>; at: number }>();
 
@@ -114,7 +99,7 @@ export function createMemberMonitor(options: MemberMonitorOptions) {
     }
   }
 
-  return { recordExecuted, checkPayload, checkCovered, follow };
+  return { recordExecuted, checkCovered, follow };
 }
 
 /** Checks, when a member answers a push, that it has those private payloads of the batch that the push brought. */
@@ -131,3 +116,18 @@ export function checkPushStored(swarm: Swarm, recorder: Recorder, node: number, 
 /** Returns whether the node is a member of the zone, as far as it knows. */
 export const isInZone = (swarm: Swarm, node: number): boolean =>
   swarm.nodes[node]?.driver?.services.directory().members[node]?.zones.includes(zoneName) === true;
+
+/** Checks a disk that was just opened for the batches of all blocks with a vote that are not final. */
+export function checkPayloadStored(swarm: Swarm, recorder: Recorder, node: number): void {
+  const store = swarm.nodes[node]?.store;
+  if (!store) return;
+  const finalHeight = store.recovered.finalized?.block.header.height ?? 0;
+  const voted = new Set<string>();
+  for (const fact of recorder.facts)
+    if (fact.kind === "sent-vote" && fact.node === node) voted.add(fact.ballot.block);
+  for (const [hash, { header, body }] of recorder.blocks) {
+    if (!voted.has(hash) || header.height <= finalHeight) continue;
+    for (const { digest: batch } of body.batches)
+      if (!store.hasBatch(batch)) recorder.record({ kind: "payload-missing", node, block: hash, batch });
+  }
+}

@@ -97,10 +97,8 @@ export function createRecorder(
     const decoded = read(bytes);
     if (decoded.kind !== "ok") throw new Error(`a correct member sent an undecodable message: ${decoded.error.reason}`);
     const message = decoded.value;
-    if (message.kind === "vote") {
-      const { signer: _, signature: __, ...ballot } = message.vote;
-      record({ kind: "sent-vote", node, ballot: plain(ballot) });
-    } else if (message.kind === "proposal") {
+    if (message.kind === "vote") record({ kind: "sent-vote", node, ballot: plain(message.vote) });
+    else if (message.kind === "proposal") {
       blocks.set(message.proposal.block.hash, message.proposal.block);
       record({ kind: "sent-proposal", node, block: message.proposal.block.hash });
     } else if (message.kind === "governance") recordEvidence(node, message.transaction);
@@ -163,20 +161,16 @@ export function createRecorder(
       },
     }),
     observe(node, event) {
+      const accuse = (of: number, why: string) => record({ kind: "accused", node, of, why });
       if (event.kind === "block-final") recordCommit(node, event.height, event.block);
       else if (event.kind === "consensus" && event.event.kind === "entered-view")
         recordBlocksHeld(node, event.event.blocks);
       else if (event.kind === "consensus" && event.event.kind === "bad-vote")
-        record({
-          kind: "accused",
-          node,
-          of: event.event.signer,
-          why: `its ${event.event.voteKind} has a bad signature`,
-        });
+        accuse(event.event.signer, `its ${event.event.voteKind} has a bad signature`);
       else if (event.kind === "equivocation")
-        record({ kind: "accused", node, of: seatNamed(event.offender), why: event.evidence });
+        accuse(seatNamed(event.offender), event.evidence);
       else if (event.kind === "peer-penalized")
-        record({ kind: "accused", node, of: seatOf(event.peer), why: event.reason });
+        accuse(seatOf(event.peer), event.reason);
       else if (event.kind === "epoch") {
         const { epoch, powers } = event;
         if (!electorates.has(epoch)) electorates.set(epoch, electorateOf(powers, faultModel));

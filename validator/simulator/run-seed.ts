@@ -113,10 +113,8 @@ export const upgradeHeight = minActivationDelayBlocks + 12;
 
 /** Activates the invented protocol version, and grows the chain until that is a few blocks away. */
 async function scheduleUpgrade(world: HostileWorld): Promise<void> {
-  const {
-    swarm,
-    correct: [node = 0],
-  } = world;
+  const { swarm } = world;
+  const [node = 0] = world.correct;
   const { bytes } = swarm.governance(0, { kind: "activate-protocol", version: 2, height: upgradeHeight });
   await swarm.driver(node).services.submitGovernance(bytes);
   const isNear = () => (swarm.nodes[node]?.driver?.services.status().executedHeight ?? 0) >= upgradeHeight - 4;
@@ -153,7 +151,7 @@ function submitLoad(world: HostileWorld, round: number): void {
   const message = { id: `m${round}`, institution, payments, amount, ...residency };
   world.submit(at, message);
   if (random() < 0.3) world.submit(Math.floor(random() * world.scenario.powers.length), message);
-  loadBundles(world, round);
+  submitBundles(world, round);
 }
 
 /**
@@ -168,7 +166,7 @@ function submitConflictingLoad({ swarm, scenario, submit }: HostileWorld, round:
 }
 
 /** Submits one or two bundles with payments of any institutions. Some cannot be paid, and some are repeated. */
-function loadBundles(world: HostileWorld, round: number): void {
+function submitBundles(world: HostileWorld, round: number): void {
   const { random } = world.swarm.world;
   const drawEntries = (from: number) =>
     Array.from({ length: 1 + Math.floor(random() * 6) }, () => {

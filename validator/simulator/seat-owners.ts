@@ -3,12 +3,11 @@
  * give a faulty member's seat new keys while evidence against the old ones is on its way. None of it may stop a correct
  * member.
  */
-import { bytesToHex } from "@noble/hashes/utils.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { type ActionDocument, buildSeatTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import type { ValidatorServices } from "../driver/services.ts";
-import { evidenceAgainst } from "../driver/testing/governance-transactions.ts";
+import { seatRotation, evidenceAgainst } from "../driver/testing/governance-transactions.ts";
 import { type HostileWorld, seatOwner } from "./world.ts";
 
 /** Returns a function that submits one owner's transaction at a running member. */
@@ -32,15 +31,7 @@ export function createOwnerWorkload(world: HostileWorld): () => Promise<void> {
     const at = services.status().epoch;
     log(`the owner of ${seat} gives it new keys`);
     const [bls, peer] = [blsSigner(new Uint8Array(32).fill(0xe1)), ed25519Signer(new Uint8Array(32).fill(0xe2))];
-    const rotation = sign({
-      kind: "rotate-seat",
-      epoch: at,
-      seat: `seat-${seat}`,
-      currentKey: members[seat]?.blsKey ?? "",
-      blsKey: bytesToHex(bls.publicKey),
-      peerKey: bytesToHex(peer.publicKey),
-      proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
-    });
+    const rotation = sign(seatRotation(swarm, seat, { bls, peer }, at));
     await services.submitGovernance(rotation);
     await services.submitGovernance(evidenceAgainst(swarm, seat, at).bytes);
   }

@@ -12,7 +12,7 @@ import { createClients } from "./clients.ts";
 import { createDiskFaults } from "./disk-faults.ts";
 import { createDurabilityTracker } from "./durability-tracker.ts";
 import type { Fact, History, Violation } from "./history.ts";
-import { checkPushStored, createMemberMonitor } from "./member-monitor.ts";
+import { checkPayloadStored, checkPushStored, createMemberMonitor } from "./member-monitor.ts";
 import { createRecorder, type Recorder } from "./recorder.ts";
 import { type Scenario, zoneName } from "./scenario.ts";
 import type { Trace } from "./trace.ts";
@@ -26,7 +26,7 @@ export interface HostileWorld {
   /** Node of the learner that starts late; undefined if there is none. It is correct. */
   readonly newcomer: number | undefined;
   /** Nodes whose disks lose durable bytes, or are restored from an old copy. */
-  readonly rotten: readonly number[];
+  readonly corruptible: readonly number[];
   isUp(node: number): boolean;
   /** Starts a process that is down. It stays down if its volume cannot be opened now. */
   start(node: number): Promise<void>;
@@ -72,6 +72,8 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
   const written = createDurabilityTracker(() => recorder);
   let broken: Violation | undefined;
 
+  const log = (line: string): void => trace.log(swarm.world.now(), line);
+  const isUp = (node: number): boolean => swarm.nodes[node]?.driver !== undefined;
   /** Returns the lowest block that the member keeps; infinity if it is down. */
   const lowestOf = (node: number) => swarm.nodes[node]?.store?.lowestHeight ?? Number.POSITIVE_INFINITY;
   const reportViolation = (rule: string, detail: string) => {
@@ -115,7 +117,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     port(node, port) {
       const strategy = faulty.get(seatOf(node));
       if (!strategy) {
-        monitor.checkPayload(node);
+        checkPayloadStored(swarm, recorder, node);
         const alive = watchProcess(swarm, node);
         const recorded = recorder.port(node, port, alive);
         return {
@@ -183,10 +185,6 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
   const diskFaults = createDiskFaults(swarm, log);
   if (scenario.divided) divideTwins(swarm, powers.length, twinned, newcomer);
 
-  function log(line: string): void {
-    trace.log(swarm.world.now(), line);
-  }
-
   async function start(node: number): Promise<void> {
     if (isUp(node)) return;
     const isCorrect = !faulty.has(seatOf(node));
@@ -201,10 +199,6 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     }
   }
 
-  function isUp(node: number): boolean {
-    return swarm.nodes[node]?.driver !== undefined;
-  }
-
   function kill(node: number): void {
     if (!isUp(node)) return;
     pendingCrashes.delete(node);
@@ -217,8 +211,8 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     swarm.nodes[node]?.disk.crash(swarm.world.random);
     log(`${node} loses power`);
     const { rots, restores } = faulty.get(seatOf(node)) ?? {};
-    if (rots && swarm.world.random() < 0.6) diskFaults.rot(node);
-    if (restores && swarm.world.random() < 0.6) diskFaults.putBack(node);
+    if (rots && swarm.world.random() < 0.6) diskFaults.flipBit(node);
+    if (restores && swarm.world.random() < 0.6) diskFaults.restoreOldCopy(node);
   }
 
   function checkFailures(): Violation | undefined {
@@ -238,7 +232,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     recorder,
     correct,
     newcomer,
-    rotten: [...faulty].filter(([, { rots, restores }]) => rots || restores).map(([seat]) => seat),
+    corruptible: [...faulty].filter(([, { rots, restores }]) => rots || restores).map(([seat]) => seat),
     isUp,
     start,
     crash,

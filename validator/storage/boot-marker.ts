@@ -3,6 +3,7 @@
  * every opening, new segment and pruning. So the next start notices a log that was removed, lost a segment or was
  * restored from an old copy (internals/consensus.md: a record older than its boot marker never signs again).
  */
+import { readAt, replaceFile } from "./files.ts";
 import { crc32 } from "node:zlib";
 import type { Disk } from "./disk.ts";
 
@@ -25,16 +26,11 @@ export type MarkerRead =
 
 export async function readBootMarker(disk: Disk, path: string): Promise<MarkerRead> {
   if (!(await disk.exists(path))) return { kind: "absent" };
-  const file = await disk.open(path, { create: false });
-  try {
-    const bytes = Buffer.from(await file.read(0, markerBytes + 1));
+      const bytes = Buffer.from(await readAt(disk, path, 0, markerBytes + 1));
     const whole = bytes.length === markerBytes && bytes.subarray(0, 8).equals(magic);
     if (!whole || crc32(bytes.subarray(0, 40)) !== bytes.readUInt32LE(40)) return { kind: "corrupt" };
     const number = (at: number) => Number(bytes.readBigUInt64LE(at));
     return { kind: "ok", marker: { boot: number(8), lowest: number(16), newest: number(24), checkpoint: number(32) } };
-  } finally {
-    await file.close();
-  }
 }
 
 export async function writeBootMarker(disk: Disk, path: string, marker: BootMarker): Promise<void> {
@@ -47,38 +43,4 @@ export async function writeBootMarker(disk: Disk, path: string, marker: BootMark
   bytes.writeUInt32LE(crc32(bytes.subarray(0, 40)), 40);
   bytes.writeUInt32LE(0xffffffff, 44);
   await replaceFile(disk, path, [bytes]);
-}
-
-/** Returns the whole file; undefined if it does not exist. */
-export async function readFile(disk: Disk, path: string): Promise<Uint8Array | undefined> {
-  if (!(await disk.exists(path))) return undefined;
-  const file = await disk.open(path, { create: false });
-  try {
-    return await file.read(0, await file.size());
-  } finally {
-    await file.close();
-  }
-}
-
-/**
- * Replaces a whole file durably: a crash leaves the old content or the new, never a mixture. `mode`: its permissions,
- * 0640 if absent.
- */
-export async function replaceFile(
-  disk: Disk,
-  path: string,
-  chunks: readonly Uint8Array[],
-  mode?: number,
-): Promise<void> {
-  const temporary = `${path}.tmp`;
-  if (await disk.exists(temporary)) await disk.remove(temporary);
-  const file = await disk.open(temporary, { create: true, ...(mode !== undefined && { mode }) });
-  try {
-    await file.append(chunks);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await disk.rename(temporary, path);
-  await disk.syncDirectory(path.slice(0, path.lastIndexOf("/")));
 }

@@ -1,9 +1,8 @@
 /** Checkpoint files. Each holds one whole state and is written beside the log and replaced atomically. */
 import { crc32 } from "node:zlib";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
-import type { Height } from "../../protocol/consensus/types.ts";
-import { digest, height } from "../../protocol/consensus/types.ts";
-import { replaceFile } from "./boot-marker.ts";
+import { type Height, digest, height } from "../../protocol/consensus/types.ts";
+import { withFile, replaceFile } from "./files.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import { readBlock, readCertificate, writeBlock } from "./record.ts";
 import type { Checkpoint } from "./types.ts";
@@ -67,9 +66,8 @@ export async function writeCheckpoint(
   await replaceFile(disk, checkpointPath(directory, checkpoint.height), chunks);
 }
 
-export async function readCheckpoint(disk: Disk, directory: string, at: Height): Promise<CheckpointRead> {
-  const file = await disk.open(checkpointPath(directory, at), { create: false });
-  try {
+export function readCheckpoint(disk: Disk, directory: string, at: Height): Promise<CheckpointRead> {
+  return withFile(disk, checkpointPath(directory, at), async (file) => {
     const header = Buffer.from(await file.read(0, headerBytes));
     const good = header.length === headerBytes && header.subarray(0, 8).equals(magic);
     if (!good || crc32(header.subarray(0, 60)) !== header.readUInt32LE(60)) return { kind: "damaged", offset: 0 };
@@ -96,24 +94,17 @@ export async function readCheckpoint(disk: Disk, directory: string, at: Height):
       parts,
     };
     return { kind: "ok", stored: { checkpoint, keys: keys!, offsets: offsets.slice(3) } };
-  } finally {
-    await file.close();
-  }
+});
 }
 
 /** Reads the part of the state at this offset; undefined if it is damaged. */
-export async function readPart(
+export function readPart(
   disk: Disk,
   directory: string,
   at: Height,
   offset: number,
 ): Promise<Uint8Array | undefined> {
-  const file = await disk.open(checkpointPath(directory, at), { create: false });
-  try {
-    return await readSection(file, await file.size(), offset);
-  } finally {
-    await file.close();
-  }
+  return withFile(disk, checkpointPath(directory, at), async (file) => readSection(file, await file.size(), offset));
 }
 
 async function readSection(file: DiskFile, size: number, offset: number): Promise<Uint8Array | undefined> {

@@ -2,6 +2,7 @@
  * Keeps the newest checkpoints on the volume, each with the files of executed keys that it names. A checkpoint is not
  * removed while it has readers, and the boot marker requires the newest one at the next start.
  */
+import { createMutex } from "../../lib/async/mutex.ts";
 import type { Height } from "../../protocol/consensus/types.ts";
 import { checkpointPath, listCheckpoints, readCheckpoint, readPart, writeCheckpoint } from "./checkpoint-files.ts";
 import type { Disk } from "./disk.ts";
@@ -35,14 +36,8 @@ export async function openCheckpoints(
   const held: Height[] = [];
   /** Checkpoints on the volume that were opened for a reader. */
   const opened = new Map<Height, Awaited<ReturnType<typeof openParts>>>();
-  let working: Promise<unknown> = Promise.resolve();
-
-  /** Runs work one piece at a time, because saving a checkpoint removes the oldest. */
-  function runExclusive<T>(work: () => Promise<T>): Promise<T> {
-    const next = working.then(work);
-    working = next.catch(() => {});
-    return next;
-  }
+  /** Saving a checkpoint removes the oldest, so it must not overlap with other work. */
+  const runExclusive = createMutex();
 
   async function save(checkpoint: Checkpoint): Promise<void> {
     try {
@@ -92,7 +87,7 @@ export async function openCheckpoints(
     save: (checkpoint: Checkpoint) => runExclusive(() => save(checkpoint)),
     hold: (wanted: Height | undefined) => runExclusive(() => hold(wanted)),
     /** Resolves when no checkpoint is being saved. */
-    idle: () => working,
+    idle: () => runExclusive(async () => {}),
   };
 }
 

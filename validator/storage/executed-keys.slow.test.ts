@@ -7,8 +7,7 @@ import { decodeSnapshot } from "../../protocol/ledger/snapshot.ts";
 import { batchOf, message, type TestChain, testChain } from "../../protocol/ledger/testing/chain.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import type { Disk, DiskFile } from "./disk.ts";
-import type { DurableExecutedKeys } from "./executed-keys.ts";
-import { openExecutedKeys } from "./executed-keys.ts";
+import { type DurableExecutedKeys, openExecutedKeys } from "./executed-keys.ts";
 import { loadLookupKey } from "./key-prefetch.ts";
 import { readEntries, writeSegment } from "./key-segment.ts";
 import { addToFilter, createFilter, createTable, findSlot, hashSeed, mayContain, slotWords } from "./key-table.ts";
@@ -217,13 +216,8 @@ test("a column may name institutions that no key can have, as long as nothing is
   const keys = await openExecutedKeys(createSimDisk(createRandom(8)), "/k", options);
   expect(keys.add(0x81, 5, keyOf(1), 3, 1, 0)).toBe(true);
   // Without a check, the lowest bit of the kind would come from the institution.
-  const column = keys.column?.({
-    kind: 0x80,
-    institutions: Uint32Array.of(0x1000005),
-    source: keyOf(1),
-    offset: 3,
-    stride: 24,
-  });
+  const institutions = Uint32Array.of(0x1000005);
+  const column = keys.column?.({ kind: 0x80, institutions, source: keyOf(1), offset: 3, stride: 24 });
   expect(column?.find(0)).toBeUndefined();
   expect(() => column?.add(0, 1, 0)).toThrow(RangeError);
 });
@@ -231,7 +225,7 @@ test("a column may name institutions that no key can have, as long as nothing is
 test("unreferenced files are removed, and pruning bounds the disk", async () => {
   const disk = createSimDisk(createRandom(3));
   const keys = await openExecutedKeys(disk, "/k", options);
-  let most = 0;
+  let peakBytes = 0;
   for (let at = 1; at <= 400; at++) {
     for (let i = 0; i < 64; i++) expect(add(keys, at * 64 + i, at)).toBe(true);
     await keys.flush().then(keys.merge);
@@ -240,10 +234,10 @@ test("unreferenced files are removed, and pruning bounds the disk", async () => 
       await keys.release(at - 20);
       keys.forget(at - 50);
     }
-    most = Math.max(most, disk.used);
+    peakBytes = Math.max(peakBytes, disk.used);
   }
   expect(keys.size).toBeLessThan(64 * 120);
-  expect(most).toBeLessThan(64 * 200 * 56);
+  expect(peakBytes).toBeLessThan(64 * 200 * 56);
 });
 
 test("however many keys come and go, looking up a new one seldom reads a file", async () => {

@@ -5,10 +5,11 @@
  * checkpoint. The store is not durable by itself: a checkpoint's manifest names the files with everything up to its
  * height, and a restart continues from there.
  */
+import { createMutex } from "../../lib/async/mutex.ts";
 import { viewOf } from "../../protocol/codec/bytes.ts";
 import type { ExecutedKeys, KeyLocation } from "../../protocol/ledger/types.ts";
 import type { Disk, PartReader } from "./disk.ts";
-import { asStorageFault, StorageFaultError } from "./fault.ts";
+import { rethrowAsFault, asStorageFault, StorageFaultError } from "./fault.ts";
 import { exportKeys } from "./key-export.ts";
 import { openKeyFiles } from "./key-files.ts";
 import { decodeManifest, encodeManifest } from "./key-manifest.ts";
@@ -99,7 +100,7 @@ export async function openExecutedKeys(
   let frozen: KeyTable | undefined;
   /** Height up to which keys count as absent. They are deleted after the next checkpoint. */
   let forgotten = 0;
-  let working: Promise<unknown> = Promise.resolve();
+  const mutex = createMutex();
 
   function find(keys: Uint32Array, at: number, above = forgotten): KeyLocation | undefined {
     for (const run of all) {
@@ -133,17 +134,7 @@ export async function openExecutedKeys(
   }
 
   /** Runs asynchronous work one piece at a time. */
-  function serially<T>(work: () => Promise<T>): Promise<T> {
-    const next = working.then(async () => {
-      try {
-        return await work();
-      } catch (error) {
-        throw asStorageFault(error, directory);
-      }
-    });
-    working = next.catch(() => {});
-    return next;
-  }
+  const serially = <T>(work: () => Promise<T>): Promise<T> => mutex(work).catch(rethrowAsFault(directory));
 
   async function writeTable(): Promise<void> {
     if (frozen === undefined) {
@@ -264,7 +255,7 @@ export async function openExecutedKeys(
       return "ok";
     },
     close: async () => {
-      await working;
+      await mutex(async () => {});
       await runs.close();
       await files.close();
     },

@@ -30,3 +30,6 @@ export function asStorageFault(error: unknown, path: string): StorageFaultError 
     { cause: error },
   );
 }
+
+/** Returns a rejection handler that throws disk errors as storage faults. */
+export const rethrowAsFault = (path: string) => (error: unknown) => Promise.reject(asStorageFault(error, path));

@@ -2,10 +2,9 @@
  * Stores the handovers from epoch to epoch, each in a small file. They outlive the log, because proofs for old trust
  * anchors need them.
  */
-import { crc32 } from "node:zlib";
 import { parseHandoverSet, selectHandoverPath } from "../../protocol/ledger/handover.ts";
 import { decodeHandover } from "../../protocol/ledger/proof-codec.ts";
-import { replaceFile } from "./boot-marker.ts";
+import { readChecksummed, writeChecksummed } from "./files.ts";
 import type { Disk } from "./disk.ts";
 import { StorageFaultError } from "./fault.ts";
 
@@ -26,28 +25,16 @@ export async function openHandovers(disk: Disk, directory: string, capacity = ma
   const all = new Map<number, Uint8Array>();
   const epochs = (await disk.list(directory)).flatMap((name) => /^([0-9]{16})\.handover$/.exec(name)?.[1] ?? []);
   for (const epoch of epochs.map(Number).sort((a, b) => a - b)) {
-    const file = await disk.open(path(epoch), { create: false });
-    try {
-      const bytes = Buffer.from(await file.read(0, await file.size()));
-      if (bytes.length < 4 || crc32(bytes.subarray(4)) !== bytes.readUInt32LE(0))
-        throw new StorageFaultError({
-          kind: "corrupt",
-          path: path(epoch),
-          offset: 0,
-          message: "a handover does not match its checksum",
-        });
-      all.set(epoch, new Uint8Array(bytes.subarray(4)));
-    } finally {
-      await file.close();
-    }
+    const bytes = await readChecksummed(disk, path(epoch));
+    const message = "a handover does not match its checksum";
+    if (!bytes) throw new StorageFaultError({ kind: "corrupt", path: path(epoch), offset: 0, message });
+    all.set(epoch, bytes);
   }
   return {
     all,
     async save(epoch, bytes) {
       if (all.has(epoch)) return;
-      const checksum = Buffer.alloc(4);
-      checksum.writeUInt32LE(crc32(bytes));
-      await replaceFile(disk, path(epoch), [checksum, bytes]);
+      await writeChecksummed(disk, path(epoch), bytes);
       all.set(epoch, bytes);
       if (all.size <= capacity) return;
       // The older half is pruned at once, because finding the trust path is slow.

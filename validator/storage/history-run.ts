@@ -3,6 +3,7 @@
  * `up` runs grow towards newer blocks, as the log drops them; `down` runs towards older ones, as peers send them. Index
  * entries are written after their blocks were synced, so a valid entry names a block that exists.
  */
+import { readAt, withFile } from "./files.ts";
 import { crc32 } from "node:zlib";
 import type { Disk } from "./disk.ts";
 
@@ -141,8 +142,7 @@ export async function openRun(disk: Disk, directory: string, name: string): Prom
   const [, digits, way] = /^([0-9]{16})\.(up|down)\.[0-9]+$/.exec(name) ?? [];
   const path = `${directory}/${name}`;
   if (digits === undefined || !(await disk.exists(path + blocksSuffix))) return undefined;
-  const index = await disk.open(path + indexSuffix, { create: false });
-  try {
+  return withFile(disk, path + indexSuffix, async (index) => {
     const size = await index.size();
     const from = Math.max(0, Math.floor(size / entryBytes) - entriesPerSync);
     const tail = Buffer.from(await index.read(from * entryBytes, size));
@@ -158,9 +158,7 @@ export async function openRun(disk: Disk, directory: string, name: string): Prom
     }
     if (count === 0) return undefined;
     return { path, first: Number(digits), step: way === "up" ? 1 : -1, count, bytes: end + count * entryBytes };
-  } finally {
-    await index.close();
-  }
+});
 }
 
 /** Returns undefined if the bytes are damaged. */
@@ -186,15 +184,6 @@ export async function readPart(disk: Disk, run: Run, head: Head, key: string): P
 export async function removeRun(disk: Disk, { path }: Pick<Run, "path">): Promise<void> {
   for (const ending of [indexSuffix, blocksSuffix])
     if (await disk.exists(path + ending)) await disk.remove(path + ending);
-}
-
-async function readAt(disk: Disk, path: string, offset: number, length: number): Promise<Uint8Array> {
-  const file = await disk.open(path, { create: false });
-  try {
-    return await file.read(offset, length);
-  } finally {
-    await file.close();
-  }
 }
 
 /**
@@ -245,12 +234,8 @@ function decodeHead(bytes: Buffer): Head {
   const [block, finalization, outcome] = [next(0), next(1), next(2)];
   const parts = new Map<string, { offset: number; length: number; checksum: number }>();
   for (let row = at; row < bytes.length; row += partBytes) {
-    const [offset, length, checksum] = [32, 36, 40].map((field) => bytes.readUInt32LE(row + field)) as [
-      number,
-      number,
-      number,
-    ];
-    parts.set(bytes.toString("hex", row, row + 32), { offset, length, checksum });
+    const field = (offset: number) => bytes.readUInt32LE(row + offset);
+    parts.set(bytes.toString("hex", row, row + 32), { offset: field(32), length: field(36), checksum: field(40) });
   }
   return { height: Number(bytes.readBigUInt64LE(0)), block, finalization, outcome, parts };
 }

@@ -4,11 +4,9 @@
  * blocks go first; memory holds a few numbers a file. Neither voting nor catching up needs it, so damaged or lost data
  * counts as missing and never as a fault.
  */
-import { crc32 } from "node:zlib";
-import { replaceFile } from "./boot-marker.ts";
-import type { Disk } from "./disk.ts";
-import { DiskError } from "./disk.ts";
-import { asStorageFault } from "./fault.ts";
+import { readChecksummed, writeChecksummed } from "./files.ts";
+import { type Disk, DiskError } from "./disk.ts";
+import { rethrowAsFault, asStorageFault } from "./fault.ts";
 import {
   type ArchivedBlock,
   beginRun,
@@ -68,8 +66,8 @@ const minRuns = 16;
 /** Share of the bound from which the history counts as full. */
 const fullShare = 0.9;
 
-export async function openHistory(disk: Disk, directory: string, options: HistoryOptions): Promise<History> {
-  await disk.makeDirectory(directory);
+/** Finds the runs and leaves in the folder, and removes runs without blocks. */
+async function scanHistory(disk: Disk, directory: string) {
   const runs: Run[] = [];
   /** Last heights of the eras whose leaves are stored. */
   const eras = new Set<number>();
@@ -92,7 +90,12 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   for (const name of names)
     if (name.endsWith(blocksSuffix) && !names.includes(name.slice(0, -blocksSuffix.length) + indexSuffix))
       await disk.remove(`${directory}/${name}`);
+  return { runs, eras };
+}
 
+export async function openHistory(disk: Disk, directory: string, options: HistoryOptions): Promise<History> {
+  await disk.makeDirectory(directory);
+  const { runs, eras } = await scanHistory(disk, directory);
   const bytes = () => runs.reduce((sum, run) => sum + run.bytes, 0);
   const writers = new Map<1 | -1, RunWriter>();
   const damaged = new Set<number>();
@@ -233,26 +236,14 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
     },
     async leaves(end) {
       if (!eras.has(end)) return undefined;
-      const file = await disk.open(leavesPath(end), { create: false });
-      try {
-        const content = Buffer.from(await file.read(0, await file.size()));
-        if (content.length > 4 && crc32(content.subarray(4)) === content.readUInt32LE(0))
-          return new Uint8Array(content.subarray(4));
-        eras.delete(end);
-        return undefined;
-      } finally {
-        await file.close();
-      }
+      const leaves = await readChecksummed(disk, leavesPath(end));
+      if (leaves?.length) return leaves;
+      eras.delete(end);
+      return undefined;
     },
     hasLeaves: (end) => eras.has(end),
     async saveLeaves(end, leaves) {
-      const checksum = Buffer.alloc(4);
-      checksum.writeUInt32LE(crc32(leaves));
-      try {
-        await replaceFile(disk, leavesPath(end), [checksum, leaves]);
-      } catch (error) {
-        throw asStorageFault(error, directory);
-      }
+      await writeChecksummed(disk, leavesPath(end), leaves).catch(rethrowAsFault(directory));
       eras.add(end);
     },
     async close() {

@@ -2,8 +2,7 @@
 import type { Disk, PartReader } from "./disk.ts";
 import { StorageFaultError } from "./fault.ts";
 import type { KeyManifest } from "./key-manifest.ts";
-import type { KeySegment } from "./key-segment.ts";
-import { noCeiling, pageBytes, pageEntries, readEntries } from "./key-segment.ts";
+import { type KeySegment, noCeiling, pageBytes, pageEntries, readEntries } from "./key-segment.ts";
 import type { HashSeed, KeyFilter } from "./key-table.ts";
 import { addToFileFilter, addToFilter, createFileFilter, entryWords, secondaryHash } from "./key-table.ts";
 

@@ -2,8 +2,7 @@
  * Names the files that hold the executed keys as of a checkpoint. The manifest is stored inside the checkpoint, whose
  * checksum covers it.
  */
-import type { HashSeed } from "./key-table.ts";
-import { seedWords } from "./key-table.ts";
+import { type HashSeed, seedWords } from "./key-table.ts";
 
 export interface KeyManifest {
   readonly height: number;
@@ -40,15 +39,9 @@ export function decodeManifest(bytes: Uint8Array): KeyManifest | undefined {
   if (words.length < headWords || (words.length - headWords) % rowWords !== 0 || words[0] !== version) return undefined;
   const segments: KeyManifest["segments"][number][] = [];
   for (let at = headWords; at < words.length; at += rowWords) {
-    const [number, run, count, minHeight, maxHeight, ceiling] = words.subarray(at, at + rowWords);
-    segments.push({
-      number: number!,
-      run: run!,
-      count: count!,
-      minHeight: minHeight!,
-      maxHeight: maxHeight!,
-      ceiling: ceiling!,
-    });
+    const row = words.subarray(at, at + rowWords);
+    const [number = 0, run = 0, count = 0, minHeight = 0, maxHeight = 0, ceiling = 0] = row;
+    segments.push({ number, run, count, minHeight, maxHeight, ceiling });
   }
   return { height: words[1]!, forgotten: words[2]!, seed: words.slice(3, headWords), segments };
 }

@@ -1,10 +1,8 @@
 /** Merges sorted files of executed keys into one, a bounded piece at a time, by sorting ranges of the hash. */
 import type { Disk } from "./disk.ts";
 import type { KeyFiles } from "./key-files.ts";
-import type { KeySegment } from "./key-segment.ts";
-import { createSegmentWriter, lowerPage, readEntries } from "./key-segment.ts";
-import type { HashSeed } from "./key-table.ts";
-import { slotWords, sortedSlots } from "./key-table.ts";
+import { type KeySegment, createSegmentWriter, lowerPage, readEntries } from "./key-segment.ts";
+import { type HashSeed, slotWords, sortedSlots } from "./key-table.ts";
 
 export interface KeyMerge {
   readonly number: number;

@@ -63,15 +63,10 @@ export function createColumnPrefetcher(
   function readFrom(index: number): void {
     first = index;
     end = Math.min(index + prefetchKeys, length);
-    for (let i = first; i < end; i++)
-      loadLookupKey(
-        seed,
-        keys,
-        lookupKeyWords * (i - first),
-        view,
-        offset + stride * i,
-        identityOf(kind, institutions[i]!),
-      );
+    for (let i = first; i < end; i++) {
+      const identity = identityOf(kind, institutions[i]!);
+      loadLookupKey(seed, keys, lookupKeyWords * (i - first), view, offset + stride * i, identity);
+    }
     const next = keys.subarray(0, lookupKeyWords * (end - first));
     let read = prefetchSlots(table, next);
     for (const { filter } of filters) read ^= prefetchFilterBlocks(filter, next);

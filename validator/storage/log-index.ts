@@ -3,8 +3,7 @@
  * entries that recovery needs. The scan at start and every commit add records in the same order, with the same result.
  * The size is bounded by what the log retains.
  */
-import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
-import { height, zeroDigest } from "../../protocol/consensus/types.ts";
+import { type Block, type Digest, type Height, height, zeroDigest } from "../../protocol/consensus/types.ts";
 import { LocationIndex } from "./location-index.ts";
 import type { Location } from "./log-writer.ts";
 import type { DecodedRecord } from "./record.ts";
@@ -27,10 +26,6 @@ interface BatchRow {
   again?: number;
   /** Height of the highest final block with the batch; 0 if none has it. */
   final: number;
-}
-
-interface OutcomeRow {
-  location: Location;
 }
 
 interface PrivateRow {
@@ -84,7 +79,7 @@ export interface LogIndex {
   dropSegment(segment: number, belowHeight: number): void;
 }
 
-/** Places of everything that belongs to a final block. */
+/** Locations of everything that belongs to a final block. */
 export interface SettledRow {
   readonly height: number;
   readonly final: Location;
@@ -116,7 +111,7 @@ export function createLogIndex(): LogIndex {
   const batches = new LocationIndex<Digest, BatchRow>();
   const privates = new LocationIndex<string, PrivateRow>();
   const finals = new LocationIndex<number, FinalRow>();
-  const outcomes = new LocationIndex<number, OutcomeRow>();
+  const outcomes = new LocationIndex<number, { location: Location }>();
   const recoverable = createRecoveryState();
   let lowestHeight = 0;
 
@@ -228,7 +223,7 @@ export function createLogIndex(): LogIndex {
       return { records, kept: recoverable.keptIn(segment) };
     },
     dropSegment(segment, below) {
-      for (const places of [finals, outcomes, blocks, batches, privates]) places.dropSegment(segment);
+      for (const index of [finals, outcomes, blocks, batches, privates]) index.dropSegment(segment);
       recoverable.forget(segment);
       lowestHeight = Math.min(recoverable.finalHeight, Math.max(lowestHeight, below));
     },
@@ -242,19 +237,19 @@ function neededUpTo({ final, after, again = -Infinity }: BatchRow, grace: number
 
 function collectLiveRecords<Key, Row extends { location: Location }>(
   kind: LiveRecord["kind"],
-  places: LocationIndex<Key, Row>,
+  index: LocationIndex<Key, Row>,
   segment: number,
   isNeeded: (key: Key, row: Row) => boolean,
 ): readonly LiveRecord[] {
-  const rows = places.entriesInSegment(segment).filter(([key, row]) => isNeeded(key, row));
-  return rows.map(([key, row]) => ({ kind, location: row.location, move: (to) => places.move(key, row, to) }));
+  const rows = index.entriesInSegment(segment).filter(([key, row]) => isNeeded(key, row));
+  return rows.map(([key, row]) => ({ kind, location: row.location, move: (to) => index.move(key, row, to) }));
 }
 
 interface SettledTables {
   readonly blocks: ReadonlyMap<Digest, BlockRow>;
   readonly batches: ReadonlyMap<Digest, BatchRow>;
   readonly finals: ReadonlyMap<number, FinalRow>;
-  readonly outcomes: ReadonlyMap<number, OutcomeRow>;
+  readonly outcomes: ReadonlyMap<number, { location: Location }>;
 }
 
 function settledRows(
@@ -267,12 +262,12 @@ function settledRows(
     const block = blocks.get(final.hash);
     const outcome = outcomes.get(at)?.location;
     if (at >= below || !block || !outcome || !isWanted(at)) continue;
-    const places = block.batches.flatMap((digest) => {
+    const held = block.batches.flatMap((digest) => {
       const location = batches.get(digest)?.location;
       return location ? [{ digest, location }] : [];
     });
-    if (places.length === block.batches.length)
-      rows.push({ height: at, final: final.location, block: block.location, outcome, batches: places });
+    if (held.length === block.batches.length)
+      rows.push({ height: at, final: final.location, block: block.location, outcome, batches: held });
   }
   return rows.sort((a, b) => a.height - b.height);
 }

@@ -1,6 +1,6 @@
 /** Reads a log at start: checks that all segments exist and are undamaged, and finds where the next group goes. */
-import type { BootMarker } from "./boot-marker.ts";
-import { readBootMarker, replaceFile } from "./boot-marker.ts";
+import { readAt, replaceFile } from "./files.ts";
+import { type BootMarker, readBootMarker } from "./boot-marker.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import type { StorageFault } from "./fault.ts";
 import type { ScannedRecord, SegmentHeader } from "./framing.ts";
@@ -74,9 +74,7 @@ export async function scanLog(
   const headers: SegmentHeader[] = [];
   for (let n = marker.lowest; n <= marker.newest; n++) {
     const path = segmentPath(directory, n);
-    const file = await disk.open(path, { create: false });
-    const header = decodeSegmentHeader(await file.read(0, segmentHeaderBytes));
-    await file.close();
+    const header = decodeSegmentHeader(await readAt(disk, path, 0, segmentHeaderBytes));
     if (header === undefined || header.number !== n) {
       return fault("corrupt", path, "the segment's header does not match its checksum", 0);
     }
@@ -84,11 +82,8 @@ export async function scanLog(
   }
   const newestHeader = headers.at(-1);
   if (newestHeader !== undefined && newestHeader.boot < marker.boot) {
-    return fault(
-      "older-than-boot-marker",
-      segmentPath(directory, newestHeader.number),
-      `the log was last opened for boot ${newestHeader.boot}, the marker says ${marker.boot}`,
-    );
+    const message = `the log was last opened for boot ${newestHeader.boot}, the marker says ${marker.boot}`;
+    return fault("older-than-boot-marker", segmentPath(directory, newestHeader.number), message);
   }
 
   const segments = new Map<number, Segment>();
@@ -99,7 +94,7 @@ export async function scanLog(
     const next = headers[i + 1];
     if (i > 0 && header.sequence !== sequence)
       return fault("corrupt", path, "the segment does not follow the one before", 32);
-    const bytes = await readSegment(disk, path, next?.previousLength);
+    const bytes = await readAt(disk, path, 0, next?.previousLength);
     if (next !== undefined && bytes.length < next.previousLength) {
       return fault("corrupt", path, `the segment is cut: it had ${next.previousLength} bytes`, bytes.length);
     }
@@ -120,14 +115,6 @@ export async function scanLog(
     kind: "ok",
     scanned: { segments, boot, marker: { ...marker, boot }, lowest, newest, sequence, previousLength },
   };
-}
-
-/** Returns the first `length` bytes of a segment; all of the newest one, for which it is undefined. */
-async function readSegment(disk: Disk, path: string, length: number | undefined): Promise<Uint8Array> {
-  const file = await disk.open(path, { create: false });
-  const bytes = await file.read(0, length ?? (await file.size()));
-  await file.close();
-  return bytes;
 }
 
 export function segmentPath(directory: string, number: number): string {

@@ -2,6 +2,7 @@
  * Appends to the newest segment of the log and begins the next. Takes groups of records, and returns their places once
  * they are durable.
  */
+import { createMutex } from "../../lib/async/mutex.ts";
 import { type BootMarker, writeBootMarker } from "./boot-marker.ts";
 import { type Disk, DiskError, type DiskFile } from "./disk.ts";
 import { type StorageFault, StorageFaultError } from "./fault.ts";
@@ -41,7 +42,7 @@ interface OpenSegment {
 }
 
 export function createLogWriter(disk: Disk, directory: string, options: LogOptions, state: ScannedLog) {
-  const { segments, boot } = state;
+  const { segments } = state;
   let head: OpenSegment | undefined;
   /** True if the newest segment may end with bytes of a failed append, which must be cut off first. */
   let tailDirty = false;
@@ -49,22 +50,14 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
   let prepared: OpenSegment | undefined;
   /** True after a failed sync. Nothing more is written to that file, because its pages cannot be trusted. */
   let untrusted = false;
-  let marking: Promise<void> = Promise.resolve();
+  const markerMutex = createMutex();
   /** Updates the boot marker, one change at a time: new segments, pruning and checkpoints all change it. */
   function mark(change: Partial<BootMarker>): Promise<void> {
-    const next = marking.then(async () => {
+    return markerMutex(async () => {
       const marker = { ...state.marker, ...change };
       await writeBootMarker(disk, options.markerPath, marker);
       state.marker = marker;
     });
-    marking = next.catch(() => {});
-    return next;
-  }
-
-  function headerOf(number: number): SegmentHeader {
-    const salt = Buffer.from(options.random(4)).readUInt32LE(0);
-    const previousLength = segments.get(state.newest)?.length ?? state.previousLength;
-    return { number, boot, salt, sequence: state.sequence, previousLength };
   }
 
   /** Begins the next segment. Nothing is written to it before the boot marker names it. */
@@ -73,7 +66,7 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
       throw new DiskError("no-space", directory, "less than the reserve is free");
     }
     const number = state.newest + 1;
-    prepared ??= await prepareSegment(disk, directory, headerOf(number));
+    prepared ??= await prepareSegment(disk, directory, createHeader(state, options, number));
     await mark({ newest: number });
     segments.set(number, prepared.segment);
     state.newest = number;
@@ -85,13 +78,11 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
 
   async function write(records: readonly Record[]): Promise<readonly Location[]> {
     if (records.length === 0) return [];
-    const lost = check();
+    const lost = checkInPlace(head);
     if (lost) throw new StorageFaultError(lost);
     const bytes = records.reduce((sum, record) => sum + recordBytes(record), 0);
-    const full =
-      head !== undefined &&
-      head.segment.length > segmentHeaderBytes &&
-      head.segment.length + bytes > options.segmentBytes;
+    const length = head?.segment.length ?? 0;
+    const full = length > segmentHeaderBytes && length + bytes > options.segmentBytes;
     if (head === undefined || full || untrusted || prepared !== undefined) await roll();
     try {
       return await writeGroup(records);
@@ -129,18 +120,20 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
     }));
   }
 
-  function check(): StorageFault | undefined {
-    if (head === undefined || head.file.inPlace()) return undefined;
-    return {
-      kind: "missing",
-      path: head.segment.path,
-      offset: undefined,
-      message: "the open log was removed or replaced",
-    };
+  return { roll, write, check: () => checkInPlace(head), mark };
+}
+
+  function createHeader(state: ScannedLog, options: LogOptions, number: number): SegmentHeader {
+    const salt = Buffer.from(options.random(4)).readUInt32LE(0);
+    const previousLength = state.segments.get(state.newest)?.length ?? state.previousLength;
+    return { number, boot: state.boot, salt, sequence: state.sequence, previousLength };
   }
 
-  return { roll, write, check, mark };
-}
+  function checkInPlace(head: OpenSegment | undefined): StorageFault | undefined {
+    if (head === undefined || head.file.inPlace()) return undefined;
+    const message = "the open log was removed or replaced";
+    return { kind: "missing", path: head.segment.path, offset: undefined, message };
+  }
 
 /** Creates a segment that nothing names yet. */
 async function prepareSegment(disk: Disk, directory: string, header: SegmentHeader): Promise<OpenSegment> {

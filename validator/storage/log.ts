@@ -4,11 +4,9 @@
  */
 import type { Disk } from "./disk.ts";
 import { asStorageFault, type StorageFault, type StorageFaultError } from "./fault.ts";
-import type { Record, ScannedRecord } from "./framing.ts";
-import { recordBytes } from "./framing.ts";
+import { type Record, type ScannedRecord, recordBytes } from "./framing.ts";
 import { closeSegment, readAll } from "./log-reads.ts";
-import type { ScannedLog } from "./log-scan.ts";
-import { scanLog } from "./log-scan.ts";
+import { type ScannedLog, scanLog } from "./log-scan.ts";
 import { createLogWriter, type Location, type LogOptions } from "./log-writer.ts";
 
 export interface Log {
@@ -213,15 +211,7 @@ function createLog(
       const path = `${directory}/probe`;
       try {
         if ((await options.reclaimSpace(options.minFreeBytes)) < options.minFreeBytes) return false;
-        const file = await disk.open(path, { create: true });
-        try {
-          await file.append([new Uint8Array(1 << 16).fill(1)]);
-          await file.sync();
-        } finally {
-          await file.truncate(0);
-          await file.close();
-          await disk.remove(path);
-        }
+        await writeProbe(disk, path);
         failing = false;
         if (queue.length > 0) await commit([], () => {});
         return true;
@@ -232,18 +222,27 @@ function createLog(
     },
     check,
     close: async () => {
-      if (!closed) {
+      if (closed) return;
         closed = true;
         // Buffered records become durable on a clean stop. A failing disk does not prevent the stop.
         while (draining !== undefined) await draining;
         if (queue.length > 0 && !failing) {
-          const rest = queue.splice(0);
-          await write(rest.flatMap((pending) => pending.records)).catch((error: unknown) =>
-            asStorageFault(error, directory),
-          );
+          const records = queue.splice(0).flatMap((pending) => pending.records);
+          await write(records).catch((error: unknown) => asStorageFault(error, directory));
         }
         for (const segment of segments.values()) await closeSegment(segment);
-      }
     },
   };
+}
+
+async function writeProbe(disk: Disk, path: string): Promise<void> {
+        const file = await disk.open(path, { create: true });
+        try {
+          await file.append([new Uint8Array(1 << 16).fill(1)]);
+          await file.sync();
+        } finally {
+          await file.truncate(0);
+          await file.close();
+          await disk.remove(path);
+        }
 }

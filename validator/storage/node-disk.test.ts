@@ -50,12 +50,8 @@ test("kill -9 in the middle of writing loses nothing that was durable", async ()
     let seen = "";
     for await (const chunk of child.stdout) {
       seen += String(chunk);
-      promised = Number(
-        seen
-          .trimEnd()
-          .split("\n")
-          .slice(seen.endsWith("\n") ? -1 : -2)[0],
-      );
+      const lines = seen.trimEnd().split("\n");
+      promised = Number(lines.slice(seen.endsWith("\n") ? -1 : -2)[0]);
       if (promised >= enough) child.kill("SIGKILL");
     }
     const store = unwrapStore(await openStore(createNodeDisk(folder), folder));

@@ -26,13 +26,8 @@ export const privatePrefix = 72;
 
 /** Content of a record, without the bytes of batches and private payloads. */
 export type DecodedRecord =
-  | { readonly kind: "ballot"; readonly ballot: Ballot }
-  | { readonly kind: "proposal"; readonly proposal: Extract<Entry, { kind: "proposal" }>["proposal"] }
-  | { readonly kind: "block"; readonly block: Block }
-  | { readonly kind: "certificate"; readonly certificate: Certificate }
-  | { readonly kind: "final"; readonly height: Height; readonly hash: Digest; readonly finalization: Certificate }
+  | Exclude<Entry, { kind: "outcome" | "batch" | "private" }>
   | { readonly kind: "outcome"; readonly height: Height }
-  | { readonly kind: "settled"; readonly height: Height; readonly finalization: Certificate }
   /** `after`: newest final height when the record was written. */
   | { readonly kind: "batch"; readonly digest: Digest; readonly after: number }
   /** `batch`: digest of the batch written with it; zero if none was. */

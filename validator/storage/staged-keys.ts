@@ -3,9 +3,8 @@
  * removed at a restart.
  */
 import type { Disk } from "./disk.ts";
-import type { DurableExecutedKeys, ExecutedKeysOptions } from "./executed-keys.ts";
-import { openExecutedKeys } from "./executed-keys.ts";
-import { asStorageFault } from "./fault.ts";
+import { type DurableExecutedKeys, type ExecutedKeysOptions, openExecutedKeys } from "./executed-keys.ts";
+import { rethrowAsFault } from "./fault.ts";
 
 /** All functions reject with `StorageFaultError` when the disk fails. */
 export interface StagedKeys {
@@ -41,10 +40,9 @@ export function stageKeys(
   let newest = 0;
   let forgotten = 0;
   let whole = false;
-  /** Bytes. */
   let minFreeBytes = 0;
 
-  const fault = (error: unknown) => Promise.reject(asStorageFault(error, directory));
+  const fault = rethrowAsFault(directory);
 
   async function clear(): Promise<void> {
     for (const name of await disk.list(directory)) await disk.remove(`${directory}/${name}`);

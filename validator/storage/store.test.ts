@@ -1,13 +1,11 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../../protocol/codec/block.ts";
-import type { Block, Digest } from "../../protocol/consensus/types.ts";
-import { epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
-import type { SimDisk } from "../simulator/ports/sim-disk.ts";
-import { createSimDisk } from "../simulator/ports/sim-disk.ts";
+import { type Block, type Digest, epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
+import { type SimDisk, createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { StorageFaultError } from "./fault.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, testBlock, testCertificate, unwrapStore } from "./testing.ts";
+import { finalEntry, bytesFrom, digestOf, testBlock, testCertificate, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";
 
 const smallOptions = (seed: number) => ({
@@ -31,9 +29,16 @@ async function reopen(disk: SimDisk, seed: number): Promise<Store> {
   return unwrapStore(await openStore(disk, "/v", smallOptions(seed)));
 }
 
+async function openFresh(seed: number) {
+  const disk = createSimDisk(createRandom(seed));
+  return { disk, store: await reopen(disk, seed) };
+}
+
+const saveUnproven = (store: Store, at: number) =>
+  store.saveCheckpoint({ height: height(at), root: zeroDigest, proof: undefined, parts: [new Uint8Array(100)] });
+
 test("what was persisted is there after a power cut", async () => {
-  const disk = createSimDisk(createRandom(1));
-  const store = await reopen(disk, 1);
+  const { disk, store } = await openFresh(1);
   const carried = batch("one", 700);
   const block = testBlock(1, [carried.digest]);
   const next = testBlock(2);
@@ -82,8 +87,7 @@ test("long and short batches of one commit are there as they came", async () => 
 });
 
 test("concurrent persists share a sync", async () => {
-  const disk = createSimDisk(createRandom(3));
-  const store = await reopen(disk, 3);
+  const { disk, store } = await openFresh(3);
   await store.persist([ballot(1)]);
   const before = disk.operations;
   await Promise.all([ballot(2), ballot(3), ballot(4)].map((entry) => store.persist([entry])));
@@ -91,8 +95,7 @@ test("concurrent persists share a sync", async () => {
 });
 
 test("a checkpoint that a power cut kept from being removed is gone, for its keys are", async () => {
-  const disk = createSimDisk(createRandom(14));
-  const store = await reopen(disk, 14);
+  const { disk, store } = await openFresh(14);
   const kept = async (at: Store) => {
     const held = await Promise.all([1, 2, 3].map((each) => at.holdCheckpoint(height(each))));
     return held.map((each) => each?.keys.parts);
@@ -120,8 +123,7 @@ test("a vote waits for at most one large write", async () => {
 });
 
 test("private payloads are sealed at rest", async () => {
-  const disk = createSimDisk(createRandom(4));
-  const store = await reopen(disk, 4);
+  const { disk, store } = await openFresh(4);
   await store.persist([{ kind: "private", message: digestOf("m"), content: Buffer.from("Erika Mustermann") }]);
   for (const [path, size] of disk.files()) {
     const file = await disk.open(path, { create: false });
@@ -132,8 +134,7 @@ test("private payloads are sealed at rest", async () => {
 test.each(["no-space", "input-output"] as const)(
   "%s rejects by name, and the store goes on once the disk does",
   async (kind) => {
-    const disk = createSimDisk(createRandom(5));
-    const store = await reopen(disk, 5);
+    const { disk, store } = await openFresh(5);
     await store.persist([ballot(1)]);
     disk.failing = kind;
     const failed = await store.persist([batch("lost", 900)]).catch((error: unknown) => error);
@@ -151,8 +152,7 @@ test.each(["no-space", "input-output"] as const)(
 );
 
 test("probes cut off nothing that is being written", async () => {
-  const disk = createSimDisk(createRandom(15));
-  const store = await reopen(disk, 15);
+  const { disk, store } = await openFresh(15);
   const views = Array.from({ length: 40 }, (_, i) => i + 1);
   // A probe and a write take different numbers of steps, so that they meet at every point.
   const probing = (async () => {
@@ -165,8 +165,7 @@ test("probes cut off nothing that is being written", async () => {
 });
 
 test("after a failed sync the group goes to a new segment, since its pages cannot be trusted", async () => {
-  const disk = createSimDisk(createRandom(7));
-  const store = await reopen(disk, 7);
+  const { disk, store } = await openFresh(7);
   await store.persist([ballot(1)]);
   disk.failsSync = () => true;
   await store.persist([ballot(2)]);
@@ -177,8 +176,7 @@ test("after a failed sync the group goes to a new segment, since its pages canno
 });
 
 test("a removed or stale log is reported", async () => {
-  const disk = createSimDisk(createRandom(9));
-  const store = await reopen(disk, 9);
+  const { disk, store } = await openFresh(9);
   await store.persist([ballot(1)]);
   const old = disk.copy();
   await store.persist([batch("big", 4000)]);
@@ -229,8 +227,7 @@ async function dumpStore(store: Store, batches: readonly Digest[], heights: numb
 }
 
 test("a flipped byte anywhere is reported, or changes nothing", async () => {
-  const disk = createSimDisk(createRandom(10));
-  const store = await reopen(disk, 10);
+  const { disk, store } = await openFresh(10);
   const batches: Digest[] = [];
   for (let at = 1; at <= 6; at++) {
     const carried = batch(`batch ${at}`, 100 * at * at);
@@ -239,7 +236,7 @@ test("a flipped byte anywhere is reported, or changes nothing", async () => {
     await store.persist([carried, { kind: "block", block }, ballot(at)]);
     const finalization = testCertificate("finalize", at, block.hash);
     await store.persist([
-      { kind: "final", height: height(at), hash: block.hash, finalization },
+      finalEntry(block),
       { kind: "outcome", height: height(at), bytes: new Uint8Array(600) },
     ]);
     const key = new Uint8Array(16);
@@ -247,13 +244,9 @@ test("a flipped byte anywhere is reported, or changes nothing", async () => {
       key[0] = at * 30 + n;
       store.keys.add(1, 2, key, 0, at, n);
     }
-    if (at === 4)
-      await store.saveCheckpoint({
-        height: height(4),
-        root: zeroDigest,
-        proof: { block, finalization },
-        parts: [Uint8Array.of(1), new Uint8Array(900)],
-      });
+    if (at !== 4) continue;
+    const parts = [Uint8Array.of(1), new Uint8Array(900)];
+    await store.saveCheckpoint({ height: height(4), root: zeroDigest, proof: { block, finalization }, parts });
   }
   const clean = disk.copy();
   const expected = await dumpStore(unwrapStore(await openStore(clean, "/v", smallOptions(11))), batches, 6);
@@ -347,22 +340,12 @@ test("pruning bounds the disk, keeps what is needed, and survives a restart", as
       { kind: "private", message: digestOf(`p${at}`), content: carried.bytes },
     ]);
     await store.persist([
-      {
-        kind: "final",
-        height: height(at),
-        hash: block.hash,
-        finalization: testCertificate("finalize", at, block.hash),
-      },
+      finalEntry(block),
     ]);
     new DataView(key.buffer).setUint32(0, at);
     store.keys.add(1, 1, key, 0, at, 0);
     if (at % 10 === 0) {
-      await store.saveCheckpoint({
-        height: height(at),
-        root: zeroDigest,
-        proof: undefined,
-        parts: [new Uint8Array(100)],
-      });
+      await saveUnproven(store, at);
       store.keys.forget(at - 50);
       await store.keys.flush();
       await store.keys.merge();
@@ -400,12 +383,7 @@ test("the empty blocks behind an epoch's last one stay while it may be asked for
   const carrier = closingBlock(3, closing.hash);
   const finalOf = (block: Block, by = block): Entry[] => [
     { kind: "block", block },
-    {
-      kind: "final",
-      height: block.header.height,
-      hash: block.hash,
-      finalization: testCertificate("finalize", by.header.view, by.hash),
-    },
+    finalEntry(block, by),
   ];
   const fill = async () => {
     for (let i = 0; i < 10; i++)
@@ -413,15 +391,13 @@ test("the empty blocks behind an epoch's last one stay while it may be asked for
   };
   await fill();
   await store.persist([...finalOf(first), { kind: "block", block: carrier }, ...finalOf(closing, carrier)]);
-  const checkpoint = (at: number) =>
-    store.saveCheckpoint({ height: height(at), root: zeroDigest, proof: undefined, parts: [new Uint8Array(100)] });
-  await checkpoint(2);
+  await saveUnproven(store, 2);
   await fill();
   await store.prune(height(2));
   expect(await store.block(first.hash)).toBeUndefined();
   expect(await store.block(carrier.hash)).toEqual(carrier);
   await store.persist([...finalOf(testBlock(3)), ...finalOf(testBlock(4))]);
-  await checkpoint(4);
+  await saveUnproven(store, 4);
   await fill();
   await store.prune(height(4));
   expect(await store.block(carrier.hash)).toBeUndefined();

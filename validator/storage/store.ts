@@ -1,21 +1,18 @@
 /** Opens and manages a validator's volume: log, contents in memory, checkpoints, executed keys, vault. */
+import { createMutex } from "../../lib/async/mutex.ts";
 import { randomBytes } from "node:crypto";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
 import type { Disk } from "./disk.ts";
-import type { DurableExecutedKeys } from "./executed-keys.ts";
-import { openExecutedKeys } from "./executed-keys.ts";
-import type { StorageFault } from "./fault.ts";
-import { asStorageFault, StorageFaultError } from "./fault.ts";
+import { type DurableExecutedKeys, openExecutedKeys } from "./executed-keys.ts";
+import { type StorageFault, rethrowAsFault, asStorageFault, StorageFaultError } from "./fault.ts";
 import { type Handovers, openHandovers } from "./handovers.ts";
 import { type History, openHistory } from "./history.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity.ts";
-import type { Log } from "./log.ts";
-import { openLog } from "./log.ts";
+import { type Log, openLog } from "./log.ts";
 import { archiveSettledBlocks, compactLog } from "./log-compaction.ts";
-import type { LogIndex } from "./log-index.ts";
-import { createLogIndex } from "./log-index.ts";
+import { type LogIndex, createLogIndex } from "./log-index.ts";
 import { segmentPath } from "./log-scan.ts";
 import { createPendingWrites } from "./pending-writes.ts";
 import {
@@ -35,8 +32,7 @@ import { stageKeys } from "./staged-keys.ts";
 import type { AuditTrail, TrailOptions } from "./trail.ts";
 import { openTrail } from "./trail-open.ts";
 import type { Store } from "./types.ts";
-import type { Vault } from "./vault.ts";
-import { openVault } from "./vault.ts";
+import { type Vault, openVault } from "./vault.ts";
 
 export interface StoreOptions {
   /** Size at which a log segment is closed, bytes. Default 64 MiB. */
@@ -100,8 +96,8 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
         const message = "a record of an unknown shape";
         throw new StorageFaultError({ kind: "corrupt", path, offset: record.offset, message });
       }
-      const noted = decoded.kind === "private" ? parseFirstAuditEntry(decoded.message) : undefined;
-      if (noted !== undefined) return trail?.onDurable(noted, Buffer.from(record.payload.subarray(privatePrefix)));
+      const audited = decoded.kind === "private" ? parseFirstAuditEntry(decoded.message) : undefined;
+      if (audited !== undefined) return trail?.onDurable(audited, Buffer.from(record.payload.subarray(privatePrefix)));
       contents.add(decoded, { segment, offset: record.offset, length: record.payload.length });
     },
   );
@@ -151,13 +147,13 @@ interface Parts {
 function createStore(parts: Parts): Store {
   const { directory, log, checkpoints, contents, history, keys, handovers, vault, trail } = parts;
   const pendingWrites = createPendingWrites(contents, vault, parts.grace);
-  let pruning: Promise<unknown> = Promise.resolve();
+  const pruneMutex = createMutex();
 
   /** Adds the trail's pending entries to the next commit, before its own records. */
   function bufferAuditEntries(): void {
-    const noted = trail?.drainPending();
-    if (!trail || !noted) return;
-    const { first, bundle } = noted;
+    const audited = trail?.drainPending();
+    if (!trail || !audited) return;
+    const { first, bundle } = audited;
     log.buffer([encodeAuditEntries(first, bundle, contents.finalHeight)], () => trail.onDurable(first, bundle));
   }
 
@@ -179,7 +175,7 @@ function createStore(parts: Parts): Store {
   async function prune(belowHeight: Height, waiting: Iterable<Digest>): Promise<void> {
     // Blocks from the newest checkpoint on are needed, because a restart executes them again.
     const below = Math.min(belowHeight, checkpoints.lowestNeeded);
-    await trail?.publish().catch((error: unknown) => Promise.reject(asStorageFault(error, directory)));
+    await trail?.publish().catch(rethrowAsFault(directory));
     await archiveSettledBlocks(log, contents, history, below);
     await compactLog(log, contents, below, parts.grace, waiting);
   }
@@ -189,21 +185,9 @@ function createStore(parts: Parts): Store {
     recovered: { ...contents.recovered(), checkpoint: checkpoints.recovered },
     keys,
     handovers: handovers.all,
-    saveHandover: async (epoch, bytes) => {
-      try {
-        await handovers.save(epoch, bytes);
-      } catch (error) {
-        throw asStorageFault(error, directory);
-      }
-    },
+    saveHandover: (epoch, bytes) => handovers.save(epoch, bytes).catch(rethrowAsFault(directory)),
     stageKeys: parts.stageKeys,
-    retire: async (reason) => {
-      try {
-        return await parts.markOutdated(reason);
-      } catch (error) {
-        throw asStorageFault(error, directory);
-      }
-    },
+    retire: (reason) => parts.markOutdated(reason).catch(rethrowAsFault(directory)),
     persist: async (entries) => {
       bufferAuditEntries();
       const { records, onDurable, end } = pendingWrites.prepare(entries);
@@ -236,12 +220,8 @@ function createStore(parts: Parts): Store {
       const content = vault.open(message, sealed);
       if (content !== undefined) return content;
       const path = segmentPath(`${directory}/log`, location.segment);
-      throw new StorageFaultError({
-        kind: "corrupt",
-        path,
-        offset: location.offset,
-        message: "a private payload was not sealed here",
-      });
+      const problem = "a private payload was not sealed here";
+      throw new StorageFaultError({ kind: "corrupt", path, offset: location.offset, message: problem });
     },
     block,
     outcome: async (at) => {
@@ -280,13 +260,9 @@ function createStore(parts: Parts): Store {
     },
     saveCheckpoint: checkpoints.save,
     holdCheckpoint: checkpoints.hold,
-    prune: (belowHeight, waiting = []) => {
-      const next = pruning.then(() => prune(belowHeight, waiting));
-      pruning = next.catch(() => {});
-      return next;
-    },
+    prune: (belowHeight, waiting = []) => pruneMutex(() => prune(belowHeight, waiting)),
     close: async () => {
-      await Promise.allSettled([checkpoints.idle(), pruning]);
+      await Promise.allSettled([checkpoints.idle(), pruneMutex(async () => {})]);
       bufferAuditEntries();
       if (trail)
         await log

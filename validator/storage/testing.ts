@@ -5,7 +5,7 @@ import type { Block, Certificate, Digest, VoteKind } from "../../protocol/consen
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { encodeOutcome } from "../../protocol/ledger/outcome.ts";
 import type { StoreOpening } from "./store.ts";
-import type { Store } from "./types.ts";
+import type { Entry, Store } from "./types.ts";
 
 export function bytesFrom(random: () => number): (length: number) => Uint8Array {
   return (length) => Uint8Array.from({ length }, () => Math.floor(random() * 256));
@@ -70,13 +70,18 @@ export function unwrapStore(opening: StoreOpening): Store {
   throw new Error(`the store did not open: ${JSON.stringify(opening.fault)}`);
 }
 
+/** Returns the entry that makes the block final, by its own finalization or by that of a later block. */
+export function finalEntry(block: Block, by = block): Entry {
+  const finalization = testCertificate("finalize", by.header.view, by.hash);
+  return { kind: "final", height: block.header.height, hash: block.hash, finalization };
+}
+
 /** Persists a final block of these batches, whose outcome settles the `decided` messages. */
 export async function finalize(store: Store, at: number, batches: readonly Digest[], decided: readonly Digest[] = []) {
   const block = testBlock(at, batches);
-  const finalization = testCertificate("finalize", at, block.hash);
   await store.persist([
     { kind: "block", block },
-    { kind: "final", height: height(at), hash: block.hash, finalization },
+    finalEntry(block),
     { kind: "outcome", height: height(at), bytes: testOutcome(at, decided) },
   ]);
 }

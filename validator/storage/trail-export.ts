@@ -2,7 +2,7 @@
 import { parseCheckpointSize } from "../../protocol/audit/checkpoint.ts";
 import type { TrailFile } from "../../protocol/audit/trail.ts";
 import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tree.ts";
-import { readFile, replaceFile } from "./boot-marker.ts";
+import { readFile, replaceFile } from "./files.ts";
 import type { Disk } from "./disk.ts";
 import { fullPaths, listTrails } from "./trail-files.ts";
 

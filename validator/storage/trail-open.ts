@@ -5,7 +5,7 @@ import { decodeEntryBundle } from "../../protocol/audit/entry-bundle.ts";
 import { keyFingerprint, keyLength } from "../../protocol/audit/seal.ts";
 import { decodeHead, encodeHead, type Head, newTrail } from "../../protocol/audit/trail.ts";
 import { bundlePath } from "../../protocol/audit/tree.ts";
-import { readFile, replaceFile } from "./boot-marker.ts";
+import { readFile, replaceFile } from "./files.ts";
 import type { Disk } from "./disk.ts";
 import { type AuditTrail, createTrail, type RetentionState, type TrailOptions } from "./trail.ts";
 import { readArchiveCursor } from "./trail-export.ts";

@@ -79,29 +79,29 @@ test("after any power cut, the trail has every record logged before a durable ba
   for (let seed = 1; seed <= 10; seed++) {
     const draw = createRandom(seed);
     const disk = createSimDisk(createRandom(seed));
-    let noted = 0;
-    for (let life = 0; life < 4; life++) {
+    let logged = 0;
+    for (let boot = 0; boot < 4; boot++) {
       disk.stopAt = disk.operations + Math.floor(draw() * 200);
       let relied = 0;
       try {
-        const store = await open(disk, seed * 10 + life);
+        const store = await open(disk, seed * 10 + boot);
         // The trail continues from what the log kept of the earlier process.
         for (;;) {
-          for (let i = Math.floor(draw() * 60); i > 0; i--) store.trail!.logRecord(message(noted++));
-          await store.persist([ballot(noted)]);
-          relied = noted;
+          for (let i = Math.floor(draw() * 60); i > 0; i--) store.trail!.logRecord(message(logged++));
+          await store.persist([ballot(logged)]);
+          relied = logged;
           if (draw() < 0.1) await store.trail!.publish();
           if (draw() < 0.1) store.trail!.publish().catch(() => {});
         }
       } catch {
         disk.crash(draw);
       }
-      const store = await open(disk, seed * 10 + life + 5);
+      const store = await open(disk, seed * 10 + boot + 5);
       await store.close();
       const { numbers } = await readTrails(disk);
-      expect(numbers.length, `seed ${seed}, life ${life}`).toBeGreaterThanOrEqual(relied);
+      expect(numbers.length, `seed ${seed}, boot ${boot}`).toBeGreaterThanOrEqual(relied);
       expect(numbers).toEqual(upTo(numbers.length));
-      noted = numbers.length;
+      logged = numbers.length;
     }
   }
 });
@@ -128,23 +128,23 @@ describe("a trail", () => {
   test("misses nothing when the disk was full: no ballot relied on what it had not taken", async () => {
     const disk = createSimDisk(createRandom(1));
     const store = await open(disk, 1);
-    let noted = 0;
-    const note = (count: number) => {
-      for (let i = 0; i < count; i++) store.trail!.logRecord(message(noted++));
+    let logged = 0;
+    const logMessages = (count: number) => {
+      for (let i = 0; i < count; i++) store.trail!.logRecord(message(logged++));
     };
     for (let round = 0; round < 5; round++) {
-      note(200);
-      await store.persist([ballot(noted)]);
+      logMessages(200);
+      await store.persist([ballot(logged)]);
       disk.failing = "no-space";
-      note(200);
-      await expect(store.persist([ballot(noted)])).rejects.toMatchObject({ fault: { kind: "no-space" } });
+      logMessages(200);
+      await expect(store.persist([ballot(logged)])).rejects.toMatchObject({ fault: { kind: "no-space" } });
       await store.trail!.publish().catch(() => {});
       disk.failing = undefined;
       expect(await store.probe()).toBe(true);
-      await store.persist([ballot(noted)]);
+      await store.persist([ballot(logged)]);
     }
     await store.close();
-    expect((await readTrails(disk)).numbers).toEqual(upTo(noted));
+    expect((await readTrails(disk)).numbers).toEqual(upTo(logged));
   });
 
   test("that was damaged stays as it is, and another begins", async () => {
@@ -165,25 +165,25 @@ describe("a trail", () => {
 test("a trail ends when the auditor's key is replaced; the next one begins there, and archives get both", async () => {
   const disk = createSimDisk(createRandom(1));
   const auditors = [undefined, ...upTo(2).map(() => generateKeyPairSync("rsa", { modulusLength: 2_048 }))];
-  let noted = 0;
-  for (const life of upTo(6)) {
-    const store = await open(disk, life, { auditor: auditors[life >> 1]?.publicKey });
-    for (let i = 0; i < 300; i++) store.trail!.logRecord(message(noted++));
-    await store.persist([ballot(noted)]);
-    if (life === 5) {
+  let logged = 0;
+  for (const boot of upTo(6)) {
+    const store = await open(disk, boot, { auditor: auditors[boot >> 1]?.publicKey });
+    for (let i = 0; i < 300; i++) store.trail!.logRecord(message(logged++));
+    await store.persist([ballot(logged)]);
+    if (boot === 5) {
       const read = await Array.fromAsync(store.trail!.read({ trail: "000002", from: 1 }));
       const ends = read.filter(({ path }) => path === "checkpoint").map(({ trail, next }) => [trail, next]);
       expect(ends).toEqual([
         ["000002", 2],
         ["000003", 2],
-      ]); // prettier
+      ]);
       expect(read.filter(({ path }) => path === "first-key.sealed")).toMatchObject([{ trail: "000003" }]);
     }
     await store.close();
   }
   const keys = auditors.flatMap((auditor) => auditor?.privateKey ?? []);
   const { numbers, acts } = await readTrails(disk, [undefined!, ...keys]);
-  expect(numbers).toEqual(upTo(noted));
+  expect(numbers).toEqual(upTo(logged));
   expect(acts).toEqual(["trail-began", "trail-began", "trail-began"]);
 });
 
@@ -215,10 +215,10 @@ test("a trail reports its unarchived bytes", async () => {
     await store.persist([ballot(0)]);
     await store.trail!.publish();
   };
-  const file = (from: number) => Array.fromAsync(store.trail!.read({ trail: "000001", from }));
+  const archive = (from: number) => Array.fromAsync(store.trail!.read({ trail: "000001", from }));
   await grow();
   expect(store.trail!.status).toMatchObject({ unarchived: store.trail!.status.bytes, archiveSeen: false });
-  await file(0);
+  await archive(0);
   expect(store.trail!.status).toMatchObject({ unarchived: 0, archiveSeen: true });
   await grow();
   const { bytes, unarchived } = store.trail!.status;
@@ -227,7 +227,7 @@ test("a trail reports its unarchived bytes", async () => {
   const again = store.trail!.read({ trail: "000001", from: 0 });
   for await (const _ of again) break;
   expect(store.trail!.status.unarchived).toBe(bytes);
-  await file(10);
+  await archive(10);
   await store.close();
   store = await open(disk, 2);
   expect(store.trail!.status.unarchived).toBe(0);

@@ -4,6 +4,7 @@
  * voting path. After a crash the log has whatever the files lack.
  */
 
+import { createMutex } from "../../lib/async/mutex.ts";
 import { type NoteSigner, verifierKey } from "../../protocol/audit/checkpoint.ts";
 import { countEntries, encodeEntryBundle } from "../../protocol/audit/entry-bundle.ts";
 import {
@@ -24,7 +25,7 @@ import {
 import { tileWidth } from "../../protocol/audit/tree.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
 import { digest, type TrailHead } from "../../protocol/consensus/types.ts";
-import { replaceFile } from "./boot-marker.ts";
+import { replaceFile } from "./files.ts";
 import type { Disk } from "./disk.ts";
 import {
   type ArchiveCursor,
@@ -139,16 +140,6 @@ export interface RetentionState {
   readonly earlier: readonly { readonly name: string; readonly bytes: number }[];
 }
 
-/** Returns a function that begins `work` once its earlier calls have ended. */
-function serializeCalls(work: () => Promise<void>): () => Promise<void> {
-  let last: Promise<void> = Promise.resolve();
-  return () => {
-    const next = last.then(work);
-    last = next.catch(() => {});
-    return next;
-  };
-}
-
 export function createTrail(
   disk: Disk,
   folder: string,
@@ -185,7 +176,7 @@ export function createTrail(
     if (given === 0) given = first;
     const entries = bundle.subarray(countEntries(bundle, given - first).end);
     if (entries.length === 0) return;
-    // The log dropped entries, or a release without audit trails ran. After a restart the result is the same.
+    // The log dropped entries, or the validator ran without a trail. After a restart the result is the same.
     const count = first - given;
     const gap = { act: "records-missing", count, reason: "the log lost them" };
     if (count > 0) add(encodeEntryBundle(encodeRecord(createActionRecord(timeOf(entries.subarray(2)), "", gap))));
@@ -292,7 +283,8 @@ export function createTrail(
     await writeArchiveCursor(disk, directory, { trail: name, from }).catch(() => {});
   }
 
-  const publishNext = serializeCalls(publishAll);
+  const publishMutex = createMutex();
+  const publishNext = () => publishMutex(publishAll);
   return {
     logRecord,
     logAction,

@@ -1,4 +1,5 @@
 /** Seals private payloads at rest with AES-256-GCM. The key is created on the volume and read only here. */
+import { readAt } from "./files.ts";
 import { createCipheriv, createDecipheriv, createSecretKey } from "node:crypto";
 import { crc32 } from "node:zlib";
 import type { Disk } from "./disk.ts";
@@ -78,9 +79,7 @@ export async function loadSecret(
   });
   const temporary = `${path}.tmp`;
   if (await disk.exists(path)) {
-    const file = await disk.open(path, { create: false });
-    const bytes = Buffer.from(await file.read(0, keyBytes + 5));
-    await file.close();
+    const bytes = Buffer.from(await readAt(disk, path, 0, keyBytes + 5));
     if (bytes.length !== keyBytes + 4 || crc32(bytes.subarray(0, keyBytes)) !== bytes.readUInt32LE(keyBytes)) {
       return fault("corrupt", "the key file does not match its checksum");
     }

@@ -5,7 +5,7 @@
  * A release writes only formats that the release before it can read: a new format is read one release before it is
  * written.
  */
-import { replaceFile } from "./boot-marker.ts";
+import { readAt, replaceFile } from "./files.ts";
 import type { Disk } from "./disk.ts";
 
 /** This release reads the formats from `oldest` to `reads`. */
@@ -29,11 +29,6 @@ export async function checkVolumeFormat(disk: Disk, directory: string, formats =
 }
 
 async function readFormat(disk: Disk, path: string): Promise<number | undefined> {
-  const file = await disk.open(path, { create: false });
-  try {
-    const text = Buffer.from(await file.read(0, 16)).toString("utf8");
+      const text = Buffer.from(await readAt(disk, path, 0, 16)).toString("utf8");
     return /^[1-9][0-9]{0,5}\n$/.test(text) ? Number(text) : undefined;
-  } finally {
-    await file.close();
-  }
 }

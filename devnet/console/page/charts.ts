@@ -2,7 +2,7 @@
 import uPlot from "uplot";
 import type { ConsoleStats } from "../data-source.ts";
 import { byId, setText } from "./dom.ts";
-import { formatMs, formatRate } from "./format.ts";
+import { formatTime, formatMs, formatRate } from "./format.ts";
 
 const maxPoints = 600;
 const heightPx = 200;
@@ -49,6 +49,7 @@ export function createCharts(): ChartsView {
 function createChart(id: string, lines: readonly Line[]): (points: readonly ConsoleStats[]) => void {
   const container = byId(id, HTMLElement);
   let data: uPlot.AlignedData = [[], ...lines.map(() => [])];
+  const size = () => ({ width: Math.max(200, container.clientWidth), height: heightPx });
   const build = () => {
     const colour = (name: string) => getComputedStyle(container).getPropertyValue(name).trim();
     const axis = {
@@ -59,8 +60,7 @@ function createChart(id: string, lines: readonly Line[]): (points: readonly Cons
     };
     return new uPlot(
       {
-        width: Math.max(200, container.clientWidth),
-        height: heightPx,
+        ...size(),
         legend: { show: false },
         cursor: { show: false },
         padding: [12, 28, 0, 0],
@@ -85,9 +85,7 @@ function createChart(id: string, lines: readonly Line[]): (points: readonly Cons
     );
   };
   let plot = build();
-  new ResizeObserver(() => plot.setSize({ width: Math.max(200, container.clientWidth), height: heightPx })).observe(
-    container,
-  );
+  new ResizeObserver(() => plot.setSize(size())).observe(container);
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
     plot.destroy();
     plot = build();
@@ -98,10 +96,4 @@ function createChart(id: string, lines: readonly Line[]): (points: readonly Cons
   };
 }
 
-function formatAxisTime(seconds: number): string {
-  return new Date(seconds * 1000).toLocaleTimeString("en-GB", {
-    hour: "2-digit",
-    minute: "2-digit",
-    second: "2-digit",
-  });
-}
+const formatAxisTime = (seconds: number): string => formatTime(seconds * 1000);

@@ -32,26 +32,19 @@ function renderRow(payment: ConsolePayment, prove: (uetr: string) => void): HTML
   const status = payment.settled
     ? html("span", { class: "status settled" }, "settled")
     : html("span", { class: "status rejected" }, `rejected: ${payment.reason}`);
+  const unit = html("span", { class: "unit" }, payment.currency);
   const cells = [
     html("th", { scope: "row" }, html("code", {}, payment.uetr)),
     html("td", {}, payment.from),
     html("td", {}, payment.to),
-    html(
-      "td",
-      { class: "number" },
-      `${formatMoney(payment.amount)} `,
-      html("span", { class: "unit" }, payment.currency),
-    ),
+    html("td", { class: "number" }, `${formatMoney(payment.amount)} `, unit),
     html("td", {}, status),
     html("td", { class: "number" }, formatCount(payment.height)),
   ];
   const last = html("td", {});
   if (payment.settled) {
-    const button = html(
-      "button",
-      { type: "button", class: "quiet", "aria-label": `Proof of ${payment.uetr}` },
-      "Proof",
-    );
+    const label = `Proof of ${payment.uetr}`;
+    const button = html("button", { type: "button", class: "quiet", "aria-label": label }, "Proof");
     button.addEventListener("click", () => prove(payment.uetr));
     last.append(button);
   }

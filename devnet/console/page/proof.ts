@@ -34,15 +34,9 @@ export function createProof(): ProofView {
     if (requestId !== latestRequestId) return;
     if (proof.kind === "none") return setStatus(proof.reason, "bad");
     setStatus("", proof.verified ? "good" : "bad");
-    message.replaceChildren(
-      html("strong", {}, proof.verdict),
-      " ",
-      html(
-        "a",
-        { href: `/proof.bin?uetr=${encodeURIComponent(uetr)}`, download: `${uetr}.proof` },
-        `Download the proof (${formatCount(proof.bytes)} bytes)`,
-      ),
-    );
+    const target = { href: `/proof.bin?uetr=${encodeURIComponent(uetr)}`, download: `${uetr}.proof` };
+    const link = html("a", target, `Download the proof (${formatCount(proof.bytes)} bytes)`);
+    message.replaceChildren(html("strong", {}, proof.verdict), " ", link);
     steps.replaceChildren(...proof.steps.map(renderStep));
   };
 
@@ -71,17 +65,6 @@ async function fetchProof(uetr: string): Promise<ConsoleProof> {
 }
 
 function renderStep({ title, description, facts }: ConsoleProofStep): HTMLLIElement {
-  return html(
-    "li",
-    {},
-    html("h3", {}, title),
-    html("p", {}, description),
-    html(
-      "dl",
-      {},
-      ...facts.map(({ label, value }) =>
-        html("div", {}, html("dt", {}, label), html("dd", {}, html("code", {}, value))),
-      ),
-    ),
-  );
+  const rows = facts.map(({ label, value }) => html("div", {}, html("dt", {}, label), html("dd", {}, html("code", {}, value))));
+  return html("li", {}, html("h3", {}, title), html("p", {}, description), html("dl", {}, ...rows));
 }

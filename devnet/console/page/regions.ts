@@ -25,18 +25,10 @@ export function createRegions(swarm: ConsoleSwarm): RegionsView {
       const mode = html("p", { class: "mode" }, "required");
       const seats = html("ul", { class: "seats" });
       const title = `region-${name}`;
-      const card = html(
-        "section",
-        { class: `region hue-${hueOf(swarm, name)}`, "aria-labelledby": title },
-        html(
-          "header",
-          {},
-          html("h3", { id: title }, name),
-          mode,
-          html("p", { class: "note" }, power === 1 ? "1 vote" : `${formatCount(power)} votes`),
-        ),
-        seats,
-      );
+      const votes = html("p", { class: "note" }, power === 1 ? "1 vote" : `${formatCount(power)} votes`);
+      const header = html("header", {}, html("h3", { id: title }, name), mode, votes);
+      const attributes = { class: `region hue-${hueOf(swarm, name)}`, "aria-labelledby": title };
+      const card = html("section", attributes, header, seats);
       return [name, { card, mode, seats, rows: new Map<string, SeatRow>() }];
     }),
   );
@@ -81,13 +73,8 @@ function createRow(name: string): SeatRow {
     const value = html("dd", label === "State root" ? { class: "root" } : {}, "–");
     return { value, pair: html("div", {}, html("dt", {}, label), value) };
   });
-  const element = html(
-    "li",
-    { class: "seat" },
-    html("p", { class: "seat-name" }, html("strong", {}, name), leader, state),
-    html("dl", {}, ...facts.map(({ pair }) => pair)),
-    problem,
-  );
+  const heading = html("p", { class: "seat-name" }, html("strong", {}, name), leader, state);
+  const element = html("li", { class: "seat" }, heading, html("dl", {}, ...facts.map(({ pair }) => pair)), problem);
   return {
     element,
     show: (seat) => {

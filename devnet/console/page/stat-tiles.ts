@@ -55,13 +55,8 @@ export function createStatTiles(swarm: ConsoleSwarm): StatTilesView {
   const cells = tiles.map(({ label, unit, value, detail }) => {
     const number = html("span", { class: "value" }, "–");
     const small = html("dd", { class: "detail" }, "");
-    const tile = html(
-      "div",
-      { class: "tile" },
-      html("dt", {}, label),
-      html("dd", {}, number, ...(unit === "" ? [] : [html("span", { class: "unit" }, unit)])),
-      small,
-    );
+    const suffix = unit === "" ? [] : [html("span", { class: "unit" }, unit)];
+    const tile = html("div", { class: "tile" }, html("dt", {}, label), html("dd", {}, number, ...suffix), small);
     return { tile, number, small, value, detail };
   });
   byId("stats", HTMLDListElement).replaceChildren(...cells.map(({ tile }) => tile));

@@ -53,20 +53,16 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
         svg("circle", { class: "dot", cx: at.x, cy: at.y, r: 11 }),
       );
       if (labelled) {
-        const below = at.y > centre.y - 1;
+        const y = at.y + (at.y > centre.y - 1 ? 35 : -26);
         group.append(
-          svg("text", { class: "name", x: at.x, y: at.y + (below ? 35 : -26) }, shortName(swarm, seat.name)),
+          svg("text", { class: "name", x: at.x, y }, shortName(swarm, seat.name)),
         );
       }
       return [seat.name, group];
     }),
   );
-  drawing.replaceChildren(
-    links,
-    wave,
-    ...(labelled ? [...lines.values()].map(({ label }) => label) : []),
-    ...nodes.values(),
-  );
+  const labels = labelled ? [...lines.values()].map(({ label }) => label) : [];
+  drawing.replaceChildren(links, wave, ...labels, ...nodes.values());
 
   return {
     showSeat: (seat) => {

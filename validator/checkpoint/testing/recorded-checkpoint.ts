@@ -8,7 +8,7 @@ import type { ObjectStore } from "../object-store.ts";
 import { withOpenVolume } from "../restore-rehearsal.ts";
 import { type ArchiveCounts, archiveTrails } from "../trail-archive.ts";
 import type { ArchivePosition, Source, SourcePart } from "../validator-source.ts";
-import { writeCheckpoint } from "../write.ts";
+import { type WriteOptions, writeCheckpoint } from "../write.ts";
 
 export interface RecordedCheckpoint {
   readonly chainId: string;
@@ -34,6 +34,7 @@ export async function recordCheckpoint(options: RecordingOptions = {}): Promise<
   const { seed = 1, messages = 12, replay = 4, epochs = 1, trails = false } = options;
   const swarm = createSwarm({ seed, parameters: { checkpointInterval: interval }, trails });
   await swarm.startAll();
+  const status = () => swarm.driver(0).services.status();
   for (let epoch = 0; epoch < epochs; epoch++) {
     const action = { kind: "set-parameters", parameters: { checkpointInterval: interval + epoch + 1 } } as const;
     await swarm.driver(0).services.submitGovernance(swarm.governance(epoch, action).bytes);
@@ -47,13 +48,13 @@ export async function recordCheckpoint(options: RecordingOptions = {}): Promise<
     swarm.submit(sent % 4, swarm.message({ id: `m${sent}`, payments: 5, institution: sent % 4 }));
     await swarm.until(() => swarm.settled(0) >= 5 * (sent + 1), 60_000);
   }
-  const from = swarm.driver(0).services.status().finalizedHeight;
+  const from = status().finalizedHeight;
   const moved = from + 3 * interval;
   // An idle chain makes few blocks, so payments continue, which also gives the later blocks content.
-  while (swarm.driver(0).services.status().executedHeight < moved) {
+  while (status().executedHeight < moved) {
     swarm.submit(0, swarm.message({ id: `m${sent++}`, payments: 3 }));
-    const before = swarm.driver(0).services.status().executedHeight;
-    await swarm.until(() => swarm.driver(0).services.status().executedHeight > before, 60_000);
+    const before = status().executedHeight;
+    await swarm.until(() => status().executedHeight > before, 60_000);
   }
   const parts: SourcePart[] = [];
   let done = false;
@@ -66,8 +67,8 @@ export async function recordCheckpoint(options: RecordingOptions = {}): Promise<
   });
   while (!done) {
     swarm.submit(0, swarm.message({ id: `m${sent++}`, payments: 3 }));
-    const before = swarm.driver(0).services.status().executedHeight;
-    await swarm.until(() => done || swarm.driver(0).services.status().executedHeight > before, 60_000);
+    const before = status().executedHeight;
+    await swarm.until(() => done || status().executedHeight > before, 60_000);
   }
   await reading;
   return { chainId: swarm.chain.chainId, parts, swarm };
@@ -89,23 +90,17 @@ export function recordedSource(parts: readonly SourcePart[]): Source {
   };
 }
 
+/** Writes the checkpoint that consists of these parts, checking it on a volume in the folder `scratch`. */
+export function writeParts(parts: readonly SourcePart[], scratch: string, target: Pick<WriteOptions, "store" | "chainId" | "notBelow">) {
+  const options = { ...target, height: 0, replay: 1, onProgress: () => {}, signal: new AbortController().signal };
+  return withOpenVolume(scratch, (volume) => writeCheckpoint({ ...options, source: recordedSource(parts), volume }));
+}
+
 /** Writes a checkpoint and the audit trails to a folder, as to a store. Returns the genesis document. */
 export async function archiveCheckpoint(folder: string, scratch: string): Promise<Uint8Array> {
   const { chainId, parts, swarm } = await recordCheckpoint({ trails: true });
   const store = openDirectoryStore(folder);
-  const written = await withOpenVolume(scratch, (volume) =>
-    writeCheckpoint({
-      store,
-      source: recordedSource(parts),
-      chainId,
-      height: 0,
-      notBelow: 0,
-      replay: 1,
-      volume,
-      onProgress: () => {},
-      signal: new AbortController().signal,
-    }),
-  );
+  const written = await writeParts(parts, scratch, { store, chainId, notBelow: 0 });
   const [head] = parts;
   if (written.kind !== "written" || head?.kind !== "head") throw new Error("no checkpoint was written");
   await archiveSwarmTrails(swarm, store);

@@ -11,20 +11,25 @@ import { createSwarm, type Swarm, type SwarmOptions } from "../testing/swarm.ts"
 import { awaitResult, allMembers, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
 import { anchorOf } from "../testing/trust-anchor.ts";
 
-const answerOf = <T>(swarm: Swarm, query: Promise<T>) => awaitResult(swarm, query, 1_000);
+const awaitQuery = <T>(swarm: Swarm, query: Promise<T>) => awaitResult(swarm, query, 1_000);
 const optionsOf = (id: string) => ({ id, payments: 10, private: "a name" });
+
+async function submitMessage(swarm: Swarm, ...submission: Parameters<Swarm["submit"]>): Promise<void> {
+  const sent = swarm.submit(...submission);
+  await swarm.until(() => sent.result?.kind === "accepted", 10_000);
+}
 
 /** Expects node `index` to answer for a payment and to prove it to a reader that has only genesis. */
 async function expectProven(swarm: Swarm, index: number, id: string, message: Uint8Array): Promise<void> {
   const { services } = swarm.driver(index);
-  const state: PaymentState = await answerOf(swarm, services.payment(0, swarm.uetr(id, 4)));
+  const state: PaymentState = await awaitQuery(swarm, services.payment(0, swarm.uetr(id, 4)));
   expect(state, id).toMatchObject({ kind: "settled", code: 0 });
-  let proof: ProofResult = await answerOf(swarm, services.proof(0, swarm.uetr(id, 4)));
+  let proof: ProofResult = await awaitQuery(swarm, services.proof(0, swarm.uetr(id, 4)));
   // An epoch's first blocks do not name a root of that epoch yet.
   for (let i = 0; i < 8 && proof.kind === "none" && proof.reason.endsWith("ask again after the next block"); i++) {
     const { finalizedHeight } = services.status();
     await swarm.until(() => services.status().finalizedHeight > finalizedHeight, 5_000);
-    proof = await answerOf(swarm, services.proof(0, swarm.uetr(id, 4)));
+    proof = await awaitQuery(swarm, services.proof(0, swarm.uetr(id, 4)));
   }
   expect(proof, id).toMatchObject({ kind: "proof" });
   if (proof.kind !== "proof") return;
@@ -34,12 +39,12 @@ async function expectProven(swarm: Swarm, index: number, id: string, message: Ui
     payment: { amount: 1 },
   });
   const height = toHeight(state.kind === "settled" ? state.height : 0);
-  const found = await answerOf(swarm, services.privatePayload(messageHash(message), height));
+  const found = await awaitQuery(swarm, services.privatePayload(messageHash(message), height));
   expect(found.kind === "found" && toHex(found.content), id).toBe(toHex(swarm.privateOf(optionsOf(id)) as Uint8Array));
 }
 
 /** This peer claims that every old payment was rejected. */
-const lying = tamperWithReplies((index, protocol, truth) => {
+const falseOutcomes = tamperWithReplies((index, protocol, truth) => {
   const reply = protocol === "fetch-blocks" && index === 0 ? decodeBlocks(truth) : undefined;
   if (reply?.kind !== "ok") return truth;
   const outcomes = reply.value.outcomes.map((bytes) => {
@@ -57,21 +62,20 @@ test("payments stay provable after log pruning, and on a validator that started 
     learners: 1,
     segmentBytes: 1 << 14,
     parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 },
-    port: lying,
+    port: falseOutcomes,
   });
   for (const i of allMembers) await swarm.start(i);
   const messages = new Map<string, Uint8Array>();
   const settle = async (index: number, id: string) => {
     const message = swarm.message(optionsOf(id));
     messages.set(id, message);
-    const sent = swarm.submit(index, message, swarm.privateOf(optionsOf(id)));
-    await swarm.until(() => sent.result?.kind === "accepted", 10_000);
+    await submitMessage(swarm, index, message, swarm.privateOf(optionsOf(id)));
   };
   const bundle = swarm.bundle([
     { id: "s", private: "a name" },
     { id: "t", institution: 1, private: "a name" },
   ]);
-  expect(await answerOf(swarm, swarm.driver(0).services.submit(bundle.message, bundle.private, ""))).toMatchObject({
+  expect(await awaitQuery(swarm, swarm.driver(0).services.submit(bundle.message, bundle.private, ""))).toMatchObject({
     kind: "accepted",
   });
   for (let i = 0; i < 16; i++) await settle(i % 4, `a${i}`);
@@ -95,7 +99,7 @@ test("payments stay provable after log pruning, and on a validator that started 
     reason: "an outcome that is not the certified one",
   });
   await proven(4, ["a0", "a7", "a15"]);
-  const entry = await answerOf(swarm, swarm.driver(4).services.message(1, messageKey("t")));
+  const entry = await awaitQuery(swarm, swarm.driver(4).services.message(1, messageKey("t")));
   expect(entry).toMatchObject({ kind: "settled", outcome: { institution: 1, settled: 1, creditors: [2] } });
 
   swarm.crash(4);
@@ -113,7 +117,7 @@ const missing = ({ nodes }: Swarm, index: number) => {
 };
 
 /** Starts four members, and waits until their logs have pruned the first blocks. */
-async function oldSwarm(options: Partial<SwarmOptions>, first = async (_: Swarm) => {}): Promise<Swarm> {
+async function startPrunedSwarm(options: Partial<SwarmOptions>, first = async (_: Swarm) => {}): Promise<Swarm> {
   const parameters = { checkpointInterval: 5, idleInterval: 1_000, suspectAfter: 600_000 };
   const swarm = createSwarm({ seed: 52, learners: 1, segmentBytes: 1 << 13, parameters, ...options });
   for (const i of allMembers) await swarm.start(i);
@@ -123,12 +127,11 @@ async function oldSwarm(options: Partial<SwarmOptions>, first = async (_: Swarm)
 }
 
 test("a peer whose settlement waits for a region serves fewer old blocks, and is not penalized", async () => {
-  const swarm = await oldSwarm({});
+  const swarm = await startPrunedSwarm({});
   // No region is suspected here, so nothing settles without all of them.
   swarm.crash(3);
   const { settledHeight } = swarm.status(0);
-  const sent = swarm.submit(0, swarm.message({ id: "b" }));
-  await swarm.until(() => sent.result?.kind === "accepted", 10_000);
+  await submitMessage(swarm, 0, swarm.message({ id: "b" }));
   await swarm.until(() => swarm.status(0).executedHeight > settledHeight + 10, 60_000);
   await swarm.start(4);
   await swarm.world.runFor(10_000);
@@ -140,8 +143,8 @@ test("a peer whose settlement waits for a region serves fewer old blocks, and is
   const { services } = swarm.driver(4);
   expect(services.status().settledHeight).toBeLessThanOrEqual(settledHeight);
   const states = async () => [
-    (await answerOf(swarm, services.payment(0, swarm.uetr("b", 0)))).kind,
-    (await answerOf(swarm, services.message(0, messageKey("b")))).kind,
+    (await awaitQuery(swarm, services.payment(0, swarm.uetr("b", 0)))).kind,
+    (await awaitQuery(swarm, services.message(0, messageKey("b")))).kind,
   ];
   expect(await states()).toEqual(["ordered", "ordered"]);
   await swarm.start(3);
@@ -153,7 +156,7 @@ test("a peer whose settlement waits for a region serves fewer old blocks, and is
 test("waits for a private payload that only one peer fails to serve", async () => {
   let isAlone = true;
   let message: Uint8Array = new Uint8Array(0);
-  const swarm = await oldSwarm(
+  const swarm = await startPrunedSwarm(
     {
       port: tamperWithReplies((index, protocol, bytes) => {
         const batches = protocol === "fetch-batches" && index === 0 ? decodeBatches(bytes) : undefined;
@@ -165,8 +168,7 @@ test("waits for a private payload that only one peer fails to serve", async () =
     },
     async (begun) => {
       message = begun.message(optionsOf("a"));
-      const sent = begun.submit(0, message, begun.privateOf(optionsOf("a")));
-      await begun.until(() => sent.result?.kind === "accepted", 10_000);
+      await submitMessage(begun, 0, message, begun.privateOf(optionsOf("a")));
     },
   );
   await swarm.start(4);
@@ -179,7 +181,7 @@ test("waits for a private payload that only one peer fails to serve", async () =
 
 test("a peer that takes seconds for each batch holds up the old blocks for seconds, not for minutes", async () => {
   let slow: number | undefined;
-  const swarm = await oldSwarm(
+  const swarm = await startPrunedSwarm(
     {
       port: (index, port) => ({
         ...port,
@@ -194,10 +196,7 @@ test("a peer that takes seconds for each batch holds up the old blocks for secon
       }),
     },
     async (begun) => {
-      for (let i = 0; i < 30; i++) {
-        const sent = begun.submit(i % 4, begun.message({ id: `a${i}` }));
-        await begun.until(() => sent.result?.kind === "accepted", 10_000);
-      }
+      for (let i = 0; i < 30; i++) await submitMessage(begun, i % 4, begun.message({ id: `a${i}` }));
     },
   );
   await swarm.until(() => allMembers.every((i) => swarm.nodes[i]!.store!.lowestHeight > 30), 200_000);

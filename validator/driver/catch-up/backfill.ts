@@ -3,7 +3,7 @@
  * come from peers in the background, newest first, as far back as the executed keys reach. After a restart the backfill
  * goes on where it was.
  */
-import { checkBatchInSteps } from "../../../protocol/codec/batch.ts";
+import { type Batch, checkBatchInSteps } from "../../../protocol/codec/batch.ts";
 import {
   decodeBatches,
   decodeBlocks,
@@ -17,32 +17,21 @@ import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { decidedMessages, decodeOutcome } from "../../../protocol/ledger/outcome.ts";
 import { StorageFaultError } from "../../storage/fault.ts";
 import type { BackfilledBlock } from "../../storage/types.ts";
-import type { ChainView } from "../chain-view.ts";
 import { readHistoryLeaf } from "../execution/history-eras.ts";
 import { lowestQueryableHeight } from "../execution/settlement.ts";
-import type { Limits } from "../limits.ts";
 import { matchPrivatePayloads } from "../mempool/batch-receiver.ts";
 import type { DriverContext } from "../options.ts";
 import { createPeerRanking } from "../peer-ranking.ts";
-import type { Network, PeerName } from "../ports.ts";
+import type { PeerName } from "../ports.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
 import { verifyOutcome } from "./outcome-verification.ts";
 import { beginTransfer, type Transfer } from "./transfer.ts";
+import { baseHeight } from "../execution/open-ledger.ts";
 
-export interface BackfillOptions
-  extends Pick<
-    DriverContext,
-    "clock" | "runCooperatively" | "store" | "membership" | "ledger" | "observe" | "onFatal"
-  > {
-  readonly network: Pick<Network, "request">;
+export interface BackfillOptions extends DriverContext {
   readonly guard: Pick<DiskGuard, "healthy" | "report">;
-  readonly chain: () => ChainView;
   /** Members and learners except this one. */
   readonly peers: () => readonly PeerName[];
-  readonly penalize: (peer: PeerName, reason: string) => void;
-  /** Height of the checkpoint that this chain was restored from: blocks up to it belong to the old chain. */
-  readonly baseHeight: number;
-  readonly limits: Pick<Limits, "replyBatches" | "requestTimeoutMs">;
 }
 
 /** Delay before the first request, ms: catching up goes first. */
@@ -74,6 +63,8 @@ type Step =
 /** `stop` resolves when no write is under way. */
 export function createBackfill(options: BackfillOptions): { stop(): Promise<void> } {
   const { clock, runCooperatively, store, guard, membership, ledger, limits } = options;
+  /** Blocks up to this height belong to the chain that this one was restored from. */
+  const restoredHeight = baseHeight(options.chain);
   let stopped = false;
   const ranking = createPeerRanking<PeerName>(clock);
   /** Peers that did not help since the last one that did. */
@@ -118,7 +109,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     if (store.history.isFull) return undefined;
     // The checkpoint's own block has a header here but no outcome. Leaves are known as far back as executed keys.
     const height = (await store.outcome(lowest)) ? store.history.missingBelow(lowest) : lowest;
-    if (height <= options.baseHeight || !(await readHistoryLeaf(store, ledger(), toHeight(height)))) return undefined;
+    if (height <= restoredHeight || !(await readHistoryLeaf(store, ledger(), toHeight(height)))) return undefined;
     const child = await store.finalBlock(toHeight(height + 1));
     return child && { height: toHeight(height), hash: child.block.header.parent, finalization: child.finalization };
   }
@@ -129,7 +120,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     if (!guard.healthy || lowest === 0 || lowest >= ledger().executed.height) return { kind: "early" };
     const next = peer === undefined ? undefined : await findMissingBlock();
     if (!next || peer === undefined) return { kind: "nothing" };
-    const limit = Math.min(blocksPerRequest, next.height - options.baseHeight);
+    const limit = Math.min(blocksPerRequest, next.height - restoredHeight);
     const done = await fetchRange(peer, next, limit);
     if (done.kind === "refused") refused.add(peer);
     // A peer that gives less than it could is asked after the others.
@@ -169,7 +160,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
           block.hash === hash && block.header.height === height
             ? await fetchBlockContent(from, block, outcomes[i] as Uint8Array, leaf)
             : "a block that is not its child's parent";
-        if (typeof past === "string") options.penalize(from.peer, past);
+        if (typeof past === "string") options.penalizePeer(from.peer, past);
         if (!past || typeof past === "string" || stopped) break;
         writing = store.backfill({ ...past, finalization: first.finalization });
         await writing;
@@ -204,7 +195,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     claimed: Uint8Array,
     leaf: Uint8Array,
   ): Promise<Omit<BackfilledBlock, "finalization"> | string | undefined> {
-    const batches = new Map<Digest, Parameters<typeof matchPrivatePayloads>[0]>();
+    const batches = new Map<Digest, Batch>();
     const privates: BackfilledBlock["privates"][number][] = [];
     const missing = new Set(block.body.batches.map(({ digest }) => digest));
     const claimedOutcome = decodeOutcome(claimed);
@@ -223,7 +214,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
         const batch = await runCooperatively(request, checkBatchInSteps(push.batch, sha256));
         if (batch.kind === "refused" || !missing.delete(batch.value.digest)) return "a batch that was not asked for";
         batches.set(batch.value.digest, batch.value);
-        const zone = options.chain().zoneName(batch.value.zone);
+        const zone = options.view.zoneName(batch.value.zone);
         const isOurs = zone !== undefined && membership().storesZone(zone);
         const parts = isOurs
           ? await runCooperatively(request, matchPrivatePayloads(batch.value, push.privates, isDecided))
@@ -235,13 +226,8 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
         await clock.yield();
       }
     }
-    const outcome = verifyOutcome(
-      block,
-      claimed,
-      batches,
-      leaf,
-      (account) => ledger().accounts.fields(account).institution,
-    );
+    const institutionOf = (account: number) => ledger().accounts.fields(account).institution;
+    const outcome = verifyOutcome(block, claimed, batches, leaf, institutionOf);
     if (typeof outcome === "string") return outcome;
     return { block, outcome: outcome.bytes, batches: [...batches.values()], privates };
   }

@@ -291,7 +291,7 @@ function decodeReply(
 }
 
 /** Returns whether the blocks are ascending and hash-linked. */
-function isChain(blocks: readonly Block[]): boolean {
+export function isChain(blocks: readonly Block[]): boolean {
   return blocks.every((block, i) => i === 0 || block.header.parent === blocks[i - 1]?.hash);
 }
 

@@ -8,7 +8,6 @@
 import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import type { Commits } from "../commits.ts";
 import type { Execution } from "../execution/execution.ts";
-import { baseHeight } from "../execution/open-ledger.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
 import type { Peers } from "../peers.ts";
@@ -31,7 +30,7 @@ export interface CatchUpOptions
 export type CatchUp = ReturnType<typeof createCatchUp>;
 
 export function createCatchUp(options: CatchUpOptions) {
-  const { chain, view, ledger, voting, shadow, executor, peers } = options;
+  const { ledger, voting, shadow, executor, peers } = options;
   const restore = createCheckpointSync({
     ...options,
     replaceLedger(restored: SettlementLedger, time: number) {
@@ -61,14 +60,7 @@ export function createCatchUp(options: CatchUpOptions) {
     fetchViews: createViewSync(options),
     /** Starts to fetch blocks older than those on the volume. */
     startBackfill() {
-      const penalize = options.penalizePeer;
-      backfill = createBackfill({
-        ...options,
-        chain: () => view,
-        peers: peers().all,
-        penalize,
-        baseHeight: baseHeight(chain),
-      });
+      backfill = createBackfill({ ...options, peers: peers().all });
     },
     async stop() {
       blocks.stop();

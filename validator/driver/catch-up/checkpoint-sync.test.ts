@@ -17,8 +17,9 @@ import { allMembers, expectSameRoots, tamperWithReplies } from "../testing/swarm
 
 /** No peer serves blocks below this height any more. */
 const lowest = 20;
+const swarmOptions = { learners: 1, parameters: { checkpointInterval: 5, idleInterval: 10_000 } };
 
-function withoutOld(bytes: Uint8Array): Uint8Array {
+function withoutPrunedBlocks(bytes: Uint8Array): Uint8Array {
   const truth = decodeBlocks(bytes);
   if (truth.kind === "refused") throw new Error(truth.error.reason);
   const { blocks, ...reply } = truth.value;
@@ -37,7 +38,7 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
     onRequest: (handler) =>
       port.onRequest(async (from, protocol, bytes) => {
         if (protocol === "fetch-blocks" && swarm.nodes[4]!.store)
-          return withoutOld(await handler(from, protocol, bytes));
+          return withoutPrunedBlocks(await handler(from, protocol, bytes));
         const request = protocol === "fetch-checkpoint" ? decodeFetchCheckpoint(bytes) : undefined;
         if (request?.kind !== "ok") return handler(from, protocol, bytes);
         asked.push(index);
@@ -50,12 +51,7 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
         return encodeCheckpointPart({ ...truth.value, parts: 60_000, content });
       }),
   });
-  const swarm = createSwarm({
-    seed: 53,
-    learners: 1,
-    parameters: { checkpointInterval: 5, idleInterval: 10_000 },
-    port: endless,
-  });
+  const swarm = createSwarm({ ...swarmOptions, seed: 53, port: endless });
   for (const i of allMembers) await swarm.start(i);
   await swarm.until(
     () => allMembers.every((i) => swarm.status(i).executedHeight > lowest + 14),
@@ -73,11 +69,10 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
 async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Array) {
   let byzantine: number | undefined;
   const swarm = createSwarm({
+    ...swarmOptions,
     seed: 54,
-    learners: 1,
-    parameters: { checkpointInterval: 5, idleInterval: 10_000 },
     port: tamperWithReplies((index, protocol, truth) => {
-      if (protocol === "fetch-blocks" && swarm.nodes[4]!.store) return withoutOld(truth);
+      if (protocol === "fetch-blocks" && swarm.nodes[4]!.store) return withoutPrunedBlocks(truth);
       const part = protocol === "fetch-checkpoint" ? decodeCheckpointPart(truth) : undefined;
       if (part?.kind !== "ok") return truth;
       byzantine ??= index;

@@ -6,17 +6,9 @@ import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import type { StagedKeys } from "../../storage/staged-keys.ts";
-import type { Checkpoints } from "../execution/checkpoints.ts";
-import type { Executor } from "../execution/executor.ts";
-import type { Settlement } from "../execution/settlement.ts";
-import type { BatchStore } from "../mempool/batch-store.ts";
 import type { Mempool } from "../mempool/mempool.ts";
-import type { MessageIndex } from "../mempool/message-index.ts";
-import type { SubmissionQueue } from "../mempool/submission-queue.ts";
 import type { DriverContext } from "../options.ts";
 import type { PeerName } from "../ports.ts";
-import type { DiskGuard } from "../signing/disk-guard.ts";
-import type { Outbox } from "../signing/outbox.ts";
 import {
   type CheckpointFetch,
   type FetchedCheckpoint,
@@ -25,19 +17,16 @@ import {
   type TransferOptions,
 } from "./checkpoint-transfer.ts";
 import { fastForwardCore, isExecutedOrExpired } from "./crash-recovery.ts";
+import type { Execution } from "../execution/execution.ts";
+import type { Signing } from "../signing/signing.ts";
+import { none } from "./checkpoint-verification.ts";
 
 export interface CheckpointSyncOptions
   extends TransferOptions,
-    Pick<DriverContext, "store" | "signingGuard" | "state" | "ledger" | "feed" | "penalizePeer" | "observe"> {
-  readonly guard: DiskGuard;
-  readonly executor: Executor;
-  readonly outbox: Outbox;
-  readonly settlement: Settlement;
-  readonly checkpoints: Checkpoints;
-  readonly batches: BatchStore;
-  readonly index: MessageIndex;
-  readonly submissions: SubmissionQueue;
-  readonly ordered: Mempool["ordered"];
+    Pick<DriverContext, "store" | "signingGuard" | "state" | "ledger" | "feed" | "penalizePeer" | "observe">,
+    Pick<Signing, "guard" | "outbox">,
+    Pick<Execution, "executor" | "settlement" | "checkpoints">,
+    Pick<Mempool, "batches" | "index" | "submissions" | "ordered"> {
   /** Replaces the ledger. `time` is that of its newest block. */
   readonly replaceLedger: (ledger: SettlementLedger, time: number) => void;
   readonly replaceCore: (state: State) => void;
@@ -80,21 +69,15 @@ export function createCheckpointSync(
     for (const digest of [...index.batches()]) {
       const stored = await batches.load(digest);
       if (!stored) continue;
-      if (
-        (known.get(digest) ?? Number.POSITIVE_INFINITY) > height &&
-        !stored.batch.messages.every((each) => isExecutedOrExpired(store, each, time))
-      )
-        continue;
+      const isOrdered = (known.get(digest) ?? Number.POSITIVE_INFINITY) <= height;
+      if (!isOrdered && !stored.batch.messages.every((each) => isExecutedOrExpired(store, each, time))) continue;
       ordered.add(digest);
       index.remove(stored.batch);
     }
     options.ordered([...ordered]);
     for (const pending of [...submissions.all()]) {
-      if (
-        !isExecutedOrExpired(store, pending.submission.message, time) &&
-        !(pending.batch && ordered.has(pending.batch))
-      )
-        continue;
+      const isOrdered = pending.batch && ordered.has(pending.batch);
+      if (!isExecutedOrExpired(store, pending.submission.message, time) && !isOrdered) continue;
       submissions.complete(pending);
       submissions.accept(pending, clock.now().monotonic);
     }
@@ -135,10 +118,8 @@ export function createCheckpointSync(
     const { height } = executed;
     if (before.finalized.height < height) {
       store.keep({ kind: "final", height, hash: first.hash, finalization });
-      const final = { blocks, finalization };
-      options.replaceCore(
-        fastForwardCore(before, options.signingGuard, { finalized: final, executed: [executed], ordered }),
-      );
+      const target = { finalized: { blocks, finalization }, executed: [executed], ordered };
+      options.replaceCore(fastForwardCore(before, options.signingGuard, target));
       settlement.skipToCheckpoint(height);
       executor.resume([]);
       for (const block of withoutCarriers(blocks).slice(1)) options.commit(block, finalization);
@@ -200,7 +181,6 @@ function isOfEpoch(fetched: FetchedCheckpoint, { config }: MemberKeys): boolean 
 
 /** Returns the checkpoint, or the reason why a member with these keys cannot move to it from this height. */
 function checkUsable(fetched: CheckpointFetch, keys: MemberKeys, executed: Height): CheckpointFetch {
-  const none = (reason: string) => ({ kind: "none", reason }) as const;
   if (fetched.kind !== "fetched") return none(fetched.reason);
   if (fetched.checkpoint.height <= executed) return none("this validator has executed as many blocks by now");
   const [first] = fetched.blocks;

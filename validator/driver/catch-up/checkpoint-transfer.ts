@@ -7,31 +7,26 @@ import {
 } from "../../../protocol/codec/peer-requests.ts";
 import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import { verifyFinalization } from "../../../protocol/crypto/certificates.ts";
-import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
-import type { Checkpoint } from "../../storage/types.ts";
 import { saveEra } from "../execution/history-eras.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
 import type { Network, PeerName } from "../ports.ts";
 import { keysPart, statePart } from "../queries/peer-requests.ts";
 import {
-  type CheckpointFault,
+  byzantine,
+  type CheckpointCheck,
+  none,
+  type VerifiedCheckpoint,
   type CheckpointPart,
   type CheckpointTrust,
   verifyCheckpointClaim,
 } from "./checkpoint-verification.ts";
-import { extractHandovers, type StoredHandover } from "./handover-transfer.ts";
+import { extractHandovers } from "./handover-transfer.ts";
 import { beginTransfer } from "./transfer.ts";
+import { isChain } from "./block-sync.ts";
 
-export interface FetchedCheckpoint {
-  readonly checkpoint: Checkpoint;
-  readonly ledger: SettlementLedger;
-  /** Keys of the epoch that begins at the checkpoint, or that it is in. */
-  readonly keys: MemberKeys;
-  /** Handovers from this member's epoch to the checkpoint's; empty if they are the same. */
-  readonly handovers: readonly StoredHandover[];
+export interface FetchedCheckpoint extends VerifiedCheckpoint {
   /**
    * The checkpoint's own block and those after it, ascending; `finalization` makes the last one final. Empty if the
    * checkpoint ends an epoch other than this member's.
@@ -42,9 +37,7 @@ export interface FetchedCheckpoint {
 
 export type CheckpointFetch =
   | ({ readonly kind: "fetched" } & FetchedCheckpoint)
-  | { readonly kind: "none"; readonly reason: string }
-  /** No honest member causes this fault. */
-  | { readonly kind: "byzantine"; readonly fault: CheckpointFault; readonly reason: string };
+  | Exclude<CheckpointCheck, { kind: "verified" }>;
 
 export interface TransferOptions extends Pick<DriverContext, "clock" | "keys" | "chain" | "store"> {
   readonly network: Pick<Network, "request">;
@@ -65,9 +58,6 @@ export interface TransferBudget {
 interface TransferTerms extends Pick<CheckpointTrust, "staged"> {
   readonly allowance: TransferBudget;
 }
-
-const none = (reason: string): CheckpointFetch => ({ kind: "none", reason });
-const byzantine = (fault: CheckpointFault, reason: string) => ({ kind: "byzantine", fault, reason }) as const;
 
 /**
  * Fetches a member's newest checkpoint above the height. Its executed keys are then verified, but only staged. Rejects
@@ -140,8 +130,7 @@ export async function fetchCheckpoint(
   if (blocks[0]?.header.height !== height || finalization?.epoch !== verified.keys.config.epoch)
     return none("it does not give the checkpoint's block");
   const certified = verifyFinalization(verified.keys, blocks.at(-1), finalization);
-  const linked = blocks.every((next, i) => i === 0 || next.header.parent === blocks[i - 1]?.hash);
-  if (!certified || !linked)
+  if (!certified || !isChain(blocks))
     return byzantine("no-chain", "blocks that are no chain, or that no finalization makes final");
   return { ...found, blocks, finalization: certified };
 }

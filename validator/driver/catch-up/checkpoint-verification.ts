@@ -16,7 +16,7 @@ import { followHandovers, type StoredHandover } from "./handover-transfer.ts";
  * The fault of a checkpoint, in order: its shape, the handovers to its epoch, its certificate, the state, the executed
  * keys, the blocks above it.
  */
-export type CheckpointFault =
+type CheckpointFault =
   | "malformed"
   | "no-handover-path"
   | "not-certified"
@@ -44,18 +44,18 @@ export interface CheckpointClaim {
   readonly parts: AsyncIterable<CheckpointPart>;
 }
 
+export interface VerifiedCheckpoint {
+  readonly checkpoint: Checkpoint;
+  readonly ledger: SettlementLedger;
+  /** Keys of the epoch that begins at the checkpoint, or that it is in. */
+  readonly keys: MemberKeys;
+  /** Handovers from the trusted epoch to the checkpoint's; empty if they are the same. */
+  readonly handovers: readonly StoredHandover[];
+}
+
 export type CheckpointCheck =
-  | {
-      readonly kind: "verified";
-      readonly checkpoint: Checkpoint;
-      readonly ledger: SettlementLedger;
-      /** Keys of the epoch that begins at the checkpoint, or that it is in. */
-      readonly keys: MemberKeys;
-      /** Handovers from the trusted epoch to the checkpoint's; empty if they are the same. */
-      readonly handovers: readonly StoredHandover[];
-      /** The proof's finalization, verified. */
-      readonly certificate: Verified<Certificate>;
-    }
+  /** `certificate`: the proof's finalization. */
+  | ({ readonly kind: "verified"; readonly certificate: Verified<Certificate> } & VerifiedCheckpoint)
   | { readonly kind: "none"; readonly reason: string }
   /** No honest member causes this fault. */
   | { readonly kind: "byzantine"; readonly fault: CheckpointFault; readonly reason: string };
@@ -71,8 +71,8 @@ export interface CheckpointTrust {
   readonly closed?: KeysCheckOptions["closed"];
 }
 
-const none = (reason: string) => ({ kind: "none", reason }) as const;
-const byzantine = (fault: CheckpointFault, reason: string) => ({ kind: "byzantine", fault, reason }) as const;
+export const none = (reason: string) => ({ kind: "none", reason }) as const;
+export const byzantine = (fault: CheckpointFault, reason: string) => ({ kind: "byzantine", fault, reason }) as const;
 
 /** Reads the parts and checks everything. Rejects with `StorageFaultError` when the disk fails. */
 export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: CheckpointClaim): Promise<CheckpointCheck> {

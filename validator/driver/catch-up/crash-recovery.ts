@@ -224,13 +224,10 @@ export async function findUnorderedBatches(store: Store, chain: ChainView): Prom
   for (const digest of store.recovered.batches) {
     const bytes = await store.batch(digest);
     const parsed = bytes && parseBatch(bytes);
-    if (
-      parsed?.kind === "ok" &&
-      parsed.value.messages.every((message) => isExecutedOrExpired(store, message, chain.time))
-    )
-      continue;
-    const zone = parsed?.kind === "ok" ? chain.zoneName(parsed.value.zone) : undefined;
-    if (parsed?.kind === "ok" && zone !== undefined) references.push(referenceOf(parsed.value, zone));
+    if (parsed?.kind !== "ok") continue;
+    if (parsed.value.messages.every((message) => isExecutedOrExpired(store, message, chain.time))) continue;
+    const zone = chain.zoneName(parsed.value.zone);
+    if (zone !== undefined) references.push(referenceOf(parsed.value, zone));
   }
   return references;
 }

@@ -62,11 +62,8 @@ export function createMemberDiscovery(options: MemberDiscoveryOptions): MemberDi
   function sources(): readonly { readonly peer?: PeerName; readonly transfer: Transfer }[] {
     const { config, others, totals } = membership();
     const connected = others.filter(({ peer }) => options.isConnected(peer));
-    const isIsolated =
-      powerOf(
-        config,
-        connected.map(({ seat }) => seat),
-      ) <= totals.fault;
+    const connectedSeats = connected.map(({ seat }) => seat);
+    const isIsolated = powerOf(config, connectedSeats) <= totals.fault;
     const missing = isIsolated ? others.filter((other) => !connected.includes(other)) : [];
     const addresses = missing.flatMap(({ member }) => options.addressesOf(member.id));
     const byAddress = { ...options, network: { request: network.requestAt } };

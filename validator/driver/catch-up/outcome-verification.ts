@@ -12,8 +12,7 @@ import {
   recordLeaves,
   strideOf,
 } from "../../../protocol/codec/payment-message.ts";
-import type { Block, Digest } from "../../../protocol/consensus/types.ts";
-import { zeroDigest } from "../../../protocol/consensus/types.ts";
+import { type Block, type Digest, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-entries.ts";
 import { historyLeaf } from "../../../protocol/ledger/history.ts";
@@ -66,10 +65,8 @@ export function verifyOutcome(
     return { hash: sha256(transaction.bytes), granted: granted[i] === true, reason: "" };
   });
   const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
-  if (
-    messages.length !== claimed.value.messages.length ||
-    !bytesEqual(historyLeaf(receipts, keysDigest(sources)), leaf)
-  )
+  const matchesLeaf = bytesEqual(historyLeaf(receipts, keysDigest(sources)), leaf);
+  if (messages.length !== claimed.value.messages.length || !matchesLeaf)
     return "an outcome that is not the certified one";
   // The leaf does not cover the root after the block, and the root of such an old block is never read.
   const rebuilt: BlockOutcome = { height: header.height, root: zeroDigest, receiptsRoot: receipts, messages, granted };

@@ -5,14 +5,12 @@
 
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { digest, height as toHeight } from "../../../protocol/consensus/types.ts";
-import { verifyBls, verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { openLedger } from "../../../protocol/ledger/execute.ts";
 import type { Recovery } from "../../../protocol/ledger/genesis.ts";
 import { checkKeys } from "../../../protocol/ledger/keys-check.ts";
 import { checkRecoveryStatement, restoredState } from "../../../protocol/ledger/recovery.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../protocol/ledger/snapshot.ts";
 import type { Store } from "../../storage/types.ts";
-import type { Chain } from "../execution/open-ledger.ts";
+import { type Chain, openFork } from "../execution/open-ledger.ts";
 import { maxStateBytes } from "./checkpoint-verification.ts";
 
 /** `index` counts from 0. Index 0 starts over, because the sender may have been interrupted. */
@@ -33,7 +31,6 @@ export interface StateReceiver {
   receivePart(part: StatePart): Promise<StateReceiverResult>;
 }
 
-const crypto = { verifyEd25519, verifyBls, provesPossession: verifyPossession };
 const refused = (reason: string) => ({ kind: "refused", reason }) as const;
 const more: StateReceiverResult = { kind: "more" };
 
@@ -57,8 +54,8 @@ export function createStateReceiver(chain: Chain, { statement, signatures }: Rec
   function openOriginalState() {
     const content = decodeSnapshot(state);
     if (content.kind === "refused" || content.value.state.chainId !== statement.chainId) return undefined;
-    const old = { genesis: chain.genesis, chainId: digest(statement.chainId), keys: store.keys, crypto };
-    const ledger = openLedger(old, content.value);
+    const old = { genesis: chain.genesis, chainId: digest(statement.chainId), keys: store.keys };
+    const ledger = openFork(old, content.value);
     const { height, root } = ledger.executed;
     const named = height === statement.height && root === statement.stateRoot;
     return named ? { content: content.value, ledger } : undefined;
@@ -76,7 +73,7 @@ export function createStateReceiver(chain: Chain, { statement, signatures }: Rec
     if (first.kind === "refused") return first;
     const height = toHeight(statement.height);
     await staged.adopt();
-    const started = openLedger({ ...chain, keys: store.keys, crypto }, first.content);
+    const started = openFork({ ...chain, keys: store.keys }, first.content);
     const parts = encodeSnapshot(first.content);
     await store.saveCheckpoint({ height, root: started.executed.root, proof: undefined, parts });
     return { kind: "restored", height, root: statement.stateRoot };

@@ -41,7 +41,7 @@ const nullifications = Array.from({ length: 130 }, (_, i): Certificate => {
 });
 
 /** Requests views of an epoch that ends at the given moment. Returns the penalized peers. */
-async function requestViews(reply: Uint8Array, ends: "before the answer" | "between two turns") {
+async function requestViews(reply: Uint8Array, ends: "before the answer" | "between two slices") {
   const penalized: string[] = [];
   let now = epochOf(0);
   const options: unknown = {
@@ -64,19 +64,15 @@ async function requestViews(reply: Uint8Array, ends: "before the answer" | "betw
     penalizePeer: (peer: string) => penalized.push(peer),
     limits: { requestTimeoutMs: 1_000 },
   };
-  await createViewSync(options as ViewSyncOptions)({
-    kind: "fetch-views",
-    above: view(0),
-    below: view(200),
-    from: seatIndex(0),
-  });
+  const fetchViews = createViewSync(options as ViewSyncOptions);
+  await fetchViews({ kind: "fetch-views", above: view(0), below: view(200), from: seatIndex(0) });
   return penalized;
 }
 
 test("no peer is penalized for certificates of an epoch that ends while they are verified", async () => {
   const heights = { finalizedHeight: height(0), lowestHeight: height(1) };
   const reply = { blocks: [], finalization: undefined, outcomes: [], ...heights, certificates: nullifications };
-  expect(await requestViews(encodeBlocks(reply), "between two turns")).toEqual([]);
+  expect(await requestViews(encodeBlocks(reply), "between two slices")).toEqual([]);
 });
 
 test("the sender of a malformed reply is penalized, not the next holder of its seat", async () => {

@@ -10,7 +10,7 @@ import { createDivergenceDetector, type RootMismatch } from "./divergence-detect
 const rootOf = (height: number, fault = 0) => digest(`${fault}${String(height).padStart(63, "0")}`);
 const hashOf = (rootHeight: number) => digest(`f${String(rootHeight).padStart(63, "0")}`);
 /** Returns a final block that names the root of a height, with its finalization. */
-const naming = (rootHeight: number, root = rootOf(rootHeight)) => {
+const finalWithRoot = (rootHeight: number, root = rootOf(rootHeight)) => {
   const hash = hashOf(rootHeight);
   const block = { hash, header: { rootHeight: toHeight(rootHeight), root } } as Block;
   return [block, { block: hash } as Certificate] as const;
@@ -24,25 +24,25 @@ describe("computed roots are compared with certified ones", () => {
     const shadow = createDivergenceDetector(() => expect.unreachable());
     for (const height of [1, 2, 3]) shadow.executed(executed(height));
     expect(shadow.state).toMatchObject({ compared: undefined, blocks: 0 });
-    shadow.finalized(...naming(2));
+    shadow.finalized(...finalWithRoot(2));
     expect(shadow.state).toEqual({
       compared: { height: 2, root: rootOf(2) },
       blocks: 2,
       payments: 20,
       mismatch: undefined,
     });
-    shadow.finalized(...naming(5));
+    shadow.finalized(...finalWithRoot(5));
     for (const height of [4, 5, 6]) shadow.executed(executed(height));
     expect(shadow.state).toMatchObject({ compared: { height: 5 }, blocks: 5, payments: 50 });
     // A height that was already compared is not compared again.
-    shadow.finalized(...naming(4, rootOf(4, 1)));
+    shadow.finalized(...finalWithRoot(4, rootOf(4, 1)));
     expect(shadow.state.mismatch).toBeUndefined();
   });
 
   test("a finalization of another block says nothing of this header", () => {
     const shadow = createDivergenceDetector(() => expect.unreachable());
     shadow.executed(executed(1));
-    const [block] = naming(1, rootOf(1, 9));
+    const [block] = finalWithRoot(1, rootOf(1, 9));
     shadow.finalized(block, { block: hashOf(7) } as Certificate);
     expect(shadow.state).toMatchObject({ compared: undefined, mismatch: undefined });
   });
@@ -51,7 +51,7 @@ describe("computed roots are compared with certified ones", () => {
     const reported: RootMismatch[] = [];
     const shadow = createDivergenceDetector((mismatch) => reported.push(mismatch));
     for (const height of [1, 2, 3, 4]) shadow.executed(executed(height, 10, rootOf(height, height >= 3 ? 1 : 0)));
-    for (const height of [2, 3, 4]) shadow.finalized(...naming(height));
+    for (const height of [2, 3, 4]) shadow.finalized(...finalWithRoot(height));
     const mismatch = { height: 3, expected: rootOf(3), computed: rootOf(3, 1) };
     expect(reported).toEqual([mismatch]);
     expect(shadow.state).toEqual({ compared: { height: 2, root: rootOf(2) }, blocks: 2, payments: 20, mismatch });
@@ -73,10 +73,10 @@ describe("computed roots are compared with certified ones", () => {
         const shadow = createDivergenceDetector((mismatch) => reported.push(mismatch));
         const waiting = [...named];
         for (let height = 1; height <= 40; height++) {
-          for (const at of waiting.splice(0, ahead[height - 1])) shadow.finalized(...naming(at));
+          for (const at of waiting.splice(0, ahead[height - 1])) shadow.finalized(...finalWithRoot(at));
           shadow.executed(executed(height, 1, rootOf(height, height >= faultAt ? 1 : 0)));
         }
-        for (const at of waiting) shadow.finalized(...naming(at));
+        for (const at of waiting) shadow.finalized(...finalWithRoot(at));
         const found = named.find((at) => at >= faultAt);
         expect(reported.map(({ height }) => height)).toEqual(found === undefined ? [] : [found]);
         const good = named.filter((at) => at < faultAt).at(-1);
@@ -90,15 +90,15 @@ describe("computed roots are compared with certified ones", () => {
     const shadow = createDivergenceDetector(() => expect.unreachable());
     for (let height = 1; height <= 5_000; height++) shadow.executed(executed(height, 1));
     // The old root was forgotten, so there is nothing to compare.
-    shadow.finalized(...naming(3_000));
+    shadow.finalized(...finalWithRoot(3_000));
     expect(shadow.state.compared).toBeUndefined();
-    shadow.finalized(...naming(4_990));
+    shadow.finalized(...finalWithRoot(4_990));
     expect(shadow.state).toMatchObject({ blocks: 4_990, payments: 4_990 });
   });
 });
 
 /** Returns keys that report every message as executed before, so that this ledger rejects what the others settle. */
-const forgetful = (keys: Store["keys"]): Store["keys"] =>
+const withFalseDuplicates = (keys: Store["keys"]): Store["keys"] =>
   new Proxy(keys, {
     get(target, name) {
       if (name === "find") return () => ({ height: 1 as Height, position: 0 });
@@ -109,9 +109,9 @@ const forgetful = (keys: Store["keys"]): Store["keys"] =>
 
 describe("a process whose ledger has diverged", () => {
   const faulty = (seed: number, node: number, learners: number) =>
-    createSwarm({ seed, learners, keys: (index, keys) => (index === node ? forgetful(keys) : keys) });
+    createSwarm({ seed, learners, keys: (index, keys) => (index === node ? withFalseDuplicates(keys) : keys) });
 
-  test("a learner says at which height, with both roots, and executes no further", async () => {
+  test("a learner reports the height and both roots, and executes no further", async () => {
     const swarm = faulty(71, 4, 2);
     await swarm.startAll();
     await swarm.world.runFor(2_000);

@@ -37,13 +37,12 @@ async function flushKeys({ store: { keys }, guard, onFatal }: ExecutionOptions):
 
 /** Resolves when all final blocks that are complete on the volume have been executed. */
 export async function createExecution(options: ExecutionOptions) {
-  const { store, observe, feed, state, ledger, view, membership, voting, shadow, governance, index } = options;
+  const { store, observe, feed, state, ledger, membership, voting, shadow, governance, index } = options;
   const governanceOutcomes = createGovernanceOutcomes();
   const rehearsal = createRehearsal(options);
   const executor = createExecutor({
     ...options,
     ledger: () => rehearsal.wrapLedger(ledger()),
-    chain: () => view,
     applied(stored, { messages }) {
       for (const { batch } of stored) {
         index.remove(batch);

@@ -1,7 +1,6 @@
 /** Executes final blocks in order, off the voting path, yielding to the event loop every few milliseconds. */
 import type { Block } from "../../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
-import type { ChainView } from "../chain-view.ts";
 import type { StoredBatch } from "../mempool/batch-cache.ts";
 import type { BatchFetcher } from "../mempool/batch-fetcher.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
@@ -24,12 +23,11 @@ export interface Executor {
   stop(): void;
 }
 
-export interface ExecutorOptions extends Pick<DriverContext, "clock" | "observe" | "onFatal"> {
+export interface ExecutorOptions extends Pick<DriverContext, "clock" | "view" | "observe" | "onFatal"> {
   readonly batches: BatchStore;
   readonly batchFetcher: BatchFetcher;
   readonly guard: DiskGuard;
   readonly ledger: () => ExecutingLedger;
-  readonly chain: () => ChainView;
   /** Called with a block's batches, in order, once the whole block is executed. */
   readonly applied: (batches: readonly StoredBatch[], result: ExecutedBlock) => void;
   /** Called with each block's results, including during a replay. */
@@ -67,15 +65,12 @@ export function createTimeSlicer(clock: Pick<DriverContext["clock"], "now" | "yi
 const abandonedMarker = Symbol("abandoned");
 
 export function createExecutor(options: ExecutorOptions): Executor {
-  const { clock, batches, batchFetcher, guard, ledger, chain, observe } = options;
+  const { clock, batches, batchFetcher, guard, ledger, view, observe } = options;
   let queue: Block[] = [];
   let stopped = false;
   let paused = false;
   let running: Promise<void> | undefined;
-  let abandon = () => {};
-  let abandoned = new Promise<typeof abandonedMarker>((resolve) => {
-    abandon = () => resolve(abandonedMarker);
-  });
+  let abandoned = Promise.withResolvers<typeof abandonedMarker>();
 
   /** Loads a final block's batch. Waits until it arrives, because a quorum has it. Undefined if abandoned. */
   async function load(reference: Block["body"]["batches"][number]): Promise<StoredBatch | undefined> {
@@ -83,7 +78,8 @@ export function createExecutor(options: ExecutorOptions): Executor {
       const stored = await guard.retry(() => batches.load(reference.digest));
       if (stored) return stored;
       batchFetcher.fetchFinal(reference);
-      if ((await Promise.race([batches.whenStored(reference.digest), abandoned])) === abandonedMarker) return undefined;
+      const arrival = batches.whenStored(reference.digest);
+      if ((await Promise.race([arrival, abandoned.promise])) === abandonedMarker) return undefined;
     }
   }
 
@@ -95,7 +91,7 @@ export function createExecutor(options: ExecutorOptions): Executor {
     for (const reference of block.body.batches) {
       const stored = await load(reference);
       if (!stored) return undefined;
-      const authentic = (i: number) => isAuthentic(stored, i, chain(), block.header.time);
+      const authentic = (i: number) => isAuthentic(stored, i, view, block.header.time);
       await runSliced(measureSteps(clock, observe, "execute", stateMachine.apply(stored.batch, authentic)));
       applied.push(stored);
     }
@@ -144,11 +140,9 @@ export function createExecutor(options: ExecutorOptions): Executor {
     async abandon() {
       paused = true;
       queue = [];
-      abandon();
+      abandoned.resolve(abandonedMarker);
       await running;
-      abandoned = new Promise((resolve) => {
-        abandon = () => resolve(abandonedMarker);
-      });
+      abandoned = Promise.withResolvers();
     },
     stop() {
       stopped = true;

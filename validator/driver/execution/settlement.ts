@@ -4,8 +4,7 @@
  */
 import { createCache } from "../../../lib/cache.ts";
 import { toHex } from "../../../protocol/codec/bytes.ts";
-import type { Block, Certificate, Height } from "../../../protocol/consensus/types.ts";
-import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { isUndecided, outcomesOf } from "../../../protocol/ledger/bundle-entries.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/outcome.ts";
@@ -61,7 +60,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
     Math.max(paymentsOf(outcome), Math.ceil(limits.rememberedPayments / limits.rememberedBlocks)),
   );
   const headers = createCache<Height, Pick<Block, "hash" | "header">>(limits.rememberedBlocks);
-  const { cacheHeight, heightOfMessage, heightOfHash } = createMessageHeights(limits);
+  const { cacheHeight, ...heightLookups } = createMessageHeights(limits);
   const acceptedIn = new Map<Height, PendingSubmission[]>();
   /** Payments settled since genesis up to each executed block that is not settled yet. */
   const settledBy = new Map<Height, number>();
@@ -72,7 +71,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
   let visible = toHeight(Math.min(core, executed));
   let payments = ledger().state.settledPayments;
   let stopped = false;
-  let waiting: (() => void)[] = [];
+  const waiting: (() => void)[] = [];
 
   function cacheOutcome(outcome: BlockOutcome): void {
     outcomes.set(outcome.height, outcome);
@@ -104,10 +103,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
     if (paymentsOf(outcome) === payments) return;
     // A message whose id was used up before has no outcome in this block, and its submission must not wait for one.
     const ordered = new Set(body.batches.map(({ digest }) => digest));
-    for (const pending of submissions.all()) {
-      if (pending.batch === undefined || !ordered.has(pending.batch)) continue;
-      finish(pending, 1);
-    }
+    for (const pending of submissions.all()) if (pending.batch && ordered.has(pending.batch)) finish(pending, 1);
   }
 
   function advance(): void {
@@ -130,9 +126,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
   }
 
   function wake(): void {
-    const readers = waiting;
-    waiting = [];
-    for (const go of readers) go();
+    for (const resume of waiting.splice(0)) resume();
   }
 
   async function outcome(height: Height): Promise<BlockOutcome | undefined> {
@@ -219,8 +213,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
     },
     outcome,
     cacheHeight,
-    heightOfMessage,
-    heightOfHash,
+    ...heightLookups,
     stream(fromHeight, signal) {
       const lowest = lowestQueryableHeight(store);
       if (fromHeight !== 0 && fromHeight < lowest) throw new BlockPrunedError(lowest);

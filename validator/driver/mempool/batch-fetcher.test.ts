@@ -11,92 +11,85 @@ import type { BatchReceiver } from "./batch-receiver.ts";
 import { referenceOf } from "./batch-store.ts";
 
 const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
+const nothing = { kind: "ok", bytes: encodeBatches([]) };
+const replyEmpty = async () => nothing;
+const holdBatch = async () => ({ kind: "held" }) as const;
 
-test("a needed batch that is on the volume is given to the core without a request to any peer", async () => {
+/** Creates the first member's fetcher in virtual time. `answer`: a peer's reply to a request. */
+function createTestFetcher(seats: number, answer: (peer: string) => Promise<unknown>, changes: object) {
+  const config = testConfig({ powers: Array(seats).fill(1) });
+  const world = createSimWorld(1);
+  const members = createMembership(config, config.members[0]?.peerKey ?? "", (key) => key);
   const fed: Input[] = [];
   const asked: string[] = [];
+  function request(peer: string) {
+    asked.push(peer);
+    return answer(peer);
+  }
   const options: unknown = {
-    clock: createSimClock(createSimWorld(1)),
-    network: { request: async (peer: string) => void asked.push(peer) },
+    clock: createSimClock(world),
+    network: { request },
+    membership: () => members,
+    catchUp: () => ({ memberDiscovery: { membership: () => members } }),
+    chain: () => ({ zoneName: () => "" }),
+    feed: (input: Input) => fed.push(input),
+    guard: { persist: async () => {} },
+    limits: { replyBatches: 16, requestTimeoutMs: 5_000, batchBytes: 1, batchPrivateBytes: 1 },
+    ...changes,
+  };
+  const peers = config.members.map(({ peerKey }) => peerKey);
+  return { world, peers, fed, asked, ...createBatchFetcher(options as BatchFetcherOptions) };
+}
+
+test("a needed batch that is on the volume is given to the core without a request to any peer", async () => {
+  const { fed, asked, fetch } = createTestFetcher(4, replyEmpty, {
     batches: { isHeld: () => true, load: async () => ({ batch, authenticUnder: [] }) },
     chain: () => ({ zoneName: () => "EU" }),
-    guard: { persist: async () => {} },
-    feed: (input: Input) => fed.push(input),
-  };
-  createBatchFetcher(options as BatchFetcherOptions).fetch([batch], []);
+  });
+  fetch([batch], []);
   await new Promise(setImmediate);
   expect(fed).toEqual([{ kind: "batch-held", batch: referenceOf(batch, "EU"), creator: undefined }]);
   expect(asked).toEqual([]);
 });
 
-/**
- * A member in virtual time that has one batch without its private payloads. `answer`: what a peer says to a request.
- */
+/** One of four members. It has one batch without its private payloads. */
 function lackingPrivates(answer: (peer: string) => Promise<unknown>) {
-  const config = testConfig({ powers: [1, 1, 1, 1] });
-  const world = createSimWorld(1);
-  const fed: Input[] = [];
   /** `isNew`: the core still remembers that a final block has the batch. Later it only awaits its private payloads. */
   const log = { hasBatch: true, hasAll: false, isNew: true };
   const [ordered, none] = [new Map([[batch.digest, 1]]), new Map<Digest, number>()];
-  const members = createMembership(config, config.members[0]?.peerKey ?? "", (key) => key);
-  const options: unknown = {
-    clock: createSimClock(world),
-    network: { request: answer },
+  const member = createTestFetcher(4, answer, {
     batches: {
       isHeld: () => log.hasAll,
       lacks: () => (log.hasBatch ? "" : undefined),
       load: async () => ({ batch, authenticUnder: [] }),
     },
-    membership: () => members,
-    catchUp: () => ({ memberDiscovery: { membership: () => members } }),
     batchReceiver: { isProcessing: () => false },
     state: () => ({
       finalBatches: log.isNew ? ordered : none,
       fetchingBatches: none,
       awaitedBatches: log.isNew ? none : ordered,
     }),
-    chain: () => ({ zoneName: () => "" }),
-    feed: (input: Input) => fed.push(input),
-    guard: { persist: async () => {} },
-    limits: { replyBatches: 16, requestTimeoutMs: 5_000 },
-  };
-  const batchFetcher = createBatchFetcher(options as BatchFetcherOptions);
-  batchFetcher.fetch([batch], []);
-  return { config, world, fed, log, batchFetcher };
+  });
+  member.fetch([batch], []);
+  return { ...member, log };
 }
 
-const nothing = { kind: "ok", bytes: encodeBatches([]) };
-
-/** One of seven members in virtual time that lacks every batch. `answer`: what a peer says to a request. */
+/** One of seven members. It lacks every batch. */
 function lackingAll(
   answer: (peer: string) => Promise<unknown>,
-  receiveFetched: BatchReceiver["receiveFetched"],
+  receiveFetched: BatchReceiver["receiveFetched"] = holdBatch,
   changes: object = {},
 ) {
-  const config = testConfig({ powers: Array(7).fill(1) });
-  const world = createSimWorld(1);
-  const members = createMembership(config, config.members[0]?.peerKey ?? "", (key) => key);
-  const options: unknown = {
-    clock: createSimClock(world),
-    network: { request: answer },
+  return createTestFetcher(7, answer, {
     batches: { isHeld: () => false, lacks: () => undefined },
-    membership: () => members,
-    catchUp: () => ({ memberDiscovery: { membership: () => members } }),
     batchReceiver: { isProcessing: () => false, receiveFetched },
     state: () => ({
       finalBatches: new Map(),
       fetchingBatches: { has: (digest: Digest) => digest !== batch.digest, get: () => undefined },
     }),
     quotas: { hasCapacity: () => true },
-    limits: { replyBatches: 16, requestTimeoutMs: 5_000, batchBytes: 1, batchPrivateBytes: 1 },
     ...changes,
-  };
-  return {
-    world,
-    peers: config.members.map(({ peerKey }) => peerKey),
-    ...createBatchFetcher(options as BatchFetcherOptions),
-  };
+  });
 }
 
 const sample = { kind: "ok", bytes: encodeBatches([{ batch: batch.bytes, privates: [] }]) };
@@ -121,30 +114,17 @@ test("the announcer of a batch is charged for it, even if it arrives after the l
 });
 
 test("however many members are silent, the others are asked within a second", async () => {
-  const asked = new Set<string>();
-  const { world, peers, fetch } = lackingAll(
-    (peer) => {
-      asked.add(peer);
-      return new Promise(() => {});
-    },
-    async () => ({ kind: "held" }),
-  );
+  const { world, peers, asked, fetch } = lackingAll(() => new Promise(() => {}));
   for (const [n, silent] of [1, 1, 2, 2].entries()) fetch([{ digest: digestOf(n) }], [seatIndex(silent)]);
   await world.runFor(900);
-  expect([...asked]).toEqual([peers[1], peers[2]]);
+  expect([...new Set(asked)]).toEqual([peers[1], peers[2]]);
   await world.runFor(200);
-  expect(asked.size).toBeGreaterThan(2);
+  expect(new Set(asked).size).toBeGreaterThan(2);
 });
 
 test("after a restart a batch is held only once it was read and lacks no private payload; what it lacks is fetched", async () => {
-  const fed: Input[] = [];
-  const asked: string[] = [];
   let isRead = false;
-  const answer = async (peer: string) => {
-    asked.push(peer);
-    return nothing;
-  };
-  const { world, fetch } = lackingAll(answer, async () => ({ kind: "held" }), {
+  const { world, fed, asked, fetch } = lackingAll(replyEmpty, holdBatch, {
     batches: {
       isHeld: () => !isRead,
       lacks: () => (isRead ? "" : undefined),
@@ -159,9 +139,6 @@ test("after a restart a batch is held only once it was read and lacks no private
       awaitedBatches: new Map(),
       fetchingBatches: { has: () => true, get: () => undefined },
     }),
-    chain: () => ({ zoneName: () => "" }),
-    guard: { persist: async () => {} },
-    feed: (input: Input) => fed.push(input),
   });
   fetch([batch], [seatIndex(1)]);
   await world.runFor(100);
@@ -171,7 +148,6 @@ test("after a restart a batch is held only once it was read and lacks no private
 
 /** A block of a leader whose account is full. The member lacks its batch. */
 function leaderOverQuota() {
-  const asked = new Set<string>();
   const votes = new Map<number, { readonly block: string }>();
   const [finalBatches, rounds] = [new Map<Digest, number>(), new Map<number, object>()];
   const block = { hash: "block", header: { view: 1, parent: "anchor" }, body: { batches: [{ digest: digestOf(1) }] } };
@@ -182,15 +158,11 @@ function leaderOverQuota() {
     blocks: new Map([["block", block]]),
     finalized: { view: 0 },
   });
-  const answer = async (peer: string) => {
-    asked.add(peer);
-    return nothing;
-  };
   const quotas = { leaderHasCapacity: (leader: string) => leader !== "a leader" };
-  const member = lackingAll(answer, async () => ({ kind: "held" }), { state, quotas });
+  const member = lackingAll(replyEmpty, holdBatch, { state, quotas });
   rounds.set(1, { proposal: { block }, votes: { notarize: votes } });
   member.fetch([{ digest: digestOf(1) }], [seatIndex(1)]);
-  return { ...member, asked, votes, finalBatches, rounds };
+  return { ...member, votes, finalBatches, rounds };
 }
 
 test("a batch of a leader that is over its quota is fetched once an honest member has voted for its block", async () => {
@@ -198,10 +170,10 @@ test("a batch of a leader that is over its quota is fetched once an honest membe
   for (const seat of [1, 2]) votes.set(seat, { block: "block" });
   votes.set(3, { block: "another" });
   await world.runFor(1_000);
-  expect(asked.size).toBe(0);
+  expect(asked.length).toBe(0);
   votes.set(3, { block: "block" });
   await world.runFor(100);
-  expect(asked.size).toBeGreaterThan(0);
+  expect(asked.length).toBeGreaterThan(0);
 });
 
 test("no batch of a certified or final block waits for its leader's quota", async () => {
@@ -213,17 +185,13 @@ test("no batch of a certified or final block waits for its leader's quota", asyn
     const member = leaderOverQuota();
     become(member);
     await member.world.runFor(100);
-    expect(member.asked.size).toBeGreaterThan(0);
+    expect(member.asked.length).toBeGreaterThan(0);
   }
 });
 
 test("a member is not late because its batches take long to check", async () => {
-  const asked: string[] = [];
-  const { world, peers, fetch } = lackingAll(
-    async (peer) => {
-      asked.push(peer);
-      return sample;
-    },
+  const { world, peers, asked, fetch } = lackingAll(
+    async () => sample,
     async () => {
       await new Promise<void>((resolve) => world.schedule(2_000, resolve));
       return { kind: "held" };
@@ -247,27 +215,22 @@ test("a silent peer delays giving up on a notarized block's private payloads by 
 });
 
 test("a slow or unhelpful member does not block a fetch, and is ranked lower", async () => {
-  const asked: string[] = [];
-  const { config, world, log, batchFetcher } = lackingPrivates((peer) => {
-    asked.push(peer);
-    if (asked.length === 3) log.hasAll = true;
-    return asked.length === 1 ? new Promise(() => {}) : Promise.resolve(nothing);
+  let requests = 0;
+  const { world, peers, asked, log, fetch } = lackingPrivates(() => {
+    if (++requests === 3) log.hasAll = true;
+    return requests === 1 ? new Promise(() => {}) : Promise.resolve(nothing);
   });
-  const [, first, second, third] = config.members.map(({ peerKey }) => peerKey);
+  const [, first, second, third] = peers;
   await world.runFor(1_100);
   expect(asked).toEqual([first, second, third]);
   log.hasAll = false;
-  batchFetcher.fetch([batch], [1, 2].map(seatIndex));
+  fetch([batch], [1, 2].map(seatIndex));
   await world.runFor(50);
   expect(asked[3]).toBe(third);
 });
 
 test("private payloads are asked for as long as the core awaits them, however many batches became final since", async () => {
-  const asked: string[] = [];
-  const { world, log } = lackingPrivates(async (peer) => {
-    asked.push(peer);
-    return { kind: "failed" };
-  });
+  const { world, asked, log } = lackingPrivates(async () => ({ kind: "failed" }));
   log.isNew = false;
   await world.runFor(10_000);
   asked.length = 0;
@@ -276,22 +239,18 @@ test("private payloads are asked for as long as the core awaits them, however ma
 });
 
 test("a member that awaits lost private payloads again in a new epoch proceeds without them as before", async () => {
-  const { world, fed, log, batchFetcher } = lackingPrivates(async () => nothing);
+  const { world, fed, log, begin } = lackingPrivates(replyEmpty);
   const given = () => fed.filter(({ kind }) => kind === "batch-held").length;
   await world.runFor(5_000);
   expect(given()).toBe(1);
   log.isNew = false;
-  batchFetcher.begin();
+  begin();
   await world.runFor(5_000);
   expect(given()).toBe(2);
 });
 
 test("private payloads that seem lost are asked for now and then, in later epochs too, until the log drops their batch", async () => {
-  const asked: string[] = [];
-  const { world, log, batchFetcher } = lackingPrivates(async (peer) => {
-    asked.push(peer);
-    return nothing;
-  });
+  const { world, asked, log, begin } = lackingPrivates(replyEmpty);
   const askedWithin = async (minutes: number) => {
     asked.length = 0;
     await world.runFor(minutes * 60_000);
@@ -301,7 +260,7 @@ test("private payloads that seem lost are asked for now and then, in later epoch
   for (const _ of ["an epoch", "the next"]) {
     expect(await askedWithin(11)).toBeGreaterThan(0);
     expect(new Set(asked).size).toBe(3);
-    batchFetcher.begin();
+    begin();
   }
   log.hasBatch = false;
   expect(await askedWithin(60)).toBe(0);

@@ -2,19 +2,19 @@
 import { type BatchPush, decodeBatches, encodeFetchBatches } from "../../../protocol/codec/peer-requests.ts";
 import { certifiedBatches } from "../../../protocol/consensus/batch-index.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
-import type { BatchReference, Digest, Input, SeatIndex } from "../../../protocol/consensus/types.ts";
-import { height } from "../../../protocol/consensus/types.ts";
+import { type BatchReference, type Digest, type SeatIndex, height } from "../../../protocol/consensus/types.ts";
 import { coversResidency, powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { MemberDiscovery } from "../catch-up/member-discovery.ts";
 import type { ChainView } from "../chain-view.ts";
 import type { Limits } from "../limits.ts";
 import type { Membership } from "../membership.ts";
 import { awaitUnlessSlow, createPeerRanking } from "../peer-ranking.ts";
-import type { Clock, Network, PeerName, Reply } from "../ports.ts";
+import type { Network, PeerName, Reply } from "../ports.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
 import type { BatchReceiver, FetchCauses } from "./batch-receiver.ts";
 import { type BatchStore, referenceOf } from "./batch-store.ts";
 import type { Quotas } from "./quotas.ts";
+import type { DriverContext } from "../options.ts";
 
 export interface BatchFetcher {
   /**
@@ -37,11 +37,9 @@ export interface BatchFetcher {
   stop(): void;
 }
 
-export interface BatchFetcherOptions {
-  readonly clock: Clock;
+export interface BatchFetcherOptions extends Pick<DriverContext, "clock" | "membership" | "feed" | "onFatal" | "penalizePeer"> {
   readonly network: Pick<Network, "request">;
   readonly batches: BatchStore;
-  readonly membership: () => Membership;
   /** Knows the newest members, perhaps of a later epoch. */
   readonly catchUp: () => { readonly memberDiscovery: Pick<MemberDiscovery, "membership"> };
   readonly batchReceiver: BatchReceiver;
@@ -50,10 +48,7 @@ export interface BatchFetcherOptions {
     "rounds" | "blocks" | "finalized" | "fetchingBatches" | "finalBatches" | "awaitedBatches"
   >;
   readonly chain: () => Pick<ChainView, "zoneName">;
-  readonly feed: (input: Input) => void;
   readonly guard: Pick<DiskGuard, "persist" | "report">;
-  readonly onFatal: (error: unknown) => void;
-  readonly penalizePeer: (peer: PeerName, reason: string) => void;
   readonly quotas: Pick<Quotas, "hasCapacity" | "leaderHasCapacity">;
   readonly limits: Pick<Limits, "replyBatches" | "requestTimeoutMs" | "batchBytes" | "batchPrivateBytes">;
 }

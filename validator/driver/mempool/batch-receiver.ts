@@ -3,7 +3,6 @@
  * means that the batch is durable here, with every private payload that the push brought.
  */
 
-import type { CooperativeScheduler } from "../../../lib/async/cooperative-scheduler.ts";
 import { type Batch, checkBatchInSteps } from "../../../protocol/codec/batch.ts";
 import { toHex } from "../../../protocol/codec/bytes.ts";
 import type { Decoded } from "../../../protocol/codec/decode-result.ts";
@@ -11,17 +10,16 @@ import type { PaymentMessage } from "../../../protocol/codec/payment-message.ts"
 import { type BatchPush, decodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
 import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../../protocol/codec/private-payload.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
-import type { Digest, Input, SeatIndex } from "../../../protocol/consensus/types.ts";
+import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { ChainView } from "../chain-view.ts";
-import type { Membership } from "../membership.ts";
-import type { Clock, PeerName } from "../ports.ts";
-import type { Observer } from "../services.ts";
+import type { PeerName } from "../ports.ts";
 import { measureSteps } from "../signing/stage-timing.ts";
 import type { StoredBatch } from "./batch-cache.ts";
 import { type BatchStore, type PrivatePart, referenceOf } from "./batch-store.ts";
 import { isAuthentic } from "./message-signatures.ts";
 import type { Quotas } from "./quotas.ts";
+import type { DriverContext } from "../options.ts";
 
 type ReceiveResult =
   | { readonly kind: "held" }
@@ -49,14 +47,9 @@ export interface BatchReceiver {
   isProcessing(digest: Digest): boolean;
 }
 
-export interface BatchReceiverOptions {
-  readonly clock: Clock;
-  readonly runCooperatively: CooperativeScheduler;
+export interface BatchReceiverOptions extends Pick<DriverContext, "clock" | "runCooperatively" | "membership" | "feed" | "observe"> {
   readonly batches: BatchStore;
-  readonly membership: () => Membership;
   readonly chain: () => ChainView;
-  readonly feed: (input: Input) => void;
-  readonly observe: Observer;
   readonly quotas: Pick<Quotas, "hasCapacity" | "charge" | "chargeLeader">;
   readonly state: () => Pick<State, "finalBatches">;
 }
@@ -89,60 +82,30 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
 
   /** Checks a batch only once if it arrives twice at the same time, unless the first copy was refused. */
   async function processOnce(
-    read: AdmittedBatch,
+    admitted: AdmittedBatch,
     payloads: BatchPush["privates"],
     from: SeatIndex | undefined,
   ): Promise<ReceiveResult> {
-    const { digest } = read.batch;
+    const { digest } = admitted.batch;
     const first = processing.get(digest);
     if (first && (await first).kind === "held") return first;
-    const result = verifyPayloads(read, payloads, from);
+    const result = verifyPayloads(admitted, payloads, from);
     processing.set(digest, result);
     return result.finally(() => processing.delete(digest));
   }
 
   async function verifyPayloads(
-    read: AdmittedBatch,
+    admitted: AdmittedBatch,
     payloads: BatchPush["privates"],
     from: SeatIndex | undefined,
   ): Promise<ReceiveResult> {
-    if (!read.inside) return storeBatch(read, [], from);
-    if (lengthOf(payloads) > read.batch.privateBytes) return byzantine("more private bytes than the batch states");
-    const found = await inSteps(from, matchPrivatePayloads(read.batch, payloads));
+    if (!admitted.inside) return storeBatch(options, processing, admitted, [], from);
+    if (lengthOf(payloads) > admitted.batch.privateBytes) return byzantine("more private bytes than the batch states");
+    const found = await inSteps(from, matchPrivatePayloads(admitted.batch, payloads));
     if (found === "false") return byzantine("private payloads that are not those committed to");
     // The author has them. It is not at fault: across epochs this member, or the author itself, may not be in the zone.
-    if (found.missing && read.payer !== undefined) return payloadsMissing;
-    return storeBatch(read, found.parts, from);
-  }
-
-  async function storeBatch(
-    read: AdmittedBatch,
-    privates: readonly PrivatePart[],
-    creator: SeatIndex | undefined,
-  ): Promise<ReceiveResult> {
-    const { batch, zone, payer } = read;
-    const { digest } = batch;
-    if (!chargeQuota(options, read)) return quotaExceeded;
-    const stored: StoredBatch = { batch, authenticUnder: batch.messages.map(() => undefined) };
-    const wasHere = batches.lacks(batch.digest) !== undefined;
-    const storing = batches.store(stored, privates);
-    const checked = checkSignatures(stored, options, () => processing.has(digest));
-    // These checks are scheduled under their own sender, so they delay no batch that is being awaited.
-    void runCooperatively(
-      { sender: `signatures of ${creator}` },
-      measureSteps(clock, observe, "batch-verify", checked),
-    );
-    await storing;
-    const source = creator === undefined ? "fetched" : "pushed";
-    if (!wasHere) observe({ kind: "batch-stored", bytes: batch.bytes.length, payments: batch.payments, source });
-    if (!batches.isHeld(digest)) {
-      feed({ kind: "batch-partial", batch: referenceOf(batch, zone) });
-      return payloadsMissing;
-    }
-    // The member charged for a batch has claimed to hold it.
-    const author = payer === undefined ? creator : membership().seatOf(payer);
-    feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: author });
-    return { kind: "held" };
+    if (found.missing && admitted.payer !== undefined) return payloadsMissing;
+    return storeBatch(options, processing, admitted, found.parts, from);
   }
 
   return {
@@ -171,6 +134,36 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
     },
     isProcessing: (digest) => processing.has(digest),
   };
+}
+
+async function storeBatch(
+  options: BatchReceiverOptions,
+  processing: ReadonlyMap<Digest, unknown>,
+  admitted: AdmittedBatch,
+  privates: readonly PrivatePart[],
+  creator: SeatIndex | undefined,
+): Promise<ReceiveResult> {
+  const { clock, runCooperatively, batches, membership, feed, observe } = options;
+  const { batch, zone, payer } = admitted;
+  const { digest } = batch;
+  if (!chargeQuota(options, admitted)) return quotaExceeded;
+  const stored: StoredBatch = { batch, authenticUnder: batch.messages.map(() => undefined) };
+  const wasHere = batches.lacks(batch.digest) !== undefined;
+  const storing = batches.store(stored, privates);
+  const checked = checkSignatures(stored, options, () => processing.has(digest));
+  // These checks are scheduled under their own sender, so they delay no batch that is being awaited.
+  void runCooperatively({ sender: `signatures of ${creator}` }, measureSteps(clock, observe, "batch-verify", checked));
+  await storing;
+  const source = creator === undefined ? "fetched" : "pushed";
+  if (!wasHere) observe({ kind: "batch-stored", bytes: batch.bytes.length, payments: batch.payments, source });
+  if (!batches.isHeld(digest)) {
+    feed({ kind: "batch-partial", batch: referenceOf(batch, zone) });
+    return payloadsMissing;
+  }
+  // The member charged for a batch has claimed to hold it.
+  const author = payer === undefined ? creator : membership().seatOf(payer);
+  feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: author });
+  return { kind: "held" };
 }
 
 /** Admits a well-formed batch, if this member can validate it. */

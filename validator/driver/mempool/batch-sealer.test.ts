@@ -5,6 +5,7 @@ import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.
 import { defaultLimits } from "../limits.ts";
 import { createSealer, type SealedBatch } from "./batch-sealer.ts";
 import type { PendingSubmission } from "./submission-queue.ts";
+import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
 
 const world = createSimWorld(1);
 const clock = createSimClock(world);
@@ -12,19 +13,7 @@ const clock = createSimClock(world);
 /** Creates a submission with this many payments. Only its size and zone matter here. */
 function pending(count: number, zone = "", privateBytes = 0, institution = 0): PendingSubmission {
   const bytes = new Uint8Array(224 + 64 * count);
-  const header = {
-    kind: 1,
-    institution,
-    zone: zone === "" ? 0 : 1,
-    atomic: false,
-    messageKey: new Uint8Array(32),
-    chainId: new Uint8Array(32),
-    expiry: 0,
-    count,
-    recordsRoot: new Uint8Array(32),
-    privateRoot: new Uint8Array(32),
-    signature: new Uint8Array(64),
-  };
+  const header = { ...samplePayments.header, kind: 1, institution, zone: zone === "" ? 0 : 1, count };
   const message = { bytes, header, records: bytes.subarray(224) };
   const submission = {
     message,
@@ -51,45 +40,45 @@ function createTestSealer(changes: { readonly inFlight?: number; readonly hasCap
   const sizes = () => made.map(({ batch }) => batch.payments);
   let at = 0;
   /** Completes the batch that has been in flight longest. */
-  const arrives = () => sealing.releaseSlot(made[at++]!);
-  return { ...sealing, arrives, sizes, made };
+  const completeOldest = () => sealing.releaseSlot(made[at++]!);
+  return { ...sealing, completeOldest, sizes, made };
 }
 
 test("a single message is sealed at once; those that arrive while it is in flight are batched", async () => {
-  const { add, arrives, sizes } = createTestSealer();
+  const { add, completeOldest, sizes } = createTestSealer();
   add(pending(1));
   await world.runFor(0);
   expect(sizes()).toEqual([1]);
   for (let i = 0; i < 5; i++) add(pending(2));
   await world.runFor(0);
   expect(sizes()).toEqual([1]);
-  arrives();
+  completeOldest();
   expect(sizes()).toEqual([1, 10]);
 });
 
 test("a full batch does not wait for the others, up to the in-flight limit", async () => {
-  const { add, arrives, sizes } = createTestSealer({ inFlight: 2 });
+  const { add, completeOldest, sizes } = createTestSealer({ inFlight: 2 });
   add(pending(1));
   await world.runFor(0);
   for (let i = 0; i < 7; i++) add(pending(50));
   await world.runFor(0);
   expect(sizes()).toEqual([1, 100]);
-  arrives();
+  completeOldest();
   expect(sizes()).toEqual([1, 100, 100]);
-  arrives();
+  completeOldest();
   expect(sizes()).toEqual([1, 100, 100, 100]);
-  arrives();
-  arrives();
+  completeOldest();
+  completeOldest();
   expect(sizes()).toEqual([1, 100, 100, 100, 50]);
 });
 
 test("zones never share a batch", async () => {
-  const { add, arrives, made } = createTestSealer();
+  const { add, completeOldest, made } = createTestSealer();
   add(pending(1, "EU"));
   add(pending(2));
   add(pending(4, "EU"));
   await world.runFor(0);
-  arrives();
+  completeOldest();
   expect(made.map(({ zone, batch }) => [zone, batch.zone, batch.payments])).toEqual([
     ["EU", 1, 5],
     ["", 0, 2],
@@ -97,13 +86,13 @@ test("zones never share a batch", async () => {
 });
 
 test("a payment is in the next batch of its zone, whatever others of the zone and other zones have piled up", async () => {
-  const { add, arrives, made } = createTestSealer({ inFlight: 2 });
+  const { add, completeOldest, made } = createTestSealer({ inFlight: 2 });
   for (let i = 0; i < 100; i++) add(pending(40));
   await world.runFor(0);
   add(pending(1, "", 0, 1));
   add(pending(1, "EU", 0, 2));
-  arrives();
-  arrives();
+  completeOldest();
+  completeOldest();
   const institutions = made
     .slice(2)
     .map(({ entries }) => entries.map((entry) => entry.submission.message.header.institution));
@@ -111,37 +100,37 @@ test("a payment is in the next batch of its zone, whatever others of the zone an
 });
 
 test("without capacity nothing is sealed, and the waiting messages fill one batch", async () => {
-  let room = false;
-  const { add, sealDue, sizes } = createTestSealer({ hasCapacity: () => room });
+  let hasCapacity = false;
+  const { add, sealDue, sizes } = createTestSealer({ hasCapacity: () => hasCapacity });
   for (let i = 0; i < 10; i++) add(pending(3));
   await world.runFor(0);
   expect(sizes()).toEqual([]);
-  room = true;
+  hasCapacity = true;
   sealDue();
   expect(sizes()).toEqual([30]);
 });
 
 test("a payment does not wait for a file in flight", async () => {
-  const { add, arrives, made } = createTestSealer({ inFlight: 1 });
+  const { add, completeOldest, made } = createTestSealer({ inFlight: 1 });
   const file = 2_000_000;
   for (let i = 0; i < 5; i++) add(pending(1, "", file));
   await world.runFor(0);
   for (let i = 0; i < 3; i++) add(pending(1, "", 500, 1));
   await world.runFor(0);
   expect(made.map(({ entries }) => entries.length)).toEqual([1, 3]);
-  while (made.length < 6) arrives();
+  while (made.length < 6) completeOldest();
   expect(made.map(({ entries }) => entries.length)).toEqual([1, 3, 1, 1, 1, 1]);
 });
 
 test("a batch and its private payloads fit one frame", () => {
   const { batchBytes, batchPrivateBytes } = defaultLimits;
   // The most single-payment messages that a batch holds, each with its share of the private bytes.
-  const most = Math.floor(batchBytes / (224 + 64));
+  const maxMessages = Math.floor(batchBytes / (224 + 64));
   const push = encodeBatchPush({
     batch: new Uint8Array(batchBytes),
-    privates: Array.from({ length: most }, () => ({
+    privates: Array.from({ length: maxMessages }, () => ({
       message: new Uint8Array(32),
-      content: new Uint8Array(Math.floor(batchPrivateBytes / most)),
+      content: new Uint8Array(Math.floor(batchPrivateBytes / maxMessages)),
     })),
   });
   expect(push.length).toBeLessThan(defaultNetworkLimits.frameBytes);

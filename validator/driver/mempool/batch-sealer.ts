@@ -142,13 +142,8 @@ export function createSealer(options: SealerOptions): Sealer {
     add(entry) {
       const { zone, sender } = entry.submission;
       const name = laneNameOf(entry);
-      const lane = lanes.get(name) ?? {
-        zone,
-        files: isFile(entry),
-        bySender: new FairQueue(),
-        size: empty,
-        outstanding: 0,
-      };
+      const files = isFile(entry);
+      const lane = lanes.get(name) ?? { zone, files, bySender: new FairQueue(), size: empty, outstanding: 0 };
       lanes.set(name, lane);
       lane.bySender.add(sender, entry);
       lane.size = plus(lane.size, sizeOf(entry));

@@ -117,11 +117,7 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
     recentDigests: cache.digests,
     whenStored(digest) {
       if (isStored(digest)) return Promise.resolve();
-      return new Promise((resolve) => {
-        const others = waiting.get(digest) ?? [];
-        others.push(resolve);
-        waiting.set(digest, others);
-      });
+      return new Promise((resolve) => waiting.set(digest, [...(waiting.get(digest) ?? []), resolve]));
     },
   };
 }

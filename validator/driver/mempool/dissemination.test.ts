@@ -12,17 +12,14 @@ const config = testConfig({ powers: [1, 1, 1, 1] });
 const [own, other] = config.members;
 const sealed: SealedBatch = { batch: buildBatch(samplePayments.header.zone, [samplePayments]), zone: "", entries: [] };
 
-interface Others {
-  readonly batches: unknown;
-  readonly clock?: unknown;
-  readonly membership?: unknown;
-}
-
 /** The first member, with a disk and a network of the test. */
-function createTestDissemination(options: Pick<DisseminationOptions, "network" | "feed"> & Others) {
+function createTestDissemination(request: DisseminationOptions["network"]["request"], options: object) {
   const common: unknown = {
     clock: createSimClock(createSimWorld(1)),
     membership: () => createMembership(config, own?.peerKey ?? "", (key) => key),
+    network: { request, broadcast: () => {} },
+    batches: { isHeld: () => true, store: async () => {} },
+    feed: () => {},
     observe: () => {},
     limits: { requestTimeoutMs: 1_000 },
     ...options,
@@ -36,11 +33,9 @@ const noAnswer = { kind: "failed", failure: { kind: "timeout", message: "" } } a
 test("a batch on its way to the disk is not held here, though a new epoch begins", async () => {
   const disk = Promise.withResolvers<void>();
   let isStored = false;
-  const dissemination = createTestDissemination({
-    // One member claims to hold every batch.
-    network: { request: async (peer) => (peer === other?.peerKey ? answer : noAnswer), broadcast: () => {} },
+  // One member claims to hold every batch.
+  const dissemination = createTestDissemination(async (peer) => (peer === other?.peerKey ? answer : noAnswer), {
     batches: { isHeld: () => isStored, store: () => disk.promise },
-    feed: () => {},
   });
   let isAccepted = false;
   const accepted = dissemination.disseminate(sealed).then(() => {
@@ -61,16 +56,10 @@ test("acknowledging a push without private payloads does not count for a member 
     return createMembership({ ...config, members }, own?.peerKey ?? "", (key) => key);
   };
   const pushes: (() => void)[] = [];
-  const dissemination = createTestDissemination({
-    membership,
-    network: {
-      request: async (peer) =>
-        peer === other?.peerKey ? new Promise((resolve) => pushes.push(() => resolve(answer))) : noAnswer,
-      broadcast: () => {},
-    },
-    batches: { isHeld: () => true, store: async () => {} },
-    feed: () => {},
-  });
+  const dissemination = createTestDissemination(
+    async (peer) => (peer === other?.peerKey ? new Promise((resolve) => pushes.push(() => resolve(answer))) : noAnswer),
+    { membership },
+  );
   let isAccepted = false;
   const accepted = dissemination.disseminate({ ...sealed, zone: "EU" }).then(() => {
     isAccepted = true;
@@ -90,10 +79,9 @@ test.each([false, true])(
   async (isLast) => {
     const [disk, peers] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const inputs: Input[] = [];
-    const dissemination = createTestDissemination({
-      network: { request: () => peers.promise.then(() => answer), broadcast: () => {} },
+    const dissemination = createTestDissemination(() => peers.promise.then(() => answer), {
       batches: { isHeld: () => true, store: () => disk.promise },
-      feed: (input) => void inputs.push(input),
+      feed: (input: Input) => void inputs.push(input),
     });
     const accepted = dissemination.disseminate(sealed);
     for (const next of isLast ? [peers, disk] : [disk, peers]) {
@@ -108,18 +96,11 @@ test.each([false, true])(
 test("a flapping member does not get more pushes", async () => {
   const world = createSimWorld(1);
   let pushes = 0;
-  const dissemination = createTestDissemination({
-    clock: createSimClock(world),
-    network: {
-      request: async () => {
-        pushes += 1;
-        return noAnswer;
-      },
-      broadcast: () => {},
-    },
-    batches: { isHeld: () => true, store: async () => {} },
-    feed: () => {},
-  });
+  const failPush = async () => {
+    pushes += 1;
+    return noAnswer;
+  };
+  const dissemination = createTestDissemination(failPush, { clock: createSimClock(world) });
   void dissemination.disseminate(sealed);
   for (let i = 0; i < 50; i++) {
     dissemination.connected(seatIndex(1));

@@ -7,15 +7,15 @@
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
 import { hasEnoughHolders, isLargeBatch } from "../../../protocol/consensus/batch-index.ts";
-import type { Digest, Input, SeatIndex } from "../../../protocol/consensus/types.ts";
+import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { Limits } from "../limits.ts";
 import type { Membership } from "../membership.ts";
-import type { Clock, Network, PeerName } from "../ports.ts";
-import type { Observer } from "../services.ts";
+import type { Network, PeerName } from "../ports.ts";
 import { measureStage } from "../signing/stage-timing.ts";
 import type { SealedBatch } from "./batch-sealer.ts";
 import { type BatchStore, referenceOf } from "./batch-store.ts";
+import type { DriverContext } from "../options.ts";
 
 export interface Dissemination {
   /** Resolves when the batch is accepted; never rejects. */
@@ -32,15 +32,10 @@ export interface Dissemination {
   epochChanged(): void;
 }
 
-export interface DisseminationOptions {
-  readonly clock: Clock;
+export interface DisseminationOptions extends Pick<DriverContext, "clock" | "membership" | "feed" | "observe" | "onFatal"> {
   readonly network: Pick<Network, "request" | "broadcast">;
   readonly batches: BatchStore;
-  readonly membership: () => Membership;
-  readonly feed: (input: Input) => void;
-  readonly observe: Observer;
   readonly limits: Pick<Limits, "requestTimeoutMs">;
-  readonly onFatal: (error: unknown) => void;
 }
 
 interface InFlightBatch {
@@ -133,25 +128,18 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
       const started = clock.now().monotonic;
       const privates = entries.flatMap(({ submission }) => submission.private ?? []);
       const stored = { batch, authenticUnder: entries.map(({ submission }) => submission.key) };
-      await new Promise<void>((accepted) => {
-        const entry: InFlightBatch = {
-          sealed,
-          started,
-          accepted,
-          holders: new Set(),
-          retrying: new Map(),
-          done: false,
-        };
-        inFlight.set(batch.digest, entry);
-        // The batch is sent while it is being made durable here. A member answers only once it holds the batch.
-        pushToAll(entry);
-        void batches.store(stored, privates).then(() => {
-          observe({ kind: "batch-stored", bytes: batch.bytes.length, payments: batch.payments, source: "own" });
-          const { self } = membership();
-          feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: self });
-          if (self !== undefined) recordHolder(entry, self);
-        }, options.onFatal);
-      });
+      const { promise, resolve: accepted } = Promise.withResolvers<void>();
+      const entry: InFlightBatch = { sealed, started, accepted, holders: new Set(), retrying: new Map(), done: false };
+      inFlight.set(batch.digest, entry);
+      // The batch is sent while it is being made durable here. A member answers only once it holds the batch.
+      pushToAll(entry);
+      void batches.store(stored, privates).then(() => {
+        observe({ kind: "batch-stored", bytes: batch.bytes.length, payments: batch.payments, source: "own" });
+        const { self } = membership();
+        feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: self });
+        if (self !== undefined) recordHolder(entry, self);
+      }, options.onFatal);
+      await promise;
     },
     connected(seat) {
       const peer = membership().peerOf(seat);

@@ -19,7 +19,7 @@ interface HeldMessage {
 
 export interface MessageIndex {
   add(batch: Batch): void;
-  /** `id`: as returned by `idOf`. */
+  /** `id`: as returned by `messageIdOf`. */
   find(institution: number, id: Uint8Array): HeldMessage | undefined;
   /** Removes the messages of an executed batch. */
   remove(batch: Batch): void;
@@ -50,10 +50,8 @@ export function createMessageIndex(): MessageIndex {
       held.add(batch.digest);
       for (const [i, { header }] of batch.messages.entries()) {
         const hash = batch.hashes[i] as Uint8Array;
-        byKey.set(pendingKey(header.institution, messageIdOf(header, hash)), {
-          batch: batch.digest,
-          hash: toHex(hash),
-        });
+        const key = pendingKey(header.institution, messageIdOf(header, hash));
+        byKey.set(key, { batch: batch.digest, hash: toHex(hash) });
       }
       const findEntry = createEntryFinder(batch);
       if (findEntry) entryFinders.set(batch.digest, findEntry);

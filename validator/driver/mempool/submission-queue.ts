@@ -25,7 +25,7 @@ export interface SubmissionQueue {
   readonly bytes: number;
   /** Time for which the oldest submission has waited, ms; 0 if none waits. */
   readonly waitedMs: number;
-  /** `id`: as returned by `idOf`. */
+  /** `id`: as returned by `messageIdOf`. */
   find(institution: number, id: Uint8Array): PendingSubmission | undefined;
   /** Reserves capacity. Returns the function that releases it; undefined if the queue is full. */
   reserve(sender: string, payments: number, bytes: number): (() => void) | undefined;
@@ -99,13 +99,8 @@ export function createSubmissionQueue(
     reserve: (sender, count, size) => (acquire(sender, count, size) ? () => release(sender, count, size) : undefined),
     add(submission) {
       if (!acquire(submission.sender, submission.message.header.count, sizeOf(submission))) return undefined;
-      const entry: PendingSubmission = {
-        submission,
-        since: clock.now().monotonic,
-        batch: undefined,
-        acceptedAt: undefined,
-        waiting: [],
-      };
+      const since = clock.now().monotonic;
+      const entry: PendingSubmission = { submission, since, batch: undefined, acceptedAt: undefined, waiting: [] };
       pending.set(keyOf(submission), entry);
       changed(payments.used, bytes.used);
       return entry;

@@ -89,10 +89,8 @@ export function* validateSubmission(
   const key = keys.find((each) => context.verifySignature(each, message));
   if (!key) return refuse("DS17", `the ${isBundle ? "delegate" : "institution"}'s signature is not genuine`);
   const part = privatePayload && { message: toHex(hash), content: privatePayload };
-  return {
-    kind: "ok",
-    submission: { message, hash, private: part, key, sender: senderOf(message), zone, traceparent },
-  };
+  const submission = { message, hash, private: part, key, sender: senderOf(message), zone, traceparent };
+  return { kind: "ok", submission };
 }
 
 /** Returns the `sender` of a message's submission. */

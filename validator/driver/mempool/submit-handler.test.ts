@@ -5,21 +5,22 @@ import type { PrivateResult, SubmitResult } from "../services.ts";
 import { createBatchInjector } from "../testing/batch-injector.ts";
 import type { MessageOptions } from "../testing/messages.ts";
 import { startSwarm, createSwarm, type Swarm } from "../testing/swarm.ts";
-import { awaitResult } from "../testing/swarm-helpers.ts";
+import { allMembers, allSettled, awaitResult } from "../testing/swarm-helpers.ts";
 
-async function submitAndWait(swarm: Swarm, index: number, of: MessageOptions, limitMs = 20_000): Promise<SubmitResult> {
-  const sent = swarm.submit(index, swarm.message(of), swarm.privateOf(of));
+async function resultOf(swarm: Swarm, sent: ReturnType<Swarm["submit"]>, limitMs: number): Promise<SubmitResult> {
   await swarm.until(() => sent.result !== undefined, limitMs);
   return sent.result as SubmitResult;
 }
+
+const submitAndWait = (swarm: Swarm, index: number, of: MessageOptions) =>
+  resultOf(swarm, swarm.submit(index, swarm.message(of), swarm.privateOf(of)), 20_000);
 
 describe("refusals at admission", () => {
   test("each with its reason code", async () => {
     const swarm = await startSwarm({ seed: 30, zones: [["EU"], [], [], []] });
     const codeOf = async (index: number, message: Uint8Array, privatePayload?: Uint8Array) => {
-      const sent = swarm.submit(index, message, privatePayload);
-      await swarm.until(() => sent.result !== undefined, 1_000);
-      return sent.result?.kind === "refused" ? sent.result.code : sent.result?.kind;
+      const sent = await resultOf(swarm, swarm.submit(index, message, privatePayload), 1_000);
+      return sent.kind === "refused" ? sent.code : sent.kind;
     };
     const good = swarm.message({ id: "m" });
     const flipped = (at: number) => good.map((byte, i) => (i === at ? byte ^ 1 : byte));
@@ -93,16 +94,12 @@ describe("back-pressure", () => {
     const swarm = await startSwarm({ seed: 32, limits: { acceptTimeoutMs: 1_000 } });
     for (const i of [1, 2, 3]) swarm.crash(i);
     const message = swarm.message({ id: "a" });
-    const ask = async () => {
-      const sent = swarm.submit(0, message);
-      await swarm.until(() => sent.result !== undefined, 20_000);
-      return sent.result;
-    };
-    expect(await ask()).toMatchObject({ kind: "not-ready" });
+    const submit = () => resultOf(swarm, swarm.submit(0, message), 20_000);
+    expect(await submit()).toMatchObject({ kind: "not-ready" });
     expect(swarm.status(0).queuedPayments).toBe(1);
     for (const i of [1, 2, 3]) await swarm.start(i);
-    expect(await ask()).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.settled(i) === 1), 20_000);
+    expect(await submit()).toMatchObject({ kind: "accepted" });
+    await swarm.until(allSettled(swarm, 1), 20_000);
   });
 });
 
@@ -129,32 +126,29 @@ test("a message that came by another member is accepted once a block has it, wha
   await swarm.until(() => swarm.nodes[0]!.events.some(({ kind }) => kind === "batch-stored"), 1_000);
   // The author's announcement claims that the others hold the batch, too.
   await swarm.world.runFor(100);
-  const again = swarm.submit(0, message);
-  await swarm.until(() => again.result !== undefined, 2_000);
-  expect(again.result).toMatchObject({ kind: "not-ready" });
+  const again = await resultOf(swarm, swarm.submit(0, message), 2_000);
+  expect(again).toMatchObject({ kind: "not-ready" });
   swarm.network.tap((_from, _to, bytes) => bytes);
   const isFinal = () => swarm.nodes[0]!.events.some((event) => event.kind === "block-final" && event.payments > 0);
   // Only two members hold the batch, and a view of the other two idles for as long as a client waits.
   for (let attempt = 0; attempt < 20 && !isFinal(); attempt++) {
-    const late = swarm.submit(0, message);
-    await swarm.until(() => late.result !== undefined, 2_000);
-    expect(late.result).toMatchObject({ kind: isFinal() ? "accepted" : "not-ready" });
+    const late = await resultOf(swarm, swarm.submit(0, message), 2_000);
+    expect(late).toMatchObject({ kind: isFinal() ? "accepted" : "not-ready" });
   }
   expect(isFinal()).toBe(true);
 });
 
 test("a message that a member shows the others without its private payload is taken by each of them", async () => {
-  const giver = createBatchInjector(3);
-  const swarm = createSwarm({ seed: 38, port: giver.port });
+  const injector = createBatchInjector(3);
+  const swarm = createSwarm({ seed: 38, port: injector.port });
   await swarm.startAll();
   const of = { private: "flat 7" };
-  const batch = giver.make(swarm, 1, of)[0]!;
-  giver.announce(swarm, batch);
+  const batch = injector.make(swarm, 1, of)[0]!;
+  injector.announce(swarm, batch);
   await swarm.world.runFor(1_000);
   for (const i of [0, 1, 2]) {
     const sent = swarm.submit(i, batch.messages[0]!.bytes, swarm.privateOf({ id: "given 0", ...of }));
-    await swarm.until(() => sent.result !== undefined, 1_000);
-    expect(sent.result).toMatchObject({ kind: "accepted" });
+    expect(await resultOf(swarm, sent, 1_000)).toMatchObject({ kind: "accepted" });
   }
 });
 
@@ -162,22 +156,19 @@ test("a message of which every payment was rejected has its outcome after a rest
   const swarm = await startSwarm({ seed: 12 });
   const poor = { id: "poor", amount: 2_000_000_000 };
   const message = swarm.message(poor);
-  const sent = swarm.submit(0, message);
-  await swarm.until(() => sent.result !== undefined, 2_000);
+  const sent = await resultOf(swarm, swarm.submit(0, message), 2_000);
   await swarm.world.runFor(2_000);
-  for (const i of [0, 1, 2, 3]) swarm.crash(i);
+  for (const i of allMembers) swarm.crash(i);
   await swarm.startAll();
-  await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.status(i).notReady === ""), 10_000);
+  await swarm.until(() => allMembers.every((i) => swarm.status(i).notReady === ""), 10_000);
   // Another message takes the same id in the meantime, and is rejected too.
-  const other = swarm.submit(1, swarm.message({ ...poor, amount: 3_000_000_000 }));
-  await swarm.until(() => other.result !== undefined, 2_000);
+  await resultOf(swarm, swarm.submit(1, swarm.message({ ...poor, amount: 3_000_000_000 })), 2_000);
   await swarm.world.runFor(2_000);
-  const again = swarm.submit(2, message);
-  await swarm.until(() => again.result !== undefined, 2_000);
+  const again = await resultOf(swarm, swarm.submit(2, message), 2_000);
   const state = await awaitResult(swarm, swarm.driver(2).services.message(0, messageKey("poor")), 1_000);
   expect(state).toMatchObject({ kind: "settled", outcome: { settled: 0, messageHash: messageHash(message) } });
   // A repeated submission gets the height of its outcome.
-  expect(again.result).toEqual({ ...sent.result, height: state.kind === "settled" && state.height });
+  expect(again).toEqual({ ...sent, height: state.kind === "settled" && state.height });
   expect(swarm.status(2).queuedPayments).toBe(0);
 });
 
@@ -193,7 +184,7 @@ describe("private payloads", () => {
   test("of a settled message that commits to none is there, and empty", async () => {
     const swarm = await startSwarm({ seed: 13 });
     await submitAndWait(swarm, 0, { id: "bare" });
-    for (const i of [0, 1, 2, 3])
+    for (const i of allMembers)
       expect(await privateAt(swarm, i)).toMatchObject({ kind: "found", content: new Uint8Array(0), institution: 0 });
   });
 
@@ -201,9 +192,9 @@ describe("private payloads", () => {
     const swarm = await startSwarm({ seed: 33 });
     const of = { id: "a", payments: 3, private: "Erika Mustermann" };
     expect(await submitAndWait(swarm, 0, of)).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.settled(i) === 3), 5_000);
-    for (const i of [0, 1, 2, 3]) expect(await privateAt(swarm, i)).toMatchObject({ kind: "found", institution: 0 });
-    for (const i of [0, 1, 2, 3]) swarm.crash(i);
+    await swarm.until(allSettled(swarm, 3), 5_000);
+    for (const i of allMembers) expect(await privateAt(swarm, i)).toMatchObject({ kind: "found", institution: 0 });
+    for (const i of allMembers) swarm.crash(i);
     await swarm.startAll();
     const found = await privateAt(swarm, 2);
     expect(found.kind === "found" && Uint8Array.from(found.content)).toEqual(swarm.privateOf(of));
@@ -213,7 +204,7 @@ describe("private payloads", () => {
     const swarm = await startSwarm({ seed: 34, zones: [["EU"], ["EU"], ["EU"], []] });
     const of = { id: "a", zone: 1, private: "Erika Mustermann" };
     expect(await submitAndWait(swarm, 0, of)).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.settled(i) === 1), 5_000);
+    await swarm.until(allSettled(swarm, 1), 5_000);
     for (const i of [0, 1, 2]) expect(await privateAt(swarm, i)).toMatchObject({ kind: "found" });
     expect(await privateAt(swarm, 3)).toMatchObject({ kind: "none" });
   });
@@ -227,7 +218,7 @@ describe("private payloads", () => {
     });
     await swarm.startAll();
     expect(await submitAndWait(swarm, 0, { id: "a", private: "Erika Mustermann" })).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.settled(i) === 1), 5_000);
+    await swarm.until(allSettled(swarm, 1), 5_000);
     expect(broadcasts.length).toBeGreaterThan(10);
     expect(broadcasts.filter((text) => text.includes("Mustermann"))).toEqual([]);
     for (const { disk } of swarm.nodes) {

@@ -1,15 +1,13 @@
 /** Handles clients' signed messages. Submission is idempotent: the same message gets the same response again. */
-import type { CooperativeScheduler, Request } from "../../../lib/async/cooperative-scheduler.ts";
+import type { Request } from "../../../lib/async/cooperative-scheduler.ts";
 import { toHex } from "../../../protocol/codec/bytes.ts";
 import { messageIdOf } from "../../../protocol/codec/payment-message.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Digest, Height } from "../../../protocol/consensus/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { ChainView } from "../chain-view.ts";
-import { type Limits, maxBatchesPerMember } from "../limits.ts";
-import type { Membership } from "../membership.ts";
-import type { Clock } from "../ports.ts";
-import type { Observer, SubmitResult, ValidatorServices } from "../services.ts";
+import { maxBatchesPerMember } from "../limits.ts";
+import type { SubmitResult, ValidatorServices } from "../services.ts";
 import { measureSteps } from "../signing/stage-timing.ts";
 import { createAdmission } from "./admission.ts";
 import { createSealer, maxPaymentBytes, type SealedBatch } from "./batch-sealer.ts";
@@ -18,22 +16,18 @@ import type { MessageIndex } from "./message-index.ts";
 import { isSignedBy } from "./message-signatures.ts";
 import type { PendingSubmission, SubmissionQueue } from "./submission-queue.ts";
 import { type IngressContext, type Submission, validateSubmission } from "./submission-validation.ts";
+import type { DriverContext } from "../options.ts";
 
 export interface SubmitHandler extends Pick<ValidatorServices, "submit" | "shed"> {
   /** Called with the batches of each final block, which may free capacity. */
   ordered(batches: readonly Digest[]): void;
 }
 
-export interface SubmitHandlerOptions {
-  readonly clock: Clock;
-  readonly observe: Observer;
-  readonly runCooperatively: CooperativeScheduler;
-  readonly membership: () => Membership;
+export interface SubmitHandlerOptions extends Pick<DriverContext, "clock" | "observe" | "runCooperatively" | "membership" | "limits"> {
   readonly chain: () => ChainView;
   readonly submissions: SubmissionQueue;
   readonly index: MessageIndex;
   readonly dissemination: Dissemination;
-  readonly limits: Limits;
   /**
    * Finds a message that a block already has, by its key, or by its hash if it was rejected as a whole. Returns the
    * block's height, the message's hash (hexadecimal) and how many of its payments settled.
@@ -53,6 +47,12 @@ export interface SubmitHandlerOptions {
 
 /** Thousands of messages may wait to be checked. There are two queues, so that payments do not wait for files. */
 const [payments, files] = [{ sender: "clients" }, { sender: "clients" }];
+
+const duplicate = {
+  kind: "refused",
+  code: "DU01",
+  reason: "another message of this institution has this message id",
+} as const;
 
 const queueOf = (bytes: number): Request => (bytes > maxPaymentBytes ? files : payments);
 
@@ -131,11 +131,8 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     if (options.state().finalBatches.has(batch)) return { kind: "accepted", messageHash };
     const waiting = foreignBatchWaiters.get(batch) ?? [];
     foreignBatchWaiters.set(batch, waiting);
-    const answer = await awaitAcceptance(
-      waiting,
-      messageHash,
-      "the message came by another member, and no block has it yet",
-    );
+    const timeoutReason = "the message came by another member, and no block has it yet";
+    const answer = await awaitAcceptance(waiting, messageHash, timeoutReason);
     if (waiting.length === 0) foreignBatchWaiters.delete(batch);
     return answer;
   }
@@ -145,11 +142,6 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     const { institution } = message.header;
     const id = messageIdOf(message.header, hash);
     const name = toHex(hash);
-    const duplicate: SubmitResult = {
-      kind: "refused",
-      code: "DU01",
-      reason: "another message of this institution has this message id",
-    };
     const pending = submissions.find(institution, id);
     if (pending) return toHex(pending.submission.hash) === name ? whenAccepted(pending) : duplicate;
     const held = index.find(institution, id);
@@ -178,10 +170,8 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
       const free = admission.reserve(bytes, size);
       if (!free) return admission.refuse(size);
       const check = validateSubmission(bytes, privatePayload, traceparent, ingressContext(options));
-      const checked = await runCooperatively(
-        queueOf(size),
-        measureSteps(clock, observe, "ingress-check", check),
-      ).finally(free);
+      const measured = measureSteps(clock, observe, "ingress-check", check);
+      const checked = await runCooperatively(queueOf(size), measured).finally(free);
       if (checked.kind === "refused") return checked;
       const known = await checkDuplicate(checked.submission);
       if (known) return known;

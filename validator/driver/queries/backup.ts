@@ -3,8 +3,7 @@
  * can go on from it.
  */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import type { Block, Certificate, Height } from "../../../protocol/consensus/types.ts";
-import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
 import type { DriverContext } from "../options.ts";
@@ -35,7 +34,7 @@ interface Tail {
 }
 
 export function createBackups(options: BackupsOptions) {
-  const { clock, chain, store, proofs } = options;
+  const { clock, store, proofs } = options;
 
   async function finalBlock(height: Height) {
     const known = await store.finalBlock(height);
@@ -43,23 +42,6 @@ export function createBackups(options: BackupsOptions) {
     // The newest entries can be read once they are durable.
     await options.guard.persist([]);
     return store.finalBlock(height);
-  }
-
-  /** Resolves to true at the next change, or to false after `remainingMs` or when aborted. */
-  function waitForChange(remainingMs: number, signal: AbortSignal): Promise<boolean> {
-    if (remainingMs <= 0 || signal.aborted) return Promise.resolve(false);
-    return new Promise((resolve) => {
-      const done = (changed: boolean) => {
-        unwatch();
-        cancel();
-        signal.removeEventListener("abort", aborted);
-        resolve(changed);
-      };
-      const aborted = () => done(false);
-      const unwatch = options.status.watch(() => done(true));
-      const cancel = clock.after(remainingMs, () => done(false));
-      signal.addEventListener("abort", aborted, { once: true });
-    });
   }
 
   /** Collects only blocks of the proof's epoch, whose validator set the proof's reader has come to trust. */
@@ -76,7 +58,7 @@ export function createBackups(options: BackupsOptions) {
     for (;;) {
       const final = await finalBlock(toHeight(height + blocks.length + 1));
       if (!final) {
-        if (await waitForChange(deadline - clock.now().monotonic, signal)) continue;
+        if (await waitForChange(options, deadline - clock.now().monotonic, signal)) continue;
         return best ?? none("the chain did not go on above its checkpoint");
       }
       const { block, finalization } = final;
@@ -93,34 +75,6 @@ export function createBackups(options: BackupsOptions) {
     }
   }
 
-  async function* streamParts(
-    held: HeldCheckpoint,
-    tail: Tail,
-    handovers: readonly Uint8Array[],
-  ): AsyncGenerator<BackupPart> {
-    try {
-      const { checkpoint, state, keys } = held;
-      const { height, root, proof } = checkpoint;
-      const { blocks, finalization, replayTo } = tail;
-      const genesis = utf8ToBytes(canonicalJson(chain.genesis));
-      yield { kind: "head", height, root, genesis, proof, handovers, finalization, replayTo };
-      for (const block of blocks) {
-        yield { kind: "block", block };
-        if (block.header.height > replayTo) continue;
-        for (const { digest } of block.body.batches) {
-          const content = await store.batch(digest);
-          // The batches of a final block are kept as long as the block.
-          if (!content) throw new Error(`batch ${digest} of block ${block.header.height} is not here`);
-          yield { kind: "batch", content };
-        }
-      }
-      for (let part = 0; part < state.parts; part++) yield { kind: "state", content: await state.part(part) };
-      for (let part = 0; part < keys.parts; part++) yield { kind: "keys", content: await keys.part(part) };
-    } finally {
-      held.release();
-    }
-  }
-
   return async ({ height, replay }: BackupOptions, signal: AbortSignal): Promise<BackupResult> => {
     const held = await store.holdCheckpoint(height);
     if (!held) {
@@ -130,7 +84,7 @@ export function createBackups(options: BackupsOptions) {
     try {
       const handovers = proofs.handoversFromGenesis(held.checkpoint.proof.block.header.epoch);
       const tail = handovers ? await collectTail(held, Math.max(1, replay), signal) : undefined;
-      if (handovers && tail?.kind === "tail") return { kind: "parts", parts: streamParts(held, tail, handovers) };
+      if (handovers && tail?.kind === "tail") return { kind: "parts", parts: streamParts(options, held, tail, handovers) };
       held.release();
       return tail?.kind === "none" ? tail : none("the way from genesis to its checkpoint's epoch is not kept here");
     } catch (error) {
@@ -138,4 +92,50 @@ export function createBackups(options: BackupsOptions) {
       throw error;
     }
   };
+}
+
+/** Resolves to true at the next change, or to false after `remainingMs` or when aborted. */
+function waitForChange({ clock, status }: BackupsOptions, remainingMs: number, signal: AbortSignal): Promise<boolean> {
+  if (remainingMs <= 0 || signal.aborted) return Promise.resolve(false);
+  return new Promise((resolve) => {
+    const done = (changed: boolean) => {
+      unwatch();
+      cancel();
+      signal.removeEventListener("abort", aborted);
+      resolve(changed);
+    };
+    const aborted = () => done(false);
+    const unwatch = status.watch(() => done(true));
+    const cancel = clock.after(remainingMs, () => done(false));
+    signal.addEventListener("abort", aborted, { once: true });
+  });
+}
+
+async function* streamParts(
+  { chain, store }: BackupsOptions,
+  held: HeldCheckpoint,
+  tail: Tail,
+  handovers: readonly Uint8Array[],
+): AsyncGenerator<BackupPart> {
+  try {
+    const { checkpoint, state, keys } = held;
+    const { height, root, proof } = checkpoint;
+    const { blocks, finalization, replayTo } = tail;
+    const genesis = utf8ToBytes(canonicalJson(chain.genesis));
+    yield { kind: "head", height, root, genesis, proof, handovers, finalization, replayTo };
+    for (const block of blocks) {
+      yield { kind: "block", block };
+      if (block.header.height > replayTo) continue;
+      for (const { digest } of block.body.batches) {
+        const content = await store.batch(digest);
+        // The batches of a final block are kept as long as the block.
+        if (!content) throw new Error(`batch ${digest} of block ${block.header.height} is not here`);
+        yield { kind: "batch", content };
+      }
+    }
+    for (let part = 0; part < state.parts; part++) yield { kind: "state", content: await state.part(part) };
+    for (let part = 0; part < keys.parts; part++) yield { kind: "keys", content: await keys.part(part) };
+  } finally {
+    held.release();
+  }
 }

@@ -4,7 +4,6 @@ import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual } from "../../../protocol/codec/bytes.ts";
 import type { Block, Height } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import { buildGovernanceReceipt } from "../../../protocol/ledger/proof-report.ts";
 import type { GovernanceReceipt } from "../../../protocol/ledger/receipt-tree.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
@@ -12,9 +11,9 @@ import type { Store } from "../../storage/types.ts";
 import type { DivergenceDetector } from "../execution/divergence-detector.ts";
 import { readEraLeaves } from "../execution/history-eras.ts";
 import type { Rehearsal } from "../execution/protocol-rehearsal.ts";
-import type { Membership } from "../membership.ts";
 import type { ChainReport, GovernanceOutcome } from "../services.ts";
 import type { Proofs } from "./settlement-proofs.ts";
+import type { DriverContext } from "../options.ts";
 
 /** Number of governance transactions whose outcome is remembered. */
 const maxCachedOutcomes = 256;
@@ -44,14 +43,12 @@ export function createGovernanceOutcomes(): GovernanceOutcomes {
   };
 }
 
-export interface ChainReportOptions {
-  readonly membership: () => Membership;
+export interface ChainReportOptions extends Pick<DriverContext, "membership" | "ledger"> {
   readonly store: Pick<Store, "finalBlock" | "history">;
   readonly proofs: Proofs;
   readonly shadow: Pick<DivergenceDetector, "state" | "evidence">;
   readonly governanceOutcomes: GovernanceOutcomes;
   readonly rehearsal: Pick<Rehearsal, "ended">;
-  readonly ledger: () => SettlementLedger;
 }
 
 export function createChainReports(options: ChainReportOptions) {
@@ -85,13 +82,8 @@ export function createChainReports(options: ChainReportOptions) {
       const found = await proveOutcome(hash, rootHeight);
       if (found) outcomes.push(found);
     }
-    return {
-      final,
-      handovers: proofs.handoverPath(from),
-      components: ledger().components(rootHeight),
-      outcomes,
-      ...own,
-    };
+    const components = ledger().components(rootHeight);
+    return { final, handovers: proofs.handoverPath(from), components, outcomes, ...own };
   };
 }
 

@@ -2,7 +2,7 @@
 import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual, toHex } from "../../../protocol/codec/bytes.ts";
 import { creditBundle, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
-import { decodePrivatePayload, type PrivateItem } from "../../../protocol/codec/private-payload.ts";
+import { decodePrivatePayload, hasPrivatePayload, type PrivateItem } from "../../../protocol/codec/private-payload.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
@@ -46,7 +46,8 @@ export function createMessageReader(store: Store, batches: BatchStore): MessageR
       if (known) return known;
       const message = await readSigned(height, hash);
       if (!message) return undefined;
-      const content = (await store.privatePayload(name, height)) ?? emptyPayloadOf(message);
+      const fallback = hasPrivatePayload(message) ? undefined : new Uint8Array(0);
+      const content = (await store.privatePayload(name, height)) ?? fallback;
       if (message.header.kind !== creditBundle || !content) return { signed: message, content, items: [] };
       const decoded = decodePrivatePayload(content);
       const opened = { signed: message, content, items: decoded.kind === "ok" ? decoded.value : [] };
@@ -54,9 +55,4 @@ export function createMessageReader(store: Store, batches: BatchStore): MessageR
       return opened;
     },
   };
-}
-
-/** Returns the empty payload if the message commits to none. */
-function emptyPayloadOf({ header }: PaymentMessage): Uint8Array | undefined {
-  return header.privateRoot.every((byte) => byte === 0) ? new Uint8Array(0) : undefined;
 }

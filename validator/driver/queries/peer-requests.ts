@@ -33,7 +33,7 @@ export interface PeerRequestOptions extends Pick<DriverContext, "store" | "membe
   readonly batchReceiver: BatchReceiver;
   readonly proofs: Pick<Proofs, "handoverPath">;
   readonly staleStateCheck: Pick<StaleStateCheck, "signedBy">;
-  readonly penalize: (peer: PeerName, reason: string) => void;
+  readonly penalizePeer: (peer: PeerName, reason: string) => void;
   readonly limits: Pick<
     Limits,
     "replyBytes" | "replyBlocks" | "replyBatches" | "replyCertificates" | "batchPrivateBytes"
@@ -44,10 +44,10 @@ export interface PeerRequestOptions extends Pick<DriverContext, "store" | "membe
 export function createPeerRequestHandler(
   options: PeerRequestOptions,
 ): (from: PeerName, protocol: StreamProtocol, bytes: Uint8Array) => Promise<Uint8Array> {
-  const { store, membership, chain, state, batchReceiver, penalize, limits } = options;
+  const { store, membership, chain, state, batchReceiver, penalizePeer, limits } = options;
 
   function rejectMalformed(from: PeerName, reason: string): never {
-    penalize(from, reason);
+    penalizePeer(from, reason);
     throw new Error(reason);
   }
 
@@ -120,11 +120,8 @@ export function createPeerRequestHandler(
     }
     if (settled) return encodeBlocks({ ...(await settledBlocks(above, limit)), ...heights });
     const found = tip === undefined ? await finalBlocks(above, limit) : await chainTo(tip, above, limit);
-    return encodeBlocks({
-      ...found,
-      ...(tip === undefined ? advertisedHeights(found, heights, above) : heights),
-      outcomes: [],
-    });
+    const advertised = tip === undefined ? advertisedHeights(found, heights, above) : heights;
+    return encodeBlocks({ ...found, ...advertised, outcomes: [] });
   }
 
   /** Returns settled blocks from `above + limit` downwards, however old, as many as are kept here and fit. */
@@ -269,11 +266,7 @@ const rangeOrTip = (range: BlockRange, finalization: Certificate): BlockRange =>
  * Returns the heights to claim beside the final blocks above a height. If the next one is not among them because a slow
  * or failed disk does not have it yet, it is not claimed either.
  */
-function advertisedHeights(
-  { blocks }: { readonly blocks: readonly BlockBytes[] },
-  heights: Heights,
-  above: Height,
-): Heights {
+function advertisedHeights({ blocks }: BlockRange, heights: Heights, above: Height): Heights {
   if (blocks.length > 0 || above + 1 < heights.lowestHeight) return heights;
   return { ...heights, finalizedHeight: toHeight(Math.min(above, heights.finalizedHeight)) };
 }

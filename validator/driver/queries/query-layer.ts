@@ -58,12 +58,6 @@ export function createQueryLayer(options: QueryLayerOptions) {
     finality: createFinalityProver(store, proofs),
     chainReport: createChainReports({ ...options, proofs }),
   };
-  const serve = createPeerRequestHandler({
-    ...options,
-    chain: () => view,
-    proofs,
-    settled: () => settlement.height,
-    penalize: options.penalizePeer,
-  });
+  const serve = createPeerRequestHandler({ ...options, chain: () => view, proofs, settled: () => settlement.height });
   return { proofs, status, queries, services, serve };
 }

@@ -3,12 +3,12 @@ import type { Block } from "../../../protocol/consensus/types.ts";
 import { createProofs, type ProofsOptions } from "./settlement-proofs.ts";
 
 test("however many proofs are asked for, one block at a time is read for them", async () => {
-  let [reading, most] = [0, 0];
+  let [reading, maxReading] = [0, 0];
   const options: unknown = {
     settlement: { outcome: async () => ({ messages: [], granted: [] }) },
     batches: {
       async load() {
-        most = Math.max(most, ++reading);
+        maxReading = Math.max(maxReading, ++reading);
         await new Promise((resolve) => setImmediate(resolve));
         reading -= 1;
         return { batch: { messages: [], hashes: [] } };
@@ -22,5 +22,5 @@ test("however many proofs are asked for, one block at a time is read for them", 
   };
   const read = await Promise.all(Array.from({ length: 3 }, () => executedBlock(block as Block)));
   expect(read).toEqual(Array(3).fill({ messages: [], governance: [] }));
-  expect(most).toBe(1);
+  expect(maxReading).toBe(1);
 });

@@ -139,6 +139,13 @@ export function createProofs(options: ProofsOptions): Proofs {
     return path && [next, ...path];
   }
 
+  function encodePath(from: number, epoch: number): readonly Uint8Array[] | undefined {
+    const bytes = store.handovers.get(epoch) ?? (saving?.epoch === epoch ? saving.bytes : undefined);
+    const last = bytes && decodeHandover(bytes);
+    const path = last && findHandovers(from, last, Number.POSITIVE_INFINITY);
+    return path && [...path.map(encodeHandover), bytes];
+  }
+
   async function readExecuted(block: Block): Promise<ReceiptsOfBlock | undefined> {
     const outcome = await settlement.outcome(block.header.height);
     const messages = outcome && (await loadReceiptSources(block, outcome));
@@ -160,27 +167,18 @@ export function createProofs(options: ProofsOptions): Proofs {
     newest,
     executedBlock,
     handoverPath(from, epoch = newest()?.header.epoch ?? 0) {
-      const own = store.handovers.get(epoch) ?? (saving?.epoch === epoch ? saving.bytes : undefined);
-      const bytes = from < epoch ? own : undefined;
-      const last = bytes && decodeHandover(bytes);
-      const path = last && findHandovers(from, last, Number.POSITIVE_INFINITY);
+      const path = from < epoch ? encodePath(from, epoch) : undefined;
       if (!path) return [];
       const included: Uint8Array[] = [];
       let size = 0;
-      for (const each of [...path.map(encodeHandover), bytes]) {
+      for (const each of path) {
         size += each.length;
         if (included.length === maxPathLength || size > maxPathBytes) break;
         included.push(each);
       }
       return included;
     },
-    handoversFromGenesis(epoch) {
-      if (epoch === 0) return [];
-      const bytes = store.handovers.get(epoch) ?? (saving?.epoch === epoch ? saving.bytes : undefined);
-      const last = bytes && decodeHandover(bytes);
-      const path = last && findHandovers(0, last, Number.POSITIVE_INFINITY);
-      return path && [...path.map(encodeHandover), bytes];
-    },
+    handoversFromGenesis: (epoch) => (epoch === 0 ? [] : encodePath(0, epoch)),
     finalized(block, finalization) {
       storeHandover(block, finalization);
       const known = headers.get(block.hash);

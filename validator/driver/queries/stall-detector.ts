@@ -25,12 +25,8 @@ export interface StallDetectorOptions {
 const stallThresholdMs = 5_000;
 const checkIntervalMs = 1_000;
 
-export function createStallDetector({
-  clock,
-  idleInterval,
-  waitingSince,
-  onChange,
-}: StallDetectorOptions): StallDetector {
+export function createStallDetector(options: StallDetectorOptions): StallDetector {
+  const { clock, idleInterval, waitingSince, onChange } = options;
   let lastProgressAt = clock.now().monotonic;
   let reported = "";
 

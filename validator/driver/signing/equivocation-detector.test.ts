@@ -6,11 +6,11 @@ import { ballotBytes } from "../../../protocol/codec/certificate.ts";
 import { decodeGossip } from "../../../protocol/codec/gossip.ts";
 import { SafetyViolationError } from "../../../protocol/consensus/certificates.ts";
 import { startEpoch } from "../../../protocol/consensus/step.ts";
-import type { Ballot, Statement, VoteKind } from "../../../protocol/consensus/types.ts";
+import type { Statement, VoteKind } from "../../../protocol/consensus/types.ts";
 import { digest, epoch, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
 import { createMemoryKeys } from "../../../protocol/ledger/memory-keys.ts";
-import { alterProposal, type ByzantineMember, type Strategy, signVote } from "../../simulator/strategies/strategy.ts";
+import { sendVote, alterProposal, type Strategy } from "../../simulator/strategies/strategy.ts";
 import { ledgerFromGenesis } from "../execution/open-ledger.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
 import { seeded } from "../testing/messages.ts";
@@ -18,50 +18,35 @@ import { createSwarm, type Swarm } from "../testing/swarm.ts";
 import { submitUntilAccepted } from "../testing/swarm-helpers.ts";
 import { createEquivocationDetector } from "./equivocation-detector.ts";
 
-const parameters = { idleInterval: 50 };
 const byzantine = 3;
 
-/** Sends one thing to the first two members and another to the third, so that no single member receives both. */
-function equivocate(
-  say: (
-    puppet: ByzantineMember,
-    sendVote: (to: readonly number[], kind: VoteKind, of: Ballot) => void,
-  ) => ReturnType<Strategy["misbehave"]>,
-): Strategy {
-  return {
-    name: "two-faced",
-    misbehave: (puppet) =>
-      say(puppet, (to, kind, { epoch, view, block }) => {
-        const vote = signVote(puppet, { kind, epoch, view, block });
-        for (const seat of to) puppet.send(seatIndex(seat), { kind: "vote", vote });
-      }),
-  };
-}
+/** Each Byzantine member sends one version to the first two members and another to the third. */
+const [firstTwo, third] = [[0, 1].map(seatIndex), [seatIndex(2)]];
 
-const lies: Record<string, Strategy> = {
-  "proposes two blocks": equivocate((puppet) => ({
+const equivocations: Record<string, Strategy["misbehave"]> = {
+  "proposes two blocks": (member) => ({
     onSend(message, bytes) {
-      if (message.kind !== "proposal") return puppet.broadcast(bytes);
+      if (message.kind !== "proposal") return member.broadcast(bytes);
       const { proposal } = message;
-      const other = alterProposal(puppet, proposal, { time: proposal.block.header.time + 1 });
-      for (const seat of [0, 1]) puppet.send(seatIndex(seat), { kind: "proposal", proposal });
-      puppet.send(seatIndex(2), { kind: "proposal", proposal: other });
+      const other = alterProposal(member, proposal, { time: proposal.block.header.time + 1 });
+      for (const seat of firstTwo) member.send(seat, { kind: "proposal", proposal });
+      member.send(seatIndex(2), { kind: "proposal", proposal: other });
     },
-  })),
-  "votes for a nonexistent block, too": equivocate((puppet, sendVote) => ({
+  }),
+  "votes for a nonexistent block, too": (member) => ({
     onSend(message, bytes) {
-      if (message.kind !== "vote" || message.vote.kind !== "notarize") return puppet.broadcast(bytes);
-      sendVote([0, 1], "notarize", message.vote);
-      sendVote([2], "notarize", { ...message.vote, block: puppet.config.chainId });
+      if (message.kind !== "vote" || message.vote.kind !== "notarize") return member.broadcast(bytes);
+      sendVote(member, firstTwo, message.vote);
+      sendVote(member, third, { ...message.vote, block: member.config.chainId });
     },
-  })),
-  "finalizes and nullifies": equivocate((puppet, sendVote) => ({
+  }),
+  "finalizes and nullifies": (member) => ({
     onSend(message, bytes) {
-      if (message.kind !== "vote" || message.vote.kind !== "finalize") return puppet.broadcast(bytes);
-      sendVote([0, 1], "finalize", message.vote);
-      sendVote([2], "nullify", { ...message.vote, block: zeroDigest });
+      if (message.kind !== "vote" || message.vote.kind !== "finalize") return member.broadcast(bytes);
+      sendVote(member, firstTwo, message.vote);
+      sendVote(member, third, { ...message.vote, kind: "nullify", block: zeroDigest });
     },
-  })),
+  }),
 };
 
 const offenders = (swarm: Swarm) =>
@@ -69,13 +54,11 @@ const offenders = (swarm: Swarm) =>
     events.flatMap((event) => (event.kind === "equivocation" ? [event.offender] : [])),
   );
 
-test.each(Object.keys(lies))(
-  "who %s, and sends each member only one version, is detected and loses its power",
-  async (name) => {
-    const swarm = createByzantineSwarm(byzantine, lies[name]!, {
-      seed: 51,
-      parameters: { ...parameters, epochBlocks: 16 },
-    });
+test.each(Object.entries(equivocations))(
+  "a member that %s, and sends each member only one version, is detected and loses its power",
+  async (name, misbehave) => {
+    const options = { seed: 51, parameters: { idleInterval: 50, epochBlocks: 16 } };
+    const swarm = createByzantineSwarm(byzantine, { name, misbehave }, options);
     await swarm.startAll();
     for (let i = 0; i < 3; i++) await submitUntilAccepted(swarm, i, `m${i}`);
     await swarm.until(() => offenders(swarm).length > 0, 5_000);
@@ -102,7 +85,7 @@ function createDetectors() {
     return { ...ballot, signer: seatIndex(byzantine), signature: signersOf(byzantine).signBallot(config, ballot) };
   };
   const found: string[] = [];
-  const passedOn: Statement[] = [];
+  const relayed: Statement[] = [];
   const ends: (() => void)[] = [];
   const state = startEpoch(config, seatIndex(0), ledgerFromGenesis(chain, createMemoryKeys()).executed);
   const createDetector = (name: string, onRelay: (statement: Statement) => void) =>
@@ -127,10 +110,10 @@ function createDetectors() {
     });
   const other = createDetector("other", () => {});
   const one = createDetector("one", (statement) => {
-    passedOn.push(statement);
+    relayed.push(statement);
     other.receiveRelayed("one", statement);
   });
-  return { config, one, other, signedVote, found, passedOn, ends };
+  return { config, one, other, signedVote, found, relayed, ends };
 }
 
 test("certificates that contradict each other end the process only after members compared who signed both", () => {
@@ -146,7 +129,7 @@ test("certificates that contradict each other end the process only after members
 });
 
 test.each(["before", "after"])(
-  "who nullifies a view and sends others a finalize vote is detected, also if the nullify vote comes %s a quorum's votes",
+  "a member that nullifies a view and sends others a finalize vote is detected, also if the nullify vote comes %s a quorum's votes",
   (order) => {
     const { one, other, signedVote, found } = createDetectors();
     other.receiveDirect("byzantine", signedVote("aa", "finalize"));
@@ -182,7 +165,7 @@ function signedWith(nonce: bigint, seed: Uint8Array, message: Uint8Array): Uint8
 }
 
 test("a vote that its member signs repeatedly is relayed once", () => {
-  const { config, one, signedVote, found, passedOn } = createDetectors();
+  const { config, one, signedVote, found, relayed } = createDetectors();
   one.certified({ ...signedVote("aa"), signers: [] });
   const message = ballotBytes(config.chainId, signedVote("bb"));
   for (const nonce of [1n, 2n, 3n])
@@ -190,6 +173,6 @@ test("a vote that its member signs repeatedly is relayed once", () => {
       ...signedVote("bb"),
       signature: signedWith(nonce, seeded(`peer ${byzantine}`), message),
     });
-  expect(passedOn).toHaveLength(1);
+  expect(relayed).toHaveLength(1);
   expect(found).toEqual(["one: byzantine forges", "one: byzantine forges"]);
 });

@@ -78,15 +78,8 @@ const exitDelayMs = 1_000;
  */
 const nullifyRelayLimit = { max: 4, views: 64 };
 
-export function createEquivocationDetector({
-  clock,
-  network,
-  keys,
-  state,
-  isAccused,
-  charge,
-  penalize,
-}: EquivocationDetectorOptions): EquivocationDetector {
+export function createEquivocationDetector(options: EquivocationDetectorOptions): EquivocationDetector {
+  const { clock, network, keys, state, isAccused, charge, penalize } = options;
   const records = new Map<string, ViewRecord>();
   const relayedNullifies = new Map<string, number>();
 

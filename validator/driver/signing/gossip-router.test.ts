@@ -1,4 +1,5 @@
 /** What gossip costs a member before any of it reaches the core. */
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { createCooperativeScheduler } from "../../../lib/async/cooperative-scheduler.ts";
 import { sealBlock } from "../../../protocol/codec/block.ts";
@@ -18,16 +19,15 @@ const time = { monotonic: 0, wall: 0 };
 const clock = { now: () => time, after: () => () => {}, yield: () => Promise.resolve() };
 const turn = view(1);
 const limits = { clock, messagesPerPeer: 4, bytesPerPeer: 1 << 20 };
-const nextIteration = () => new Promise((resolve) => setImmediate(resolve));
 
 /**
- * A member in a view that has timed out. `taken`: the core's inputs; `checked`: transactions looked at in proposals.
+ * A member in a view that has timed out. `inputs`: the core's inputs; `checked`: transactions looked at in proposals.
  */
 function createReceiver(runCooperatively = createCooperativeScheduler(clock)) {
   const executed = { height: height(0), root: zeroDigest, coverage: { degraded: [], modeSeq: 0 }, sequence: 0 };
   let state = startEpoch(config, seatIndex(0), executed);
   state = { ...state, rounds: new Map([[turn, { ...roundOf(state, turn), giveUp: "timeout" }]]) };
-  const taken: string[] = [];
+  const inputs: string[] = [];
   const checked: number[] = [];
   const handle = createGossipRouter({
     clock,
@@ -37,15 +37,15 @@ function createReceiver(runCooperatively = createCooperativeScheduler(clock)) {
     ledger: () => ({ isAdmissibleInBlock: (_: unknown, at: number) => checked.push(at) === 0 }),
     state: () => state,
     feed(input: Input) {
-      taken.push(input.kind);
+      inputs.push(input.kind);
       state = step(state, input, time).state;
     },
     runCooperatively,
-    governance: () => taken.push("governance"),
+    governance: () => inputs.push("governance"),
     auditLogger: { logReceived: () => undefined },
     equivocationDetector: { receiveDirect() {}, receiveRelayed() {} },
   } as unknown as GossipRouterOptions);
-  return { ...createInboundQueue({ ...limits, handle }), taken, checked };
+  return { ...createInboundQueue({ ...limits, handle }), inputs, checked };
 }
 
 /** A proposal that no honest leader makes. `number` distinguishes several of one view. */
@@ -64,26 +64,26 @@ function proposal(proposer: SeatIndex, at: number, number: number): Uint8Array {
 test("of a leader's proposals only those of its turn are checked, and only until one is refused", async () => {
   const byzantine = electLeader(config, turn);
   const other = seatIndex((byzantine + 1) % 4);
-  const { push, checked, taken } = createReceiver();
+  const { push, checked, inputs } = createReceiver();
   for (const number of [1, 2, 3]) {
     push(`${other}`, proposal(other, turn, number));
     push(`${byzantine}`, proposal(byzantine, 1_000_000, number));
     push(`${byzantine}`, proposal(byzantine, turn, number + 3));
-    await nextIteration();
+    await setImmediate();
   }
-  expect([checked, taken]).toEqual([[4], ["invalid-proposal"]]);
+  expect([checked, inputs]).toEqual([[4], ["invalid-proposal"]]);
 });
 
 test("messages that cost their sender nothing wait for its time share, and do not delay votes", async () => {
-  const { push, taken } = createReceiver(() => new Promise(() => {}));
+  const { push, inputs } = createReceiver(() => new Promise(() => {}));
   const ballot = { epoch: config.epoch, view: turn, block: zeroDigest } as const;
   const send = (from: string, message: Gossip) => push(from, encodeGossip(message));
   const certificate = { ...ballot, kind: "nullify", signers: [0, 1, 2].map(seatIndex), signature: new Uint8Array(96) };
   send("1", { kind: "governance", transaction: Uint8Array.of(1) });
   send("learner", { kind: "certificate", certificate } as Gossip);
   send("2", { kind: "vote", vote: set.vote(2, { ...ballot, kind: "nullify" }) });
-  await nextIteration();
-  expect(taken).toEqual(["vote"]);
+  await setImmediate();
+  expect(inputs).toEqual(["vote"]);
 });
 
 test("messages of the next epoch wait for it, however many another peer sends", async () => {
@@ -93,6 +93,6 @@ test("messages of the next epoch wait for it, however many another peer sends", 
   inbound.postpone("honest", Uint8Array.of(1));
   expect(handled).toEqual([]);
   inbound.epochChanged();
-  await nextIteration();
+  await setImmediate();
   expect(handled.toSorted()).toEqual(["byzantine", "byzantine", "byzantine", "byzantine", "honest"]);
 });

@@ -5,9 +5,9 @@ import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { buildInstitutionTransaction, buildSeatTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import { epochEnding } from "../../simulator/strategies/epoch-ending.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
-import { buildKeyRotation, evidenceAgainst } from "../testing/governance-transactions.ts";
+import { seatRotation, buildKeyRotation, evidenceAgainst } from "../testing/governance-transactions.ts";
 import { seeded } from "../testing/messages.ts";
-import { startSwarm, createSwarm, type Swarm } from "../testing/swarm.ts";
+import { startSwarm, type Swarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, submitUntilAccepted, submitUntilSettled } from "../testing/swarm-helpers.ts";
 
 const parameters = { idleInterval: 50 };
@@ -47,17 +47,8 @@ test("a pending transaction of a replaced governance set is void, and blocks no 
 
 test("pending evidence against a seat's replaced keys is void, and blocks no leader", async () => {
   const swarm = await startSwarm({ seed: 42, parameters, learners: 1 });
-  const [old, next] = [swarm.signersOf(3), swarm.signersOf(4)];
   const evidence = evidenceAgainst(swarm, 3);
-  const rotate = swarm.governance(0, {
-    kind: "rotate-seat",
-    epoch: 0,
-    seat: "seat-3",
-    currentKey: bytesToHex(old.bls.publicKey),
-    blsKey: bytesToHex(next.bls.publicKey),
-    peerKey: bytesToHex(next.peer.publicKey),
-    proofOfPossession: bytesToHex(next.bls.provePossession(next.peer.publicKey)),
-  });
+  const rotate = swarm.governance(0, seatRotation(swarm, 3, swarm.signersOf(4)));
   expect((await submit(swarm, rotate)).kind).toBe("accepted");
   const { events, port } = swarm.nodes[0]!;
   // The block that ends the epoch is already proposed, so it cannot carry the evidence any more.
@@ -88,8 +79,7 @@ test("a leader who repeats a transaction that ended an epoch ends no other", asy
 });
 
 test("what a seat's owner signed for a later epoch waits for that one, and ends it once", async () => {
-  const swarm = createSwarm({ seed: 44, parameters, owners: () => ({ owner: ownerKey }) });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 44, parameters, owners: () => ({ owner: ownerKey }) });
   const action = { kind: "delegate-seat", epoch: 1, seat: "seat-2", delegate: "ab".repeat(32) } as const;
   const signer = { key: 0, sign: (bytes: Uint8Array) => owner.sign(bytes) };
   const delegate = buildSeatTransaction(swarm.genesisConfig.chainId, action, signer);
@@ -156,15 +146,15 @@ test("evidence convicts its member even if all validators restart before a block
 test("requests that a Byzantine member sends to one member only are relayed, so that it times out on no leader", async () => {
   const swarm = await startSwarm({ seed: 48 });
   await swarm.world.runFor(1_000);
-  const [lonely, byzantine] = [swarm.nodes[0]!, swarm.nodes[3]!];
+  const [recipient, byzantine] = [swarm.nodes[0]!, swarm.nodes[3]!];
   const { sign } = ed25519Signer(seeded("institution 0"));
   for (let i = 0; i < 10; i++) {
-    const signedAt = Math.floor(lonely.clock.now().wall);
+    const signedAt = Math.floor(recipient.clock.now().wall);
     const action = { kind: "delegate-institution", bic: "QSWADEFFXXX", signedAt } as const;
     const transaction = buildInstitutionTransaction(swarm.genesisConfig.chainId, action, sign).bytes;
-    byzantine.port.send(lonely.name, encodeGossip({ kind: "governance", transaction }));
+    byzantine.port.send(recipient.name, encodeGossip({ kind: "governance", transaction }));
     await swarm.world.runFor(500);
   }
   expect(swarm.status(1).executedHeight).toBeGreaterThan(9);
-  expect(lonely.events.filter((event) => event.kind === "vote-cast" && event.vote === "nullify")).toEqual([]);
+  expect(recipient.events.filter((event) => event.kind === "vote-cast" && event.vote === "nullify")).toEqual([]);
 });

@@ -30,12 +30,8 @@ interface Queue {
 /** Longest stretch of work before yielding to the event loop. */
 const sliceMs = 8;
 
-export function createInboundQueue({
-  clock,
-  messagesPerPeer,
-  bytesPerPeer,
-  handle,
-}: InboundQueueOptions): InboundQueue {
+export function createInboundQueue(options: InboundQueueOptions): InboundQueue {
+  const { clock, messagesPerPeer, bytesPerPeer, handle } = options;
   /** Queues that are being served, and messages of the next epoch. */
   const queues = new Map<PeerName, Queue>();
   const early = new Map<PeerName, Queue>();

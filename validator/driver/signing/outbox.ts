@@ -83,8 +83,8 @@ export function createOutbox(options: OutboxOptions): Outbox {
 
   function castRegion(ballot: RegionBallot): void {
     const { self } = membership();
-    const vote =
-      self === undefined || state().quarantined ? undefined : signingGuard.regionVote(keys().config, self, ballot);
+    if (self === undefined || state().quarantined) return;
+    const vote = signingGuard.regionVote(keys().config, self, ballot);
     if (!vote) return;
     send({ kind: "region-vote", vote });
     feed({ kind: "region-vote", from: vote.signer, vote });

@@ -15,20 +15,18 @@ const votesOf = (swarm: Swarm) => swarm.nodes[subject]?.events.filter(({ kind })
 async function takeStaleCopy(swarm: Swarm): Promise<SimDisk> {
   await swarm.startAll();
   await swarm.until(() => height(swarm, subject) >= 3, 10_000);
-  const copy = swarm.nodes[subject]?.disk.copy();
-  if (!copy) throw new Error("no such node");
+  const copy = swarm.nodes[subject]!.disk.copy();
   await swarm.until(() => height(swarm, subject) >= 8, 10_000);
   return copy;
 }
 
 function restoreCopy(swarm: Swarm, copy: SimDisk): void {
-  const node = swarm.nodes[subject];
-  if (node) node.disk = copy;
+  swarm.nodes[subject]!.disk = copy;
   copy.crash(() => 0);
 }
 
 describe("a volume that was restored from an old copy", () => {
-  async function isRetired(swarm: Swarm, votes: number): Promise<void> {
+  async function expectRetired(swarm: Swarm, votes: number): Promise<void> {
     await swarm.until(() => swarm.nodes[subject]?.retired !== "", 10_000);
     expect(swarm.nodes[subject]?.retired).toMatch(/it was put back from an old copy/);
     expect(votesOf(swarm)).toBe(votes);
@@ -42,7 +40,7 @@ describe("a volume that was restored from an old copy", () => {
     restoreCopy(swarm, copy);
     const votes = votesOf(swarm);
     await swarm.start(subject);
-    await isRetired(swarm, votes);
+    await expectRetired(swarm, votes);
     const before = height(swarm, 0);
     await swarm.until(() => height(swarm, 0) > before + 2, 10_000);
   });
@@ -54,7 +52,7 @@ describe("a volume that was restored from an old copy", () => {
     restoreCopy(swarm, copy);
     const votes = votesOf(swarm);
     await swarm.startAll();
-    await isRetired(swarm, votes);
+    await expectRetired(swarm, votes);
   });
 });
 

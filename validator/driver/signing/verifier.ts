@@ -19,13 +19,8 @@ export interface VerifierOptions extends Pick<DriverContext, "clock" | "observe"
   readonly penalize: (seat: SeatIndex, reason: string) => void;
 }
 
-export function createVerifier({
-  clock,
-  observe,
-  keys,
-  feed,
-  penalize,
-}: VerifierOptions): (effect: VerifyEffect) => void {
+export function createVerifier(options: VerifierOptions): (effect: VerifyEffect) => void {
+  const { clock, observe, keys, feed, penalize } = options;
   const penalizeSigners = (bad: readonly SeatIndex[]) => {
     for (const seat of bad) penalize(seat, "a vote with a bad signature");
   };

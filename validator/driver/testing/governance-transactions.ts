@@ -4,8 +4,9 @@ import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import type { Digest, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
 import { digest, epoch, seatIndex, view } from "../../../protocol/consensus/types.ts";
 import type { BlsSigner } from "../../../protocol/crypto/bls.ts";
+import type { Signers } from "../../../protocol/crypto/certificates.ts";
 import { buildEvidence } from "../../../protocol/ledger/evidence.ts";
-import { buildInstitutionTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { type ActionDocument, buildInstitutionTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import { seeded } from "./messages.ts";
 import type { Swarm } from "./swarm.ts";
 
@@ -32,4 +33,17 @@ export function equivocationOf(bls: BlsSigner, chainId: Digest, at = 0): Governa
   const evidence = buildEvidence(chainId, { blsKey: bytesToHex(bls.publicKey) }, vote("aa"), vote("bb"));
   if (!evidence) throw new Error("the votes do not contradict each other");
   return evidence;
+}
+
+/** Returns the action that replaces a seat's genesis keys in this epoch. */
+export function seatRotation(swarm: Swarm, seat: number, next: Pick<Signers, "bls" | "peer">, at = 0): ActionDocument {
+  return {
+    kind: "rotate-seat",
+    epoch: at,
+    seat: `seat-${seat}`,
+    currentKey: swarm.genesisConfig.members[seat]?.blsKey ?? "",
+    blsKey: bytesToHex(next.bls.publicKey),
+    peerKey: bytesToHex(next.peer.publicKey),
+    proofOfPossession: bytesToHex(next.bls.provePossession(next.peer.publicKey)),
+  };
 }

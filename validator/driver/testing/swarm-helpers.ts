@@ -27,6 +27,17 @@ export const tamperWithReplies =
       port.onRequest(async (from, protocol, bytes) => answer(index, protocol, await handler(from, protocol, bytes))),
   });
 
+/** Creates nodes that refuse some requests. */
+export const refuseRequests =
+  (refuses: (index: number, protocol: StreamProtocol) => boolean) =>
+  (index: number, port: Network): Network => ({
+    ...port,
+    onRequest: (handler) =>
+      port.onRequest((from, protocol, bytes) =>
+        refuses(index, protocol) ? Promise.reject(new Error("busy")) : handler(from, protocol, bytes),
+      ),
+  });
+
 /** Runs virtual time until the promise settles, and returns its result. Throws after the limit. */
 export async function awaitResult<Answer>(swarm: Swarm, pending: Promise<Answer>, limitMs = 20_000): Promise<Answer> {
   let isAnswered = false;

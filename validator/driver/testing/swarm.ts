@@ -291,7 +291,6 @@ export function createSwarm(options: SwarmOptions): Swarm {
 
   const messages = createMessages({ chainId: chain.chainId, institutions, delegate, wall: () => trueTime(world) });
   const swarm: Swarm = {
-    uetr: messages.uetr,
     openings: institutions.map(() => BigInt(openingBalance)),
     signersOf,
     chain,
@@ -306,9 +305,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     },
     crash,
     kill,
-    privateOf: messages.privateOf,
-    message: messages.message,
-    bundle: messages.bundle,
+    ...messages,
     submit(index, message, privatePayload) {
       const outcome: { result: SubmitResult | undefined } = { result: undefined };
       void driver(index)

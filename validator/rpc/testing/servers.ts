@@ -255,8 +255,7 @@ export function scriptedServices(): Script {
           ? { kind: "found", content: Uint8Array.of(9), signed: Uint8Array.of(8), institution: 0, creditors: [1] }
           : { kind: "none", reason: "no private payload of this message for this caller" },
       directory: () => directory,
-      accounts: (institution) => ({
-        height: 5,
+      accounts: (institution) => ({ height: 5,
         time: 1_000,
         accounts: institution === 0 ? [account] : [],
       }),
@@ -333,6 +332,12 @@ export function configFrom(overrides: object = {}): ValidatorConfig {
   return result.config;
 }
 
+export function captureLog(level: string) {
+  const lines: Record<string, unknown>[] = [];
+  const log = createLog({ level, seat: "one", destination: { write: (line) => void lines.push(JSON.parse(line)) } });
+  return { log, lines };
+}
+
 export interface TestServer {
   readonly rpc: RpcServer;
   readonly metrics: Metrics;
@@ -351,12 +356,7 @@ export async function startTestServer(
   } = {},
 ): Promise<TestServer> {
   const metrics = createMetrics("one");
-  const lines: Record<string, unknown>[] = [];
-  const log = createLog({
-    level: "debug",
-    seat: "one",
-    destination: { write: (line) => void lines.push(JSON.parse(line)) },
-  });
+  const { log, lines } = captureLog("debug");
   const rpc = await startRpc({
     config: options.config ?? configFrom().rpc,
     tls: options.tls,
@@ -372,15 +372,7 @@ export async function startTestServer(
 
 /** Returns clients of both services over one connection. */
 export function createClients(url: string, nodeOptions: object = {}, protocol: "connect" | "grpc" = "connect") {
-  const transport =
-    protocol === "grpc"
-      ? createGrpcTransport({ baseUrl: url, nodeOptions, acceptCompression: [] })
-      : createConnectTransport({
-          baseUrl: url,
-          httpVersion: "2",
-          useBinaryFormat: true,
-          nodeOptions,
-          acceptCompression: [],
-        });
+  const options = { baseUrl: url, nodeOptions, acceptCompression: [] };
+  const transport = protocol === "grpc" ? createGrpcTransport(options) : createConnectTransport({ ...options, httpVersion: "2", useBinaryFormat: true });
   return { settlement: createClient(SettlementService, transport), admin: createClient(AdminService, transport) };
 }

@@ -14,17 +14,9 @@ const settled = (node: number, receipts: string): Event => ({
 });
 
 test("members that commit, execute and settle the same agree, also when one says it twice", () => {
-  expect(
-    details([
-      final(0, 1),
-      final(1, 1),
-      final(1, 1),
-      executed(0, "a"),
-      executed(1, "a"),
-      settled(0, "receipts"),
-      settled(2, "receipts"),
-    ]),
-  ).toEqual([]);
+  const commits = [final(0, 1), final(1, 1), final(1, 1)];
+  const results = [executed(0, "a"), executed(1, "a"), settled(0, "receipts"), settled(2, "receipts")];
+  expect(details([...commits, ...results])).toEqual([]);
 });
 
 test("two final blocks at a height are refused, on two members and on one", () => {

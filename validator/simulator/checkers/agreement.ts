@@ -4,17 +4,14 @@ import { type Fact, type History, shortHash, type Violation } from "../history.t
 /** No two correct members commit, execute or settle differently at a height, and none finds its own state wrong. */
 export function checkAgreement({ facts }: History): readonly Violation[] {
   const violations: Violation[] = [];
+  const report = (at: number, detail: string) => violations.push({ rule: "agreement", detail, at });
   const known = new Map<string, { readonly value: string; readonly node: number }>();
 
   function agree({ at, node }: Fact & { readonly node: number }, what: string, height: number, value: string): void {
     const first = known.get(`${what} ${height}`);
     if (!first) known.set(`${what} ${height}`, { value, node });
     else if (first.value !== value)
-      violations.push({
-        rule: "agreement",
-        detail: `${what} ${height} is ${shortHash(first.value)} on ${first.node} and ${shortHash(value)} on ${node}`,
-        at,
-      });
+      report(at, `${what} ${height} is ${shortHash(first.value)} on ${first.node} and ${shortHash(value)} on ${node}`);
   }
 
   for (const fact of facts) {
@@ -22,11 +19,7 @@ export function checkAgreement({ facts }: History): readonly Violation[] {
     else if (fact.kind === "executed") agree(fact, "state root", fact.height, fact.root);
     else if (fact.kind === "settled") agree(fact, "receipts of block", fact.height, fact.receipts);
     else if (fact.kind === "quarantined")
-      violations.push({
-        rule: "agreement",
-        detail: `${fact.node} quarantined itself: a quorum certified another root at ${fact.height}`,
-        at: fact.at,
-      });
+      report(fact.at, `${fact.node} quarantined itself: a quorum certified another root at ${fact.height}`);
   }
   return violations;
 }

@@ -4,13 +4,8 @@ import { checkCheckpoints } from "./checkpoints.ts";
 import { history, named } from "./testing/histories.ts";
 
 test("a checkpoint is fetched when blocks are gone, not on a Byzantine member's claim", () => {
-  const executed = (at: number, height: number): Fact => ({
-    kind: "executed",
-    node: 2,
-    height,
-    root: named("root"),
-    at,
-  });
+  const root = named("root");
+  const executed = (at: number, height: number): Fact => ({ kind: "executed", node: 2, height, root, at });
   const jumps = (kept: number) => {
     // Block 5 came while the checkpoint was on its way.
     const facts: Fact[] = [executed(0, 4), executed(1_990, 5), { kind: "jumped", node: 2, from: 5, kept, at: 2_000 }];

@@ -32,17 +32,17 @@ test("a final block that never settles is found once the time is over, and one w
 
 test("a final block may wait longer while hardly any block becomes final", () => {
   const next: Event = { kind: "final", node: 1, height: 2, block: first.hash };
-  const most = { ms: 2, blocks: 0, blockMs: 1 };
-  expect(foundBeyond(most, healed, final(), later, later, settled)).toBe(0);
-  expect(foundBeyond(most, healed, final(), next, later, settled)).toBe(1);
+  const bound = { ms: 2, blocks: 0, blockMs: 1 };
+  expect(foundBeyond(bound, healed, final(), later, later, settled)).toBe(0);
+  expect(foundBeyond(bound, healed, final(), next, later, settled)).toBe(1);
 });
 
 test("fast blocks count in part, as they do before a region is suspected, and slow ones once", () => {
   const next = (height: number): Event => ({ kind: "final", node: 1, height, block: first.hash });
-  const most = { ms: 2, blocks: 1, blockMs: 2 };
-  expect(foundBeyond(most, healed, final(), next(2), next(3), settled)).toBe(0);
-  expect(foundBeyond(most, healed, final(), next(2), next(3), next(4), settled)).toBe(1);
-  expect(foundBeyond(most, healed, final(), later, later, later, next(2), settled)).toBe(0);
+  const bound = { ms: 2, blocks: 1, blockMs: 2 };
+  expect(foundBeyond(bound, healed, final(), next(2), next(3), settled)).toBe(0);
+  expect(foundBeyond(bound, healed, final(), next(2), next(3), next(4), settled)).toBe(1);
+  expect(foundBeyond(bound, healed, final(), later, later, later, next(2), settled)).toBe(0);
 });
 
 test("a member of the zone without a private payload is found", () => {

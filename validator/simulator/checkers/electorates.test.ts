@@ -3,21 +3,13 @@ import { electorateOf } from "../electorate.ts";
 import { checkElectorates } from "./electorates.ts";
 import { type Event, history } from "./testing/histories.ts";
 
-const enters = (node: number, epoch: number, ...powers: readonly number[]): Event => ({
-  kind: "epoch",
-  node,
-  epoch,
-  powers,
-});
+const enters = (node: number, epoch: number, ...powers: number[]): Event => ({ kind: "epoch", node, epoch, powers });
+const electorates = new Map([
+  [0, electorateOf([1, 1, 1, 1])],
+  [1, electorateOf([1, 1, 1, 0])],
+]);
 const details = (events: readonly Event[]) =>
-  checkElectorates(
-    history(events, {
-      electorates: new Map([
-        [0, electorateOf([1, 1, 1, 1])],
-        [1, electorateOf([1, 1, 1, 0])],
-      ]),
-    }),
-  ).map(({ detail }) => detail);
+  checkElectorates(history(events, { electorates })).map(({ detail }) => detail);
 
 test("a proven offender's power may go; two sets in one epoch may not be", () => {
   expect(details([enters(0, 1, 1, 1, 1, 0), enters(1, 1, 1, 1, 1, 0)])).toEqual([]);

@@ -5,31 +5,18 @@ import { type History, shortHash, type Violation } from "../history.ts";
 export function checkLiveness({ facts, correct }: History, boundMs: number): readonly Violation[] {
   const healed = facts.find((fact) => fact.kind === "healed");
   if (!healed) return [{ rule: "liveness", detail: "the world never healed", at: facts.at(-1)?.at ?? 0 }];
-  const height = facts.find(
+  const settled = facts.find(
     (fact) => fact.kind === "settled" && fact.messages.some(({ hash }) => hash === healed.message),
   );
-  const late = healed.at + boundMs;
-  if (height?.kind !== "settled" || height.at > late)
-    return [
-      {
-        rule: "liveness",
-        detail: `message ${shortHash(healed.message)} did not settle in ${boundMs} ms after healing`,
-        at: late,
-      },
-    ];
+  const deadline = healed.at + boundMs;
+  const violation = (detail: string) => ({ rule: "liveness", detail, at: deadline });
+  if (settled?.kind !== "settled" || settled.at > deadline)
+    return [violation(`message ${shortHash(healed.message)} did not settle in ${boundMs} ms after healing`)];
   return correct.flatMap((node) => {
     // A member that took a checkpoint only reports blocks after the message's.
-    const there = facts.some(
-      (fact) => fact.kind === "caught-up" && fact.node === node && fact.height >= height.height && fact.at <= late,
+    const hasCaughtUp = facts.some(
+      (fact) => fact.kind === "caught-up" && fact.node === node && fact.height >= settled.height && fact.at <= deadline,
     );
-    return there
-      ? []
-      : [
-          {
-            rule: "liveness",
-            detail: `${node} is not at block ${height.height} ${boundMs} ms after healing`,
-            at: late,
-          },
-        ];
+    return hasCaughtUp ? [] : [violation(`${node} is not at block ${settled.height} ${boundMs} ms after healing`)];
   });
 }

@@ -12,31 +12,21 @@ export function checkPayments({ facts, submitted }: History): readonly Violation
   const used = new Map<string, string>();
   for (const fact of facts) {
     if (fact.kind !== "settled") continue;
+    const report = (detail: string) => violations.push({ rule: "settles once", detail, at: fact.at });
     for (const { hash, codes } of fact.messages) {
       const known = heights.get(hash);
       heights.set(hash, fact.height);
       if (known !== undefined && known !== fact.height)
-        violations.push({
-          rule: "settles once",
-          detail: `message ${shortHash(hash)} settled in blocks ${known} and ${fact.height}`,
-          at: fact.at,
-        });
+        report(`message ${shortHash(hash)} settled in blocks ${known} and ${fact.height}`);
       const sent = submitted.get(hash);
-      if (sent?.payments.length !== codes.length)
-        violations.push({
-          rule: "settles once",
-          detail: `message ${shortHash(hash)} settled with ${codes.length} payments, submitted with ${sent?.payments.length ?? 0}`,
-          at: fact.at,
-        });
+      const count = sent?.payments.length;
+      if (count !== codes.length)
+        report(`message ${shortHash(hash)} settled with ${codes.length} payments, submitted with ${count ?? 0}`);
       if (!sent || !codes.includes(0)) continue;
       const first = used.get(sent.id) ?? hash;
       used.set(sent.id, first);
       if (first !== hash)
-        violations.push({
-          rule: "settles once",
-          detail: `messages ${shortHash(first)} and ${shortHash(hash)} settled under one id`,
-          at: fact.at,
-        });
+        report(`messages ${shortHash(first)} and ${shortHash(hash)} settled under one id`);
     }
   }
   for (const fact of facts) {

@@ -20,9 +20,9 @@ const rulesBroken = (events: readonly Event[], more = {}) =>
 const started: Event = { kind: "started", node: 1 };
 const proposes = (hash: typeof first.hash): Event => ({ kind: "sent-proposal", node: 1, block: hash });
 
-test("a member that keeps to the rules passes, also when it says everything again after a restart", () => {
-  const words = goodMember(1).filter(({ kind }) => kind === "sent-vote");
-  expect(rulesBroken([...goodMember(1), started, ...words])).toEqual([]);
+test("a member that keeps to the rules passes, also when it resends its votes after a restart", () => {
+  const votes = goodMember(1).filter(({ kind }) => kind === "sent-vote");
+  expect(rulesBroken([...goodMember(1), started, ...votes])).toEqual([]);
 });
 
 test("rule 0: two proposals in a view are refused, across a restart too; the same bytes again are not", () => {

@@ -40,11 +40,7 @@ export const batchMutants: readonly Mutant[] = [
         replace: "void guard.persist([...entries,",
       },
       // The member that received it looks again before it answers.
-      {
-        file: "validator/driver/mempool/batch-receiver.ts",
-        search: "!batches.isHeld(digest)",
-        replace: "false",
-      },
+      { file: "validator/driver/mempool/batch-receiver.ts", search: "!batches.isHeld(digest)", replace: "false" },
     ],
     scenario: "all-killed",
     seeds: 5,

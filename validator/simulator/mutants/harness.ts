@@ -111,26 +111,35 @@ export function createHarness(options: HarnessOptions): Harness {
       return first;
     },
     async settled(ids, limitMs, property) {
-      const late = swarm.world.now() + limitMs;
-      for (const member of correct)
-        for (const id of ids) {
-          let state = "";
-          while (state !== "settled") {
-            state = "";
-            void swarm
-              .driver(member)
-              .services.payment(0, swarm.uetr(id, 0))
-              .then(({ kind }) => {
-                state = kind;
-              });
-            await harness.until(() => state !== "", 10_000, property, `member ${member} answers`);
-            if (state === "settled") break;
-            if (swarm.world.now() > late)
-              throw new Violation(property, `message ${id} is ${state} on member ${member}`);
-            await harness.runFor(50);
-          }
-        }
+      const deadline = swarm.world.now() + limitMs;
+      for (const member of correct) for (const id of ids) await awaitSettled(harness, member, id, deadline, property);
     },
   };
   return harness;
+}
+
+/** Polls the member until the message's first payment has settled. `deadline`: virtual time, ms. */
+async function awaitSettled(harness: Harness, member: number, id: string, deadline: number, property: Property) {
+  const { swarm } = harness;
+  for (;;) {
+    let state = "";
+    const { services } = swarm.driver(member);
+    void services.payment(0, swarm.uetr(id, 0)).then(({ kind }) => {
+      state = kind;
+    });
+    await harness.until(() => state !== "", 10_000, property, `member ${member} answers`);
+    if (state === "settled") return;
+    if (swarm.world.now() > deadline) throw new Violation(property, `message ${id} is ${state} on member ${member}`);
+    await harness.runFor(50);
+  }
+}
+
+/** Submits messages at the correct members in turn, with a gap after each, and returns their ids. */
+export async function payInTurn(harness: Harness, count: number, gapMs: () => number): Promise<readonly string[]> {
+  const ids = Array.from({ length: count }, (_, i) => `m${i}`);
+  for (const [i, id] of ids.entries()) {
+    harness.pay(id, harness.correct[i % harness.correct.length]);
+    await harness.runFor(gapMs());
+  }
+  return ids;
 }

@@ -7,11 +7,7 @@ import type { Mutant } from "./types.ts";
 /** Changes with which the core forgets a rule of what it may sign. */
 const coreMutations = {
   "rule 0: a leader that comes back has forgotten what it proposed": [
-    {
-      file: "protocol/consensus/recover.ts",
-      search: "{ ...own, proposed: true }",
-      replace: "own",
-    },
+    { file: "protocol/consensus/recover.ts", search: "{ ...own, proposed: true }", replace: "own" },
     {
       file: "protocol/consensus/recover.ts",
       search: "update(header.view, () => ({ proposal }));",
@@ -242,11 +238,7 @@ export const mutants: readonly Mutant[] = [
         search: "const ready = lagging\n    ? Number",
         replace: "const ready = parent.closing\n    ? Number",
       },
-      {
-        file: "protocol/consensus/propose.ts",
-        search: "const isSteady = lagging ||",
-        replace: "const isSteady =",
-      },
+      { file: "protocol/consensus/propose.ts", search: "const isSteady = lagging ||", replace: "const isSteady =" },
     ],
     scenario: "stalled-execution",
     seeds: 5,

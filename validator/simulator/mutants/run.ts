@@ -21,7 +21,7 @@ interface Job {
   readonly scenario: string;
   readonly seeds: number;
   /** Undefined for a control run. */
-  readonly mutant: Mutant | undefined;
+  readonly mutant?: Mutant;
 }
 
 interface Row {
@@ -62,12 +62,7 @@ const jobOf = (mutant: Mutant): Job => ({ ...mutant, mutant });
 function controls(): readonly Job[] {
   const seeds = new Map<string, number>();
   for (const mutant of mutants) seeds.set(mutant.scenario, Math.max(mutant.seeds, seeds.get(mutant.scenario) ?? 0));
-  return [...seeds].map(([scenario, count]) => ({
-    name: `control ${scenario}`,
-    scenario,
-    seeds: count,
-    mutant: undefined,
-  }));
+  return [...seeds].map(([scenario, count]) => ({ name: `control ${scenario}`, scenario, seeds: count }));
 }
 
 /** What a scenario imports, and where mutants are. */

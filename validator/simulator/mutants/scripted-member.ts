@@ -1,14 +1,9 @@
 /** A faulty member: it has a seat's keys, and the scenario decides what it sends. */
-import { utf8ToBytes } from "@noble/hashes/utils.js";
-import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { sealBlock } from "../../../protocol/codec/block.ts";
 import { decodeGossip, encodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
 import { electLeader } from "../../../protocol/consensus/leader-election.ts";
 import type { Ballot, Block, Header, Proposal, SeatIndex, Vote } from "../../../protocol/consensus/types.ts";
 import { height, seatIndex, view as toView } from "../../../protocol/consensus/types.ts";
-import { blsSigner } from "../../../protocol/crypto/bls.ts";
-import { memberSigners } from "../../../protocol/crypto/certificates.ts";
-import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { signProposal } from "../../../protocol/crypto/proposals.ts";
 import type { Harness } from "./harness.ts";
 
@@ -33,8 +28,7 @@ export function createScriptedMember(
   const seat = seatIndex(at);
   const node = swarm.nodes[at];
   if (!node) throw new Error(`no seat ${at}`);
-  const secret = (name: string) => sha256(utf8ToBytes(`${name} ${at}`));
-  const signers = memberSigners(blsSigner(secret("bls")), ed25519Signer(secret("peer")));
+  const signers = swarm.signersOf(at);
   const port = swarm.network.join(node.name);
   port.setPeers(swarm.nodes.filter((other) => other !== node).map(({ name }) => ({ peer: name, addresses: [] })));
   port.onBroadcast((_from, bytes) => {

@@ -164,17 +164,15 @@ export function createSimNetwork(world: SimWorld, defaults: LinkQuality = goodLi
         send(to, bytes) {
           if (node.alive && node.peers.has(to)) deliver(node, to, bytes);
         },
-        request: (peer, ...question) =>
-          request(
-            node,
-            processesOf(peer).filter((other) => reachable(node, other)),
-            ...question,
-          ),
-        requestAt(address, ...question) {
+        request(peer, ...args) {
+          const targets = processesOf(peer).filter((other) => reachable(node, other));
+          return request(node, targets, ...args);
+        },
+        requestAt(address, ...args) {
           const there = nodes.get(processAt(address) ?? "");
           // Only the peer has to know this process.
           const answers = there !== undefined && reachable({ ...node, peers: new Set([there.name]) }, there);
-          return request(node, answers ? [there] : [], ...question);
+          return request(node, answers ? [there] : [], ...args);
         },
         onBroadcast: (handler) => {
           node.onBroadcast = handler;

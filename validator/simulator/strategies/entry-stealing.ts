@@ -12,12 +12,12 @@ import type { ByzantineMember, Misbehaviour, Strategy } from "./strategy.ts";
  */
 export const entryStealing: Strategy = { name: "entry-stealing", misbehave };
 
-function misbehave(puppet: ByzantineMember): Misbehaviour {
+function misbehave(member: ByzantineMember): Misbehaviour {
   const made = new Map<Digest, Uint8Array>();
 
   function forged({ header, records }: PaymentMessage): PaymentMessage | undefined {
-    const { publicKey, sign } = puppet.signers.peer;
-    const isOwn = puppet.random() < 0.5;
+    const { publicKey, sign } = member.signers.peer;
+    const isOwn = member.random() < 0.5;
     const fields = {
       chainId: digest(toHex(header.chainId)),
       zone: header.zone,
@@ -41,8 +41,8 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
     const stolen = buildBatch(0, bundles);
     made.set(stolen.digest, stolen.bytes);
     const { digest: name, payments, bytes } = stolen;
-    const holders = [...puppet.seats];
-    puppet.broadcast({ kind: "batch", batch: { digest: name, payments, bytes: bytes.length, zone: "", holders } });
+    const holders = [...member.seats];
+    member.broadcast({ kind: "batch", batch: { digest: name, payments, bytes: bytes.length, zone: "", holders } });
   }
 
   return {

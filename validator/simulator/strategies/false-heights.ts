@@ -6,10 +6,10 @@ import type { Misbehaviour, Strategy } from "./strategy.ts";
 /** Votes honestly, but claims that its chain is far longer, or that it no longer keeps any blocks, or both. */
 export const falseHeights: Strategy = {
   name: "false-heights",
-  misbehave: (puppet) => ({
+  misbehave: (member) => ({
     onReply: rewriteBlockReplies(({ finalizedHeight }) => ({
-      ...(puppet.random() < 0.5 ? { finalizedHeight: height(finalizedHeight + 100_000) } : {}),
-      ...(puppet.random() < 0.5 ? { lowestHeight: height(finalizedHeight + 1) } : {}),
+      ...(member.random() < 0.5 ? { finalizedHeight: height(finalizedHeight + 100_000) } : {}),
+      ...(member.random() < 0.5 ? { lowestHeight: height(finalizedHeight + 1) } : {}),
     })),
   }),
 };

@@ -10,16 +10,16 @@ const invented = 512;
 /** Votes honestly, but answers requests for blocks with only the last one, a long invented chain, or nothing. */
 export const falseRanges: Strategy = {
   name: "false-ranges",
-  misbehave(puppet) {
+  misbehave(member) {
     let made = 0;
     return {
       onReply: rewriteBlockReplies(({ blocks, finalization, finalizedHeight }) => {
-        const lie = puppet.random();
+        const lie = member.random();
         if (lie < 0.3) return { blocks: blocks.slice(-1), finalization };
         if (lie < 0.4) return { blocks: [], finalization: undefined };
         made += invented;
         return {
-          blocks: inventedChain(puppet.config, puppet.seat, 1_000_000 + made),
+          blocks: inventedChain(member.config, member.seat, 1_000_000 + made),
           finalization: undefined,
           finalizedHeight: height(finalizedHeight + invented),
         };

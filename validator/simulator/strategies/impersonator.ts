@@ -8,12 +8,12 @@ import { type ByzantineMember, createDeduplicator, type Misbehaviour, type Strat
  */
 export const impersonator: Strategy = { name: "impersonator", misbehave };
 
-function misbehave(puppet: ByzantineMember): Misbehaviour {
-  const fresh = createDeduplicator();
-  const others = puppet.seats.filter((seat) => seat !== puppet.seat);
+function misbehave(member: ByzantineMember): Misbehaviour {
+  const isNew = createDeduplicator();
+  const others = member.seats.filter((seat) => seat !== member.seat);
 
   function forgeVotes(vote: Omit<Vote, "signer">): void {
-    for (const signer of others) puppet.broadcast({ kind: "vote", vote: { ...vote, signer } });
+    for (const signer of others) member.broadcast({ kind: "vote", vote: { ...vote, signer } });
   }
 
   return {
@@ -23,8 +23,8 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
       if (message.kind !== "proposal") return;
       const { proposal } = message;
       const { epoch, view } = proposal.block.header;
-      if (!fresh(`${epoch} ${view}`)) return;
-      const { signature } = signVote(puppet, { kind: "nullify", epoch, view, block: zeroDigest });
+      if (!isNew(`${epoch} ${view}`)) return;
+      const { signature } = signVote(member, { kind: "nullify", epoch, view, block: zeroDigest });
       const ballots = [
         { kind: "nullify", block: zeroDigest },
         { kind: "notarize", block: proposal.block.hash },
@@ -32,15 +32,15 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
       ] as const;
       for (const { kind, block } of ballots) {
         forgeVotes({ kind, epoch, view, block, signature });
-        const certificate = { kind, epoch, view, block, signers: puppet.seats, signature };
-        puppet.broadcast({ kind: "certificate", certificate });
+        const certificate = { kind, epoch, view, block, signers: member.seats, signature };
+        member.broadcast({ kind: "certificate", certificate });
       }
       // This is the leader's block with this member's signature.
       const forged = {
         ...proposal,
-        signature: puppet.signers.peer.sign(new TextEncoder().encode(proposal.block.hash)),
+        signature: member.signers.peer.sign(new TextEncoder().encode(proposal.block.hash)),
       };
-      puppet.broadcast({ kind: "proposal", proposal: forged });
+      member.broadcast({ kind: "proposal", proposal: forged });
     },
   };
 }

@@ -6,17 +6,17 @@ import { alterProposal, type Strategy, substituteProposals } from "./strategy.ts
 /** Fills every block that it proposes with batches that do not exist. */
 export const indexFilling: Strategy = {
   name: "index-filling",
-  misbehave(puppet) {
+  misbehave(member) {
     let made = 0;
     const invented = () => {
-      const name = digest(toHex(sha256(new TextEncoder().encode(`${puppet.seat} ${made++} ${puppet.random()}`))));
+      const name = digest(toHex(sha256(new TextEncoder().encode(`${member.seat} ${made++} ${member.random()}`))));
       return { digest: name, payments: 1, bytes: 500, zone: "" };
     };
     return {
-      onSend: substituteProposals(puppet, (proposal) =>
+      onSend: substituteProposals(member, (proposal) =>
         proposal.block.header.closing
           ? undefined
-          : alterProposal(puppet, proposal, {}, { batches: Array.from({ length: 256 }, invented) }),
+          : alterProposal(member, proposal, {}, { batches: Array.from({ length: 256 }, invented) }),
       ),
     };
   },

@@ -4,17 +4,17 @@ import { type ByzantineMember, createDeduplicator, type Misbehaviour, type Strat
 /** Sends only nullify votes, at once and in every view that it learns of. */
 export const nullifyOnly: Strategy = { name: "nullify-only", misbehave };
 
-function misbehave(puppet: ByzantineMember): Misbehaviour {
-  const fresh = createDeduplicator();
+function misbehave(member: ByzantineMember): Misbehaviour {
+  const isNew = createDeduplicator();
   return {
     onSend(message, bytes) {
-      if (message.kind === "vote" && message.vote.kind === "nullify") puppet.broadcast(bytes);
+      if (message.kind === "vote" && message.vote.kind === "nullify") member.broadcast(bytes);
     },
     onReceive(_, message) {
       if (message.kind !== "proposal") return;
       const { epoch, view } = message.proposal.block.header;
-      if (!fresh(`${epoch} ${view}`)) return;
-      puppet.broadcast({ kind: "vote", vote: signVote(puppet, { kind: "nullify", epoch, view, block: zeroDigest }) });
+      if (!isNew(`${epoch} ${view}`)) return;
+      member.broadcast({ kind: "vote", vote: signVote(member, { kind: "nullify", epoch, view, block: zeroDigest }) });
     },
   };
 }

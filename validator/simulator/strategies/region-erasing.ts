@@ -11,8 +11,8 @@ import type { ByzantineMember, Misbehaviour, Strategy } from "./strategy.ts";
  */
 export const regionErasing: Strategy = { name: "region-erasing", misbehave };
 
-function misbehave(puppet: ByzantineMember): Misbehaviour {
-  const { config, seat, seats, faulty } = puppet;
+function misbehave(member: ByzantineMember): Misbehaviour {
+  const { config, seat, seats, faulty } = member;
   const victim = [...faulty, ...seats].find((other) => other !== seat);
   const { quorum } = computeThresholds(config.members, config.faultModel);
   const votes = new Map<string, Map<SeatIndex, Vote>>();
@@ -31,7 +31,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
     const made = assembleCertificate(keys, { kind, epoch, view, block }, [...held.values()]);
     if (made.kind !== "assembled") return;
     erased.set(keyOf(vote), made.certificate);
-    puppet.broadcast({ kind: "certificate", certificate: made.certificate });
+    member.broadcast({ kind: "certificate", certificate: made.certificate });
   }
 
   return {
@@ -41,8 +41,8 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
         return;
       const carried = message.kind === "proposal" ? message.proposal.finalization : undefined;
       const other = carried && shows(carried) ? erased.get(keyOf(carried)) : undefined;
-      if (message.kind !== "proposal" || !other) return puppet.broadcast(bytes);
-      puppet.broadcast({ kind: "proposal", proposal: { ...message.proposal, finalization: other } });
+      if (message.kind !== "proposal" || !other) return member.broadcast(bytes);
+      member.broadcast({ kind: "proposal", proposal: { ...message.proposal, finalization: other } });
     },
     onReceive(_, message) {
       if (message.kind === "vote" && message.vote.kind === "finalize") collect(message.vote);

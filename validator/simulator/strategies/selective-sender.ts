@@ -3,10 +3,10 @@ import type { Strategy } from "./strategy.ts";
 /** Sends each message to some members and not to others. */
 export const selectiveSender: Strategy = {
   name: "selective-sender",
-  misbehave: (puppet) => ({
+  misbehave: (member) => ({
     onSend(_, bytes) {
-      for (const seat of puppet.seats) if (seat !== puppet.seat && puppet.random() < 0.5) puppet.send(seat, bytes);
+      for (const seat of member.seats) if (seat !== member.seat && member.random() < 0.5) member.send(seat, bytes);
     },
-    refuse: () => (puppet.random() < 0.5 ? "no" : undefined),
+    refuse: () => (member.random() < 0.5 ? "no" : undefined),
   }),
 };

@@ -6,18 +6,18 @@ import type { Strategy } from "./strategy.ts";
  */
 export const slotFiller: Strategy = {
   name: "slot-filler",
-  misbehave(puppet) {
+  misbehave(member) {
     let other = new Uint8Array(96).fill(7);
     return {
       onSend(message, bytes) {
-        if (message.kind !== "vote") return puppet.broadcast(bytes);
+        if (message.kind !== "vote") return member.broadcast(bytes);
         const { vote } = message;
         const garbage = new Uint8Array(96).fill(7);
-        const signature = puppet.random() < 0.5 ? garbage : other;
+        const signature = member.random() < 0.5 ? garbage : other;
         other = vote.signature.slice();
-        puppet.broadcast({ kind: "vote", vote: { ...vote, signature } });
+        member.broadcast({ kind: "vote", vote: { ...vote, signature } });
         // Sometimes the genuine vote follows, too late to be recorded.
-        if (puppet.random() < 0.3) puppet.broadcast(bytes);
+        if (member.random() < 0.3) member.broadcast(bytes);
       },
     };
   },

@@ -6,18 +6,18 @@ const maxReplayed = 256;
 /** Repeats its own votes, and others' blocks and certificates, long after their views. */
 export const staleReplay: Strategy = { name: "stale-replay", misbehave };
 
-function misbehave(puppet: ByzantineMember): Misbehaviour {
+function misbehave(member: ByzantineMember): Misbehaviour {
   const heap: Gossip[] = [];
   const keep = (message: Gossip) => {
     if (heap.length < maxReplayed) heap.push(message);
-    else heap[Math.floor(puppet.random() * maxReplayed)] = message;
+    else heap[Math.floor(member.random() * maxReplayed)] = message;
   };
   return {
     onSend(message, bytes) {
-      if (puppet.random() < 0.8) puppet.broadcast(bytes);
+      if (member.random() < 0.8) member.broadcast(bytes);
       for (let i = 0; i < 2 && heap.length > 0; i++) {
-        const old = heap[Math.floor(puppet.random() * heap.length)];
-        if (old) puppet.broadcast(old);
+        const old = heap[Math.floor(member.random() * heap.length)];
+        if (old) member.broadcast(old);
       }
       keep(message);
     },

@@ -11,14 +11,14 @@ const limits = { pendingBytesPerPeer: 20_000, batchBytes: 2_000, batchPrivateByt
 export const announcementFlood: Scenario = {
   name: "announcement-flood",
   async run(seed) {
-    const giver = createBatchInjector(3);
-    const harness = createHarness({ seed, limits, port: giver.port });
+    const injector = createBatchInjector(3);
+    const harness = createHarness({ seed, limits, port: injector.port });
     const { swarm } = harness;
     await swarm.startAll();
     harness.intercept((_from, _to, { kind }, bytes) => (kind === "batch" ? bytes : undefined));
-    const batches = giver.make(swarm, 150);
+    const batches = injector.make(swarm, 150);
     for (let round = 0; round < 8; round++) {
-      for (const batch of batches) giver.announce(swarm, batch);
+      for (const batch of batches) injector.announce(swarm, batch);
       await harness.runFor(400);
     }
     for (const member of [0, 1, 2])

@@ -1,6 +1,6 @@
 /** A faulty leader proposes two blocks in each of its views, and sends them to each half in a different order. */
 import type { Block } from "../../../../protocol/consensus/types.ts";
-import { createHarness } from "../harness.ts";
+import { payInTurn, createHarness } from "../harness.ts";
 import { createScriptedMember } from "../scripted-member.ts";
 import type { Scenario } from "../violation.ts";
 
@@ -10,29 +10,25 @@ export const equivocatingLeader: Scenario = {
     const harness = createHarness({ seed, faulty: [3] });
     const { swarm } = harness;
     for (const i of harness.correct) await swarm.start(i);
-    const puppet = createScriptedMember(harness, 3, (message) => {
+    const faulty = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
       const parent = message.proposal.block;
-      if (puppet.leads(parent.header.view + 1)) equivocate(parent);
+      if (faulty.leads(parent.header.view + 1)) equivocate(parent);
     });
     function equivocate(parent: Block): void {
       const view = parent.header.view + 1;
-      const first = puppet.propose(view, parent);
-      const second = puppet.propose(view, parent, { time: first.block.header.time + 1 });
+      const first = faulty.propose(view, parent);
+      const second = faulty.propose(view, parent, { time: first.block.header.time + 1 });
       const half = harness.correct.filter(() => swarm.world.random() < 0.5);
       const rest = harness.correct.filter((seat) => !half.includes(seat));
-      puppet.send({ kind: "proposal", proposal: first }, half);
-      puppet.send({ kind: "proposal", proposal: second }, rest);
+      faulty.send({ kind: "proposal", proposal: first }, half);
+      faulty.send({ kind: "proposal", proposal: second }, rest);
       swarm.world.schedule(15 * swarm.world.random(), () => {
-        puppet.send({ kind: "proposal", proposal: second }, half);
-        puppet.send({ kind: "proposal", proposal: first }, rest);
+        faulty.send({ kind: "proposal", proposal: second }, half);
+        faulty.send({ kind: "proposal", proposal: first }, rest);
       });
     }
-    const ids = Array.from({ length: 20 }, (_, i) => `m${i}`);
-    for (const [i, id] of ids.entries()) {
-      harness.pay(id, i % 3);
-      await harness.runFor(200 * swarm.world.random());
-    }
+    const ids = await payInTurn(harness, 20, () => 200 * swarm.world.random());
     await harness.settled(ids, 60_000, "liveness");
   },
 };

@@ -13,11 +13,7 @@ export const highLatency: Scenario = {
     for (const a of swarm.nodes)
       for (const b of swarm.nodes) if (a !== b) swarm.network.link(a.name, b.name, { delay: [2_500, 3_000] });
     await swarm.startAll();
-    await harness.until(
-      () => harness.correct.every((i) => swarm.status(i).finalizedHeight >= 3),
-      300_000,
-      "liveness",
-      "three blocks are final although a message takes 3 s",
-    );
+    const hasProgressed = () => harness.correct.every((i) => swarm.status(i).finalizedHeight >= 3);
+    await harness.until(hasProgressed, 300_000, "liveness", "three blocks are final although a message takes 3 s");
   },
 };

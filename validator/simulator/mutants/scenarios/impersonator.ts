@@ -17,15 +17,15 @@ export const impersonator: Scenario = {
     for (const from of swarm.nodes)
       for (const to of swarm.nodes)
         if (from !== to && from !== swarm.nodes[3]) swarm.network.link(from.name, to.name, { delay: [2, 6] });
-    const puppet = createScriptedMember(harness, 3, (message) => {
+    const faulty = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
       const { hash, header } = message.proposal.block;
       for (const victim of harness.correct) {
         const vote = {
-          ...puppet.vote({ kind: "notarize", view: header.view, block: hash }),
+          ...faulty.vote({ kind: "notarize", view: header.view, block: hash }),
           signer: seatIndex(victim),
         };
-        puppet.send({ kind: "vote", vote });
+        faulty.send({ kind: "vote", vote });
       }
     });
     const ids = Array.from({ length: 15 }, (_, i) => `m${i}`);

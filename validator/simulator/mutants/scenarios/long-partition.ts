@@ -19,11 +19,11 @@ export const longPartition: Scenario = {
     swarm.network.partition([[a, b, d], [c]]);
     let isPartitioned = true;
     const skipped = new Set<number>();
-    const puppet = createScriptedMember(harness, 3, () => {
+    const faulty = createScriptedMember(harness, 3, () => {
       const at = status(0).view;
       if (!isPartitioned || skipped.has(at)) return;
       skipped.add(at);
-      puppet.send({ kind: "vote", vote: puppet.vote({ kind: "nullify", view: view(at), block: zeroDigest }) });
+      faulty.send({ kind: "vote", vote: faulty.vote({ kind: "nullify", view: view(at), block: zeroDigest }) });
     });
     const startView = status(0).view;
     await harness.until(() => status(0).view > startView + 50, 60_000, "liveness", "views pass without a block");

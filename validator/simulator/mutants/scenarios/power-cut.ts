@@ -6,7 +6,7 @@
 import type { Gossip } from "../../../../protocol/codec/gossip.ts";
 import { type SeatIndex, seatIndex, type Vote } from "../../../../protocol/consensus/types.ts";
 import { openStore } from "../../../storage/store.ts";
-import { createHarness, type Harness, type HarnessOptions } from "../harness.ts";
+import { payInTurn, createHarness, type Harness, type HarnessOptions } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 /** Number of volumes opened in one world. */
@@ -35,16 +35,9 @@ export const powerCut: Scenario = {
       sampleMessage(from, message);
       return bytes;
     });
-    const ids = Array.from({ length: 15 }, (_, i) => `m${i}`);
-    for (const [i, id] of ids.entries()) {
-      harness.pay(id, i % 4);
-      await harness.runFor(300 * random());
-    }
+    const ids = await payInTurn(harness, 15, () => 300 * random());
     await harness.settled(ids, 60_000, "liveness");
-    for (const check of checks) {
-      const violation = await check;
-      if (violation) throw violation;
-    }
+    for (const violation of await Promise.all(checks)) if (violation) throw violation;
   },
 };
 

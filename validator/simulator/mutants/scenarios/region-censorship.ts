@@ -1,7 +1,7 @@
 /** A faulty member sends finalizations without one region's signature first. The region must stay required. */
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
 import { regionErasing } from "../../strategies/region-erasing.ts";
-import { createHarness, type Harness } from "../harness.ts";
+import { payInTurn, createHarness, type Harness } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const regionCensorship: Scenario = {
@@ -11,10 +11,7 @@ export const regionCensorship: Scenario = {
     const port = createByzantinePort(() => harness.swarm, 3, regionErasing);
     const harness: Harness = createHarness({ seed, faulty: [3], parameters, port });
     await harness.swarm.startAll();
-    for (let i = 0; i < 10; i++) {
-      harness.pay(`m${i}`, i % 3);
-      await harness.runFor(100);
-    }
+    await payInTurn(harness, 10, () => 100);
     for (const member of harness.correct)
       if (harness.swarm.nodes[member]?.events.some((event) => event.kind === "region-mode" && event.degraded))
         throw new Violation("late votes cover", `member ${member}: a region that signs was degraded`);

@@ -1,17 +1,14 @@
 /** A faulty leader repeats a transaction that ended an epoch. Each repetition would end another one for nothing. */
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
 import { epochEnding } from "../../strategies/epoch-ending.ts";
-import { createHarness, type Harness } from "../harness.ts";
+import { payInTurn, createHarness, type Harness } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const replayedTransaction: Scenario = {
   name: "replayed-transaction",
   async run(seed) {
-    const harness: Harness = createHarness({
-      seed,
-      faulty: [3],
-      port: createByzantinePort(() => harness.swarm, 3, epochEnding),
-    });
+    const port = createByzantinePort(() => harness.swarm, 3, epochEnding);
+    const harness: Harness = createHarness({ seed, faulty: [3], port });
     const { swarm } = harness;
     await swarm.startAll();
     const epoch = () => Math.max(...harness.correct.map((member) => swarm.status(member).epoch));
@@ -21,11 +18,7 @@ export const replayedTransaction: Scenario = {
       await swarm.driver(0).services.submitGovernance(change.bytes);
       await harness.until(() => epoch() > sequence, 5_000, "liveness", "the change ends the epoch");
     }
-    const ids = Array.from({ length: 8 }, (_, i) => `m${i}`);
-    for (const [i, id] of ids.entries()) {
-      harness.pay(id, i % 3);
-      await harness.runFor(100);
-    }
+    const ids = await payInTurn(harness, 8, () => 100);
     if (epoch() > 2) throw new Violation("an epoch ends for a change", `two changes, and epoch ${epoch()}`);
     await harness.settled(ids, 20_000, "liveness");
   },

@@ -78,9 +78,6 @@ export const returnByCheckpoint: Scenario = {
       nodes[away]!.events.some((event) => event.kind === "catch-up" && event.source === "checkpoint");
     await harness.until(jumped, 60_000, "liveness", "it takes a checkpoint");
     await harness.runFor(500);
-    for (const check of checks) {
-      const violation = await check;
-      if (violation) throw violation;
-    }
+    for (const violation of await Promise.all(checks)) if (violation) throw violation;
   },
 };

@@ -2,7 +2,7 @@
  * A faulty leader builds on the parent of the last block, as if that block's view had been nullified. A vote for this
  * would contradict a block that may be final (rule 4).
  */
-import { createHarness } from "../harness.ts";
+import { payInTurn, createHarness } from "../harness.ts";
 import { createScriptedMember } from "../scripted-member.ts";
 import type { Scenario } from "../violation.ts";
 
@@ -12,18 +12,14 @@ export const skippedView: Scenario = {
     const harness = createHarness({ seed, faulty: [3] });
     const { swarm } = harness;
     for (const i of harness.correct) await swarm.start(i);
-    const puppet = createScriptedMember(harness, 3, (message) => {
+    const faulty = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
       const { header } = message.proposal.block;
       const before = harness.audit.blocks.get(header.parent);
-      if (!before || !puppet.leads(header.view + 1)) return;
-      puppet.send({ kind: "proposal", proposal: puppet.propose(header.view + 1, before) });
+      if (!before || !faulty.leads(header.view + 1)) return;
+      faulty.send({ kind: "proposal", proposal: faulty.propose(header.view + 1, before) });
     });
-    const ids = Array.from({ length: 60 }, (_, i) => `m${i}`);
-    for (const [i, id] of ids.entries()) {
-      harness.pay(id, i % 3);
-      await harness.runFor(200 * swarm.world.random());
-    }
+    const ids = await payInTurn(harness, 60, () => 200 * swarm.world.random());
     await harness.settled(ids, 60_000, "liveness");
   },
 };

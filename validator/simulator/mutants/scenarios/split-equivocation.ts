@@ -1,23 +1,17 @@
 /** A faulty member sends something different to each of the others. They must detect it together. */
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
 import { splitEquivocator } from "../../strategies/split-equivocator.ts";
-import { createHarness, type Harness } from "../harness.ts";
+import { payInTurn, createHarness, type Harness } from "../harness.ts";
 import type { Scenario } from "../violation.ts";
 
 export const splitEquivocation: Scenario = {
   name: "split-equivocation",
   async run(seed) {
-    const harness: Harness = createHarness({
-      seed,
-      faulty: [3],
-      port: createByzantinePort(() => harness.swarm, 3, splitEquivocator),
-    });
+    const port = createByzantinePort(() => harness.swarm, 3, splitEquivocator);
+    const harness: Harness = createHarness({ seed, faulty: [3], port });
     const { swarm } = harness;
     await swarm.startAll();
-    for (let i = 0; i < 4; i++) {
-      harness.pay(`m${i}`, i % 3);
-      await harness.runFor(50);
-    }
+    await payInTurn(harness, 4, () => 50);
     const found = () =>
       harness.correct.some((member) => swarm.nodes[member]?.events.some(({ kind }) => kind === "equivocation"));
     await harness.until(found, 3_000, "equivocation is detected", "no member has proof of the equivocation");

@@ -14,15 +14,15 @@ export const wrongRoot: Scenario = {
     const { swarm } = harness;
     for (const i of harness.correct) await swarm.start(i);
     let lies = 0;
-    const puppet = createScriptedMember(harness, 3, (message) => {
+    const faulty = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
       const parent = message.proposal.block;
       const { view, rootHeight } = parent.header;
-      if (!puppet.leads(view + 1)) return;
+      if (!faulty.leads(view + 1)) return;
       // By then the members have executed what the parent finalized.
       swarm.world.schedule(10 * swarm.world.random(), () => {
         const lie = { rootHeight: height(rootHeight + 1), root: digest("bad0".repeat(16)) };
-        puppet.send({ kind: "proposal", proposal: puppet.propose(view + 1, parent, lie) });
+        faulty.send({ kind: "proposal", proposal: faulty.propose(view + 1, parent, lie) });
         lies += 1;
       });
     });

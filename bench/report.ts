@@ -1,9 +1,10 @@
 /** Collects the figures of all runs into rows, for the document's table and the JSON output. */
+
+import { readFileSync, writeFileSync } from "node:fs";
 import type { Measurement } from "./figures/figure.ts";
 import type { HostInfo } from "./host-info.ts";
 import { spread } from "./statistics.ts";
 import { formatResultTable, hasEnoughRuns, type Row } from "./table.ts";
-import { readFileSync, writeFileSync } from "node:fs";
 
 /** One run of one figure. */
 export interface RunRecord {
@@ -98,9 +99,9 @@ export function replaceTable(document: string, text: string, peer: string | unde
 
 /** Puts the text between a file's comments `<!-- section -->` and `<!-- /section -->`. Throws if it has none. */
 export function writeSection(file: string, section: string, text: string): void {
-const marks = new RegExp(`(?<=<!-- ${section} -->\n).*?(?=<!-- /${section} -->)`, "s");
-const document = readFileSync(file, "utf8");
-if (!marks.test(document)) throw new Error(`${file} has no ${section} comments`);
-const updated = document.replace(marks, () => `${text}\n`);
-writeFileSync(file, updated);
+  const marks = new RegExp(`(?<=<!-- ${section} -->\n).*?(?=<!-- /${section} -->)`, "s");
+  const document = readFileSync(file, "utf8");
+  if (!marks.test(document)) throw new Error(`${file} has no ${section} comments`);
+  const updated = document.replace(marks, () => `${text}\n`);
+  writeFileSync(file, updated);
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { delimiter, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { failure, type Cluster, createCluster, swarmResource } from "./testing/cluster.ts";
+import { type Cluster, createCluster, failure, swarmResource } from "./testing/cluster.ts";
 import { mainFile, type RunOptions } from "./testing/run.ts";
 
 interface Config {

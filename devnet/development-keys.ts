@@ -42,9 +42,14 @@ export function createDevelopmentKeys(api: ApiClient, signal: AbortSignal): Keys
             metadata: { name: secret, labels: swarmLabels(name, "gateway") },
             data: encoded,
           };
-    const request = found.kind === "ok"
-    ? ({ method: "PATCH", path, body: { type: "application/merge-patch+json", value: body } } as const)
-    : ({ method: "POST", path: pathOf(secrets, namespace), body: { type: "application/json", value: body } } as const);
+    const request =
+      found.kind === "ok"
+        ? ({ method: "PATCH", path, body: { type: "application/merge-patch+json", value: body } } as const)
+        : ({
+            method: "POST",
+            path: pathOf(secrets, namespace),
+            body: { type: "application/json", value: body },
+          } as const);
     const written = await api.request({ ...request, signal, deadlineMs });
     return written.kind === "ok"
       ? { kind: "ok", data: { ...data, ...generated } }

@@ -16,7 +16,7 @@ import { waitUntilReady } from "./readiness.ts";
 import { openSwarmView, type SwarmObserver } from "./swarm-view.ts";
 
 export interface Devnet extends Pick<SwarmObserver, "view" | "status" | "watch"> {
-readonly cluster: EmbeddedCluster;
+  readonly cluster: EmbeddedCluster;
   /** Returns the pid of a pod's process; undefined while it has none. */
   readonly pidOf: (pod: string) => number | undefined;
   /** Kills the processes of these pods, and suspends their successors until the returned function is called. */

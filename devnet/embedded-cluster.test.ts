@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
+import { findFreePort } from "../lib/testing/free-port.ts";
 import { pods } from "../operator/kube/kinds.ts";
 import { pathOf } from "../operator/kube/objects.ts";
 import { openEmbeddedCluster } from "./embedded-cluster.ts";
 import { writePidFile } from "./pid-files.ts";
-import { findFreePort } from "../lib/testing/free-port.ts";
 
 const program = `require("node:net").createServer().listen(0, "127.0.0.1", function () {
   console.log(this.address().port);

@@ -113,9 +113,9 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
   }
   const { server } = opened;
   const abandon = async (reason: string) => {
-  await server.close();
+    await server.close();
     lock.release();
-  return failed(reason);
+    return failed(reason);
   };
   const ports = await openPorts(directory, options, server.client("kubelet"));
   if (typeof ports === "string") return abandon(ports);
@@ -138,7 +138,9 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
 
   const metrics = createMetrics();
   const operatorOptions = { namespace, addresses, direct, metrics, auditorKey, onAction };
-  const operator = operated ? await startDevnetOperator({ ...operatorOptions, api: server.client(operatorName) }) : undefined;
+  const operator = operated
+    ? await startDevnetOperator({ ...operatorOptions, api: server.client(operatorName) })
+    : undefined;
   operator?.done.catch(fatal.reject);
 
   return {

@@ -1,12 +1,12 @@
 /** Statistics of a running swarm, from its settled blocks and its validators' reports. */
 
+import { createEmitter } from "../lib/emitter.ts";
 import { faultBudget } from "../operator/api/validator-swarm.ts";
 import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
 import type { SeatStatus } from "./seat-status.ts";
 import { followSettlements } from "./settlement-feed.ts";
 import type { SwarmView } from "./swarm-view.ts";
 import type { ValidatorLink } from "./validator-link.ts";
-import { createEmitter } from "../lib/emitter.ts";
 
 /** Statistics at one point in time. */
 export interface SwarmStats {

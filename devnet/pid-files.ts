@@ -30,8 +30,8 @@ export function readPidFile(file: string): ProcessIdentity | undefined {
 
 /** Returns the pid that the file names; undefined unless that process still runs. */
 export function readLivePid(file: string): number | undefined {
-const identity = readPidFile(file);
-return identity && isAlive(identity) ? identity.pid : undefined;
+  const identity = readPidFile(file);
+  return identity && isAlive(identity) ? identity.pid : undefined;
 }
 
 /**

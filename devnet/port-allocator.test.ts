@@ -47,7 +47,11 @@ describe("port allocator", () => {
     const step = fc.record({ use, release: fc.boolean() });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const allocator = openPortAllocator({ file: join(directory, "random.json"), base: 32_750, fixed: { x: 32_751 } });
+        const allocator = openPortAllocator({
+          file: join(directory, "random.json"),
+          base: 32_750,
+          fixed: { x: 32_751 },
+        });
         for (const { use: name, release } of steps) {
           if (release) allocator.release(name);
           else allocator.port(name);

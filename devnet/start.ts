@@ -253,8 +253,8 @@ function whenStopped(signal: AbortSignal): Promise<number> {
 }
 
 function reportFailure(summary: string, details: string): number {
-console.error(`\n${red(summary)} ${details}`);
-return exit.failed;
+  console.error(`\n${red(summary)} ${details}`);
+  return exit.failed;
 }
 
 function usageError(reason: string): number {

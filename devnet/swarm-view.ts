@@ -4,6 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { createLayout, type SwarmLayout, swarmLayout } from "../cli/client/data-directory.ts";
+import { createEmitter } from "../lib/emitter.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../operator/api/status.ts";
 import { checkValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
@@ -13,11 +14,10 @@ import { configMaps, pods, validatorSwarms } from "../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../operator/kube/objects.ts";
 import { genesisName, swarmOf } from "../operator/objects/names.ts";
 import { portAddress } from "../operator/objects/pod.ts";
+import { isReady } from "./kubelet/pod-status.ts";
 import { createSeatTracker, type SeatTracker } from "./seat-tracker.ts";
 import type { Seat } from "./seats.ts";
 import { linkValidator, type RpcEndpoint, type ValidatorLink } from "./validator-link.ts";
-import { isReady } from "./kubelet/pod-status.ts";
-import { createEmitter } from "../lib/emitter.ts";
 
 /** Current data of a swarm for the web page, the terminal and the samples. */
 export interface SwarmView {
@@ -145,8 +145,7 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
     }
     seats = seatsOf(swarm, status);
     const tracked = state.seats().map(({ seat }) => seat);
-    if (!sameSeats(seats, tracked))
-      state.setSeats(seats);
+    if (!sameSeats(seats, tracked)) state.setSeats(seats);
     for (const pod of ownPods()) trackRestarts(pod);
     syncLinks();
     saveGenesis();

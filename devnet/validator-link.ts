@@ -34,8 +34,8 @@ const statusTimes = { intervalMs: 250, closestMs: 100 };
 const retryMs = { initial: 20, max: 500 };
 
 export function linkValidator(seat: string, { url, nodeOptions }: RpcEndpoint, handlers: LinkHandlers): ValidatorLink {
-const options = { httpVersion: "2", baseUrl: url, ...(nodeOptions ? { nodeOptions } : {}) } as const;
-const transport = withReadDeadline(createConnectTransport(options));
+  const options = { httpVersion: "2", baseUrl: url, ...(nodeOptions ? { nodeOptions } : {}) } as const;
+  const transport = withReadDeadline(createConnectTransport(options));
   const admin = createClient(AdminService, transport);
   const settlement = createClient(SettlementService, transport);
   const closing = new AbortController();

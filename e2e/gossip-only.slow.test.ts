@@ -1,12 +1,13 @@
 /** Checks on real validator processes which path consensus messages take, from the ValidatorSwarm to the metric. */
-import { quickstart, startQuickstart } from "./rollouts/harness.ts";
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { scrapeMetrics, sumOf } from "../bench/scrape.ts";
-import { type Devnet } from "../devnet/devnet.ts";
+import type { Devnet } from "../devnet/devnet.ts";
 import { findUnsettled, startLoad } from "../devnet/load/load-generator.ts";
+import { quickstart, startQuickstart } from "./rollouts/harness.ts";
 
 const paymentsPerMessage = 50;
 const polling = { interval: 200 };

@@ -11,10 +11,10 @@ import { RetryInfoSchema } from "../protocol/proto/google/rpc/error_details_pb.j
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { deriveSalts } from "./chain/signing.ts";
 import { parseCreditTransfer } from "./iso20022/parse.ts";
+import { failWith } from "./testing/fake-swarm.ts";
 import { longestRemittance, uetrAt, writeFile, writeHeader } from "./testing/files.ts";
 import { asSender, harness, until } from "./testing/harness.ts";
 import { fetchChecked, loadContract, readCheckedStatus } from "./testing/openapi-client.ts";
-import { failWith } from "./testing/fake-swarm.ts";
 
 const it = harness();
 
@@ -213,7 +213,9 @@ test("an unknown residency zone submits nothing, and the file is accepted once t
 
 test("no refusal is final while another validator may have the message queued", async () => {
   const [first, ...behind] = it.swarm.validators.map(({ seat }) => seat);
-  it.swarm.scripts.set(first!, { submit: failWith("too few members have reported the message's batch durable", Code.Unavailable) });
+  it.swarm.scripts.set(first!, {
+    submit: failWith("too few members have reported the message's batch durable", Code.Unavailable),
+  });
   const refused = { outcome: Outcome.REFUSED, reasonCode: "DS17", reason: "not genuine" };
   for (const seat of behind) it.swarm.scripts.set(seat, { submit: () => refused });
   // The second attempt begins with a validator that refuses.
@@ -263,11 +265,11 @@ test("a retry completes a partly submitted file, although its first part has set
   const file = writeFile({ payments: Array.from({ length: 8_001 }, () => ({ after: "" })) });
   const isSecond = (message: Uint8Array) => message.length < 100_000;
   it.swarm.scriptAll({
-      submit(message) {
-        if (isSecond(message)) throw new ConnectError("the queue is full", Code.ResourceExhausted);
-        return undefined;
-      },
-    });
+    submit(message) {
+      if (isSecond(message)) throw new ConnectError("the queue is full", Code.ResourceExhausted);
+      return undefined;
+    },
+  });
   expect((await it.post(file)).status).toBe(429);
   await it.settle();
   it.swarm.scripts.clear();

@@ -221,8 +221,7 @@ function convertAccount(account: Account): ConvertedAccount {
   const minor = (amount: string) => minorUnits(amount, digits);
   const amounts = [account.balance, account.debitCap, account.paymentLimit, account.dayLimit];
   const wrong = amounts.find((amount) => amount !== undefined && minor(amount) === undefined);
-  if (wrong !== undefined)
-    return invalid(`${institution} ${currency}: ${wrong} has more than ${digits} decimals.`);
+  if (wrong !== undefined) return invalid(`${institution} ${currency}: ${wrong} has more than ${digits} decimals.`);
   const limit = (amount: string | undefined) => (amount === undefined ? undefined : minor(amount));
   const perPaymentLimit = limit(account.paymentLimit);
   const perDayLimit = limit(account.dayLimit);

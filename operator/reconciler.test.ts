@@ -28,7 +28,12 @@ function quickstart(): ValidatorSwarm {
   const institutions = swarm.spec.genesis.institutions.map(withKey);
   const delegate = swarm.spec.genesis.delegate && withKey(swarm.spec.genesis.delegate);
   const regions = swarm.spec.regions.map((region) => ({ ...region, weight: 2 }));
-  const genesis = { ...swarm.spec.genesis, institutions, delegate, governance: { threshold: 1, keys: [modelKey.publicKey] } };
+  const genesis = {
+    ...swarm.spec.genesis,
+    institutions,
+    delegate,
+    governance: { threshold: 1, keys: [modelKey.publicKey] },
+  };
   const authority = { keySecretName: "quickstart-governance" };
   return {
     ...swarm,
@@ -285,9 +290,7 @@ describe("a swarm that is reached from outside", () => {
     // Every region has a single seat, whose restart leaves the region without a vote.
     change({ disruption: { allowSettlementPause: true }, image: "validator-swarm:next" });
     await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).every(isNext));
-    await waitForObjects(() =>
-      JSON.stringify(read(gateways)).includes("validator-swarm:next"),
-    );
+    await waitForObjects(() => JSON.stringify(read(gateways)).includes("validator-swarm:next"));
     expect(replicas()).toBe(3);
 
     const countPatches = () =>

@@ -2,8 +2,8 @@
 import { toHex } from "../protocol/codec/bytes.ts";
 import type { Digest } from "../protocol/consensus/types.ts";
 import { type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
-import { readFile, replaceFile } from "./storage/files.ts";
 import type { Disk } from "./storage/disk.ts";
+import { readFile, replaceFile } from "./storage/files.ts";
 
 export interface Chain {
   readonly genesis: Genesis;

@@ -372,7 +372,9 @@ describe("four seats", () => {
         peer === names[3] && /^peer-(un)?reachable$/.test(`${event}`) ? [event] : [],
       ) ?? [];
     await expect.poll(() => transitions().at(-1)).toBe("peer-unreachable");
-    expect(transitions()).toEqual(transitions().map((_, index) => (index % 2 === 0 ? "peer-unreachable" : "peer-reachable")));
+    expect(transitions()).toEqual(
+      transitions().map((_, index) => (index % 2 === 0 ? "peer-unreachable" : "peer-reachable")),
+    );
     const silences = Math.ceil(transitions().length / 2);
     expect(await text(0, "/metrics")).toMatch(
       new RegExp(`network_partition_events_total\\{.*peer="eu-north-0".*\\} ${silences}\n`),

@@ -67,12 +67,7 @@ const certificateCheckMs = 60_000;
 const reachabilityCheckMs = 250;
 
 /** Starts the process and serves its ports. Pushes cleanup functions to `closers`, to be run in reverse order. */
-async function run(
-  config: ValidatorConfig,
-  log: Log,
-  closers: Closer[],
-  composition: Composition,
-): Promise<void> {
+async function run(config: ValidatorConfig, log: Log, closers: Closer[], composition: Composition): Promise<void> {
   const { dataDir } = config;
   const metrics = createMetrics(config.seat);
   metrics.set("validator_info", { region: config.region, version: packageJson.version }, 1);

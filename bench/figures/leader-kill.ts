@@ -30,7 +30,7 @@ export const leaderKill: Figure = {
       await load.prepare(((warmupMs + deadMs) / 1000) * perSecond + 1, 1);
       let victim: Promise<string> | undefined;
       const measuring = () => {
-      victim = chain.killLeader();
+        victim = chain.killLeader();
       };
       const result = await load.run({ kind: "open", perSecond, warmupMs, measureMs: deadMs }, { measuring });
       assertAllSettled(result);

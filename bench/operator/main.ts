@@ -20,11 +20,11 @@ import { createMetrics, type Metrics } from "../../operator/kube/metrics.ts";
 import { arrayAt, isRecord, numberAt, pathOf, type StoredObject, textAt } from "../../operator/kube/objects.ts";
 import { startModelKubelet } from "../../operator/testing/model-kubelet.ts";
 import { createModelValidators, modelKey } from "../../operator/testing/model-validators.ts";
+import type { Measurement } from "../figures/figure.ts";
 import { describeHost, loadAverage } from "../host-info.ts";
+import { writeSection } from "../report.ts";
 import { percentiles, spread } from "../statistics.ts";
 import { formatMarkdownTable, formatSpread } from "../table.ts";
-import type { Measurement } from "../figures/figure.ts";
-import { writeSection } from "../report.ts";
 
 const namespace = "default";
 const help = `npm run bench:operator -- [options]
@@ -147,12 +147,15 @@ async function runBenchmark(): Promise<readonly Measurement[]> {
     record(`${name}: reconcile p99`, p99, "ms");
     record(`${name}: reconcile longest`, max, "ms");
     record(`${name}: reconciles per swarm`, count / swarms);
-    for (const what of ["GET", "POST", "PATCH", "DELETE", "events"]) record(`${name}: ${what} per swarm`, (own.counts.get(what) ?? 0) / swarms);
+    for (const what of ["GET", "POST", "PATCH", "DELETE", "events"])
+      record(`${name}: ${what} per swarm`, (own.counts.get(what) ?? 0) / swarms);
     record(`${name}: CPU per swarm, with API server and models`, (used.user + used.system) / 1_000 / swarms, "ms");
   };
 
   await stage("bring-up", 4, (swarm) => send("POST", pathOf(validatorSwarms, namespace), manifest(swarm)));
-  await stage("four seats to five", 5, (swarm) => send("PATCH", pathOf(validatorSwarms, namespace, swarm), { spec: { replicas: 5 } }));
+  await stage("four seats to five", 5, (swarm) =>
+    send("PATCH", pathOf(validatorSwarms, namespace, swarm), { spec: { replicas: 5 } }),
+  );
 
   const after = measureMemory();
   record("memory per swarm, with API server and models", (after.heap - before.heap) / swarms / 1_000, "kB");

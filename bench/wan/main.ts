@@ -9,16 +9,16 @@ import { parseArgs } from "node:util";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
-import { fullMessagePayments, underLoad, type Measurement } from "../figures/figure.ts";
+import { fullMessagePayments, type Measurement, underLoad } from "../figures/figure.ts";
 import { startBenchFleet } from "../fleet.ts";
 import { describeHost, loadAverage } from "../host-info.ts";
 import type { LoadResult } from "../load/protocol.ts";
 import { benchmarkSwarm } from "../manifest.ts";
+import { writeSection } from "../report.ts";
 import { type Percentiles, spread } from "../statistics.ts";
 import { formatMarkdownTable, formatNumber, formatSpread } from "../table.ts";
 import { type Fault, faults, slowMs } from "./faults.ts";
 import { buildLinkConfig, floorOf, meanFloor, regions } from "./latency-matrix.ts";
-import { writeSection } from "../report.ts";
 
 const help = `npm run bench:wan -- [options]
 
@@ -102,8 +102,8 @@ async function measureVariant(fault: Fault | undefined): Promise<readonly Measur
     return [
       ...latencies("one payment alone", alone),
       ...latencies(`${lightRate} messages/s`, light),
-    { name: `${saturated}: settled`, unit: "payments/s", value: full.paymentsPerSecond },
-    { name: `${saturated}: due to settled, p99`, unit: "ms", value: full.total.p99 },
+      { name: `${saturated}: settled`, unit: "payments/s", value: full.paymentsPerSecond },
+      { name: `${saturated}: due to settled, p99`, unit: "ms", value: full.total.p99 },
     ];
   });
 }
@@ -143,8 +143,8 @@ for (let run = 1; run <= runs; run++)
   }
 const names = [...results.values()].flat()[0] ?? [];
 const rows = names.map(({ name, unit }, i) => {
-const columns = [...results.values()].map((all) => all.map((measured) => measured[i]?.value ?? Number.NaN));
-return [name, unit, ...columns.map(spread).map(formatSpread)];
+  const columns = [...results.values()].map((all) => all.map((measured) => measured[i]?.value ?? Number.NaN));
+  return [name, unit, ...columns.map(spread).map(formatSpread)];
 });
 const { cpu, cores, kernel, node, filesystem } = describeHost(values.directory);
 const floors = regions

@@ -7,7 +7,7 @@ import type { TargetSwarm } from "./target-swarm.ts";
 
 /** `namespace` is the experiment's. Rejects when the API server does not respond. */
 export async function listPodsAndNodes(target: Pick<TargetSwarm, "api" | "namespace">): Promise<ClusterSnapshot> {
-const { api, namespace } = target;
+  const { api, namespace } = target;
   const list = async (kind: Kind): Promise<readonly StoredObject[]> => {
     const selection = kind.namespaced ? { kind, namespace } : { kind };
     const { signal } = new AbortController();

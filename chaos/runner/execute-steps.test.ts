@@ -5,7 +5,7 @@ import { readExperiments } from "./experiment.ts";
 import type { FaultInjector } from "./injector.ts";
 
 const read = readExperiments([join(import.meta.dirname, "../rolling-partition.yaml")]);
-  if (read.kind === "invalid") throw new Error(read.problems.join("\n"));
+if (read.kind === "invalid") throw new Error(read.problems.join("\n"));
 const [experiment] = read.experiments;
 
 /** A fault injector that records which faults are injected and removed. */

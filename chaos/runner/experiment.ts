@@ -88,7 +88,7 @@ function readFile(file: string): readonly (Experiment | string)[] {
 
 function readObject(file: string, value: unknown): readonly (Experiment | string)[] {
   const formatProblems = ({ issues }: z.ZodError, prefix = "") =>
-  issues.flatMap(issueToProblems).map(({ field, message }) => `${file}: ${prefix}${field}: ${message}`);
+    issues.flatMap(issueToProblems).map(({ field, message }) => `${file}: ${prefix}${field}: ${message}`);
   const parsedEnvelope = envelope.safeParse(value, { reportInput: true });
   if (!parsedEnvelope.success) return formatProblems(parsedEnvelope.error);
   const { kind, metadata, spec } = parsedEnvelope.data;

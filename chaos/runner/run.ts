@@ -44,11 +44,11 @@ export async function runExperiment(
   const injected: string[] = [];
   const began = performance.now();
   const onInjected = (what: string) => {
-  injected.push(what);
-        onProgress(what);
+    injected.push(what);
+    onProgress(what);
   };
   try {
-  await executeSteps(injector, experiment, onInjected, signal);
+    await executeSteps(injector, experiment, onInjected, signal);
   } catch (error) {
     gaps.stop();
     await load.stop();

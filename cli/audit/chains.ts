@@ -13,11 +13,11 @@ import { parseVerifier } from "../../protocol/audit/checkpoint.ts";
 import type { RecordWithOrigin } from "../../protocol/audit/reader.ts";
 import { type AuditRecord, createActionRecord, parseAction } from "../../protocol/audit/record.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
+import { tryReadFile } from "../client/read-file.ts";
 import { loadGenesisFile } from "../cluster/trusted-genesis.ts";
 import type { Output } from "../output/output.ts";
 import type { TrailsResult } from "./schemas.ts";
 import { listDirectory, openTrailFolder } from "./trail-folders.ts";
-import { tryReadFile } from "../client/read-file.ts";
 
 export interface AuditChains {
   /** The chains whose genesis document is known. */

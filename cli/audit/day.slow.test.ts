@@ -31,7 +31,9 @@ const trust = ["--auditor", "auditor.pub", "--genesis", "genesis.json"];
 test("a day is signed from a proven checkpoint and verified with only public keys and the genesis; tampering is rejected", async () => {
   expect(await auditor.run(["audit", "keys", "keys"])).toMatchObject({ code: 0, err: "" });
   const sign = ["audit", "sign", "checkpoints", "--keys", "keys", "--genesis", "genesis.json", "-o", "day.json"];
-  expect(await auditor.run([...sign, "--day", "2026-12-24"])).toMatchObject(failure(1, "has no checkpoint of 2026-12-24"));
+  expect(await auditor.run([...sign, "--day", "2026-12-24"])).toMatchObject(
+    failure(1, "has no checkpoint of 2026-12-24"),
+  );
   expect(await auditor.run(sign)).toMatchObject({ code: 0, err: "" });
   // Nothing is left to sign.
   expect(await auditor.run(sign)).toMatchObject(failure(1, "no checkpoint of an unsigned"));

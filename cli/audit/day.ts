@@ -20,6 +20,7 @@ import { dayKey, dayMs, findCheckpointOfDay, findNextToSign } from "../../valida
 import { openManifest, verifyStoredCheckpoint } from "../../validator/checkpoint/verify.ts";
 import { verifyAuditorSignature } from "../client/auditor-keys.ts";
 import { developmentAuditorDirectory } from "../client/data-directory.ts";
+import { tryReadFile } from "../client/read-file.ts";
 import { bold, dim, green, red } from "../client/terminal.ts";
 import { loadGenesisFile } from "../cluster/trusted-genesis.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -29,7 +30,6 @@ import { openCheckpointLocation } from "../payments/final-blocks.ts";
 import { withSigners } from "./auditor-keys.ts";
 import { countDayBlocks } from "./day-blocks.ts";
 import type { DayResult } from "./schemas.ts";
-import { tryReadFile } from "../client/read-file.ts";
 
 export interface SignDayOptions {
   /** Folder with the auditor's keys; absent: the development auditor's. */

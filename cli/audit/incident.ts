@@ -44,7 +44,8 @@ export async function showIncident(
   );
   if (typeof read === "number") return read;
   const [anchor, ...others] = read.anchors;
-  if (!anchor || others.length > 0) return output.fail(exitCodes.usage, "The trails belong to several chains. Name the folder of one chain.");
+  if (!anchor || others.length > 0)
+    return output.fail(exitCodes.usage, "The trails belong to several chains. Name the folder of one chain.");
   const incident = incidents.report();
   if (!incident) return output.fail(exitCodes.notFound, `No payment took longer than ${late} s.`);
   if (incident.earlier > 0)
@@ -55,10 +56,7 @@ export async function showIncident(
   const value = describeValuation(valuation);
   const unread = describeUnread(read.verdicts, { since: incident.from, until: incident.until });
   if (options.html !== undefined)
-    writeFileSync(
-      options.html,
-      renderIncidentDraft(incident, value, anchor.config.chainId, unread),
-    );
+    writeFileSync(options.html, renderIncidentDraft(incident, value, anchor.config.chainId, unread));
   const shown = toIncidentOutput(incident, valuation);
   if (output.json) writeJson(output, shown);
   else for (const line of formatIncident(shown, value)) output.line(line);

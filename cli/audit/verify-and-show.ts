@@ -12,13 +12,13 @@ import { keyLength } from "../../protocol/audit/seal.ts";
 import { extractSearchFields, type SearchFields } from "../../protocol/audit/search-fields.ts";
 import { type TrailFiles, type TrailVerdict, verifyRecords } from "../../protocol/audit/verify.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../client/data-directory.ts";
+import { tryReadFile } from "../client/read-file.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { awaitStdoutDrain, type Output, writeJson } from "../output/output.ts";
 import { createAuditChains } from "./chains.ts";
 import type { RecordOutput, TrailsResult } from "./schemas.ts";
 import { findTrailFolders, openTrailFolder, originOf } from "./trail-folders.ts";
-import { tryReadFile } from "../client/read-file.ts";
 
 export interface AuditVerifyOptions {
   /**

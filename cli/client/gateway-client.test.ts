@@ -1,10 +1,10 @@
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { expect, test, vi } from "vitest";
 import { sampleFiles } from "../../devnet/view/sample-payments.ts";
 import { isFinal, readCreditTransfer, submitFile, withTodaysDate } from "./gateway-client.ts";
 import { groupThousands, paymentTable } from "./terminal.ts";
-import { once } from "node:events";
 
 test("every sample file is read with its parties, and each payment has a UETR", () => {
   for (const file of sampleFiles()) {

@@ -132,7 +132,9 @@ export async function findValidators(
   { swarm, validator }: ValidatorOptions,
 ): Promise<FoundValidators | Failed> {
   if (validator !== undefined) return { kind: "found", urls: validator };
-  return inCluster(open, "You can name validators with --validator URL.", (cluster) => discoverValidators(cluster, swarm));
+  return inCluster(open, "You can name validators with --validator URL.", (cluster) =>
+    discoverValidators(cluster, swarm),
+  );
 }
 
 async function discoverValidators(

@@ -1,9 +1,9 @@
 /** The trusted genesis document from which everything is verified: from a file, or from the API server. */
 import { type TrustedGenesis, trustGenesis } from "../../operator/proof-verification.ts";
+import { tryReadFile } from "../client/read-file.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { findGenesis, type OpenAccess } from "./discovery.ts";
 import { type Failed, failed } from "./failures.ts";
-import { tryReadFile } from "../client/read-file.ts";
 
 type GenesisResult = { readonly kind: "trusted"; readonly genesis: TrustedGenesis } | Failed;
 

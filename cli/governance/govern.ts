@@ -21,6 +21,7 @@ import {
   parseTransaction,
   signAlso,
 } from "../../protocol/ledger/governance-transaction.ts";
+import { readInput } from "../client/read-file.ts";
 import { bold, green, red } from "../client/terminal.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { type Failed, failed } from "../cluster/failures.ts";
@@ -30,7 +31,6 @@ import type { GovernResult } from "../output/schemas.ts";
 import { isFailed, sendOrder, swarmReader } from "../swarms/swarm-actions.ts";
 import { waitForSwarm } from "../swarms/wait.ts";
 import { formatChange, readChange } from "./change-document.ts";
-import { readInput } from "../client/read-file.ts";
 
 export interface GovernOptions {
   /** YAML file with the change. */

@@ -14,7 +14,8 @@ export async function showPublicKey(key: string, output: Output): Promise<ExitCo
     const opened = await keyring.openArgument(key);
     // A device may show a key but refuse to sign with it.
     const signed = opened.kind === "opened" ? await opened.signer.sign(new Uint8Array(32)) : opened;
-    if (opened.kind === "failed" || signed.kind === "failed") return output.fail(exitCodes.usage, `The key cannot be used: ${signed.kind === "failed" ? signed.reason : ""}.`);
+    if (opened.kind === "failed" || signed.kind === "failed")
+      return output.fail(exitCodes.usage, `The key cannot be used: ${signed.kind === "failed" ? signed.reason : ""}.`);
     const publicKey = bytesToHex(opened.signer.publicKey);
     if (output.json) writeJson(output, { publicKey } satisfies PublicKeyResult);
     else output.line(publicKey);

@@ -315,11 +315,9 @@ const deleteResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
   volumes: z.enum(["retained", "deleted"]).meta({ description: "What happens to the swarm's volumes." }),
-  outcome: z
-    .enum(["requested", "gone", "timeout"])
-    .meta({
-      description: "`requested`: without --wait. `gone`: the swarm is deleted. `timeout`: it is not deleted yet.",
-    }),
+  outcome: z.enum(["requested", "gone", "timeout"]).meta({
+    description: "`requested`: without --wait. `gone`: the swarm is deleted. `timeout`: it is not deleted yet.",
+  }),
 });
 /** JSON output of `swarm delete`. */
 export type DeleteResult = Readonly<z.infer<typeof deleteResultSchema>>;

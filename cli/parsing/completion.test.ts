@@ -4,7 +4,7 @@ import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import { createProgram } from "../program.ts";
-import { failure, createCluster, podResource, swarmResource } from "../testing/cluster.ts";
+import { createCluster, failure, podResource, swarmResource } from "../testing/cluster.ts";
 import { putQuickstart } from "../testing/quickstart.ts";
 import { createHome, mainFile } from "../testing/run.ts";
 import { completeCommandLine } from "./completion.ts";

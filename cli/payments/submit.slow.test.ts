@@ -2,14 +2,14 @@
 import { writeFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { join } from "node:path";
-import { afterEach, vi, afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { startSwarm, type TestSwarm } from "../../gateway/testing/fake-swarm.ts";
+import { startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gateway.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { until } from "../../operator/kube/testing/until.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import { failure, parseDocumentedOutput } from "../testing/cluster.ts";
 import { createHome, type Home } from "../testing/run.ts";
-import { startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gateway.ts";
 
 const sample = join(import.meta.dirname, "../../manifests/samples/pacs.008.xml");
 
@@ -127,7 +127,9 @@ describe("submit --gateway", () => {
   test("needs the right certificates", async () => {
     expect(await submit()).toMatchObject(failure(6, /does not answer \(.*certificate/));
     expect((await submit("--ca", "ca.pem")).code).toBe(6);
-    expect(await submit("--cert", "none.pem", "--key", "bank.key")).toMatchObject(failure(2, "The certificate cannot be used: "));
+    expect(await submit("--cert", "none.pem", "--key", "bank.key")).toMatchObject(
+      failure(2, "The certificate cannot be used: "),
+    );
     expect(await submit("--as", "QSWBUS33XXX", ...tls)).toMatchObject({
       code: 4,
       err: "The gateway refuses: this gateway does not serve this institution.\n",
@@ -136,8 +138,12 @@ describe("submit --gateway", () => {
 
   test("names a gateway or a devnet, by URL", async () => {
     expect(await submit("--swarm", "one")).toMatchObject(failure(2, "cannot be used with"));
-    expect(await home.run(["submit", sample, "--gateway", "127.0.0.1:8443"])).toMatchObject(failure(2, "Use a URL such as"));
-    expect(await home.run(["submit", sample])).toMatchObject(failure(6, /^There is no swarm on this machine .*You can name a gateway with --gateway URL\.\n$/));
+    expect(await home.run(["submit", sample, "--gateway", "127.0.0.1:8443"])).toMatchObject(
+      failure(2, "Use a URL such as"),
+    );
+    expect(await home.run(["submit", sample])).toMatchObject(
+      failure(6, /^There is no swarm on this machine .*You can name a gateway with --gateway URL\.\n$/),
+    );
   });
 });
 

@@ -52,7 +52,8 @@ async function sendFile(
   if (content === undefined) return exitCodes.usage;
   const read = readCreditTransfer(content);
   const institution = options.as ?? read.institution;
-  if (institution === undefined) return output.fail(exitCodes.usage, `${file} names no instructing agent. Say who sends it with --as BIC.`);
+  if (institution === undefined)
+    return output.fail(exitCodes.usage, `${file} names no instructing agent. Say who sends it with --as BIC.`);
   const started = performance.now();
   const submission = await submitFile(gateway, institution, content);
   const show = (status: FileStatus, settledMs: number | undefined) => printStatus(read, status, settledMs, output);

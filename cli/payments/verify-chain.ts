@@ -72,7 +72,10 @@ function sideOf({ block: { header, hash, proof }, holders }: Side): NonNullable<
   return { ...facts, holders, signers, proof: finalityDocument(proof) };
 }
 
-const toDoubleSigners = ({ members, ...evidence }: DoubleSigners) => ({ seats: members.map(({ id }) => id), ...evidence });
+const toDoubleSigners = ({ members, ...evidence }: DoubleSigners) => ({
+  seats: members.map(({ id }) => id),
+  ...evidence,
+});
 
 function formatChainResult({ verdict, height, holders, uncounted, fork }: ChainResult): readonly string[] {
   const all = holders.length + uncounted.length;

@@ -4,13 +4,13 @@ import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
 import { type TrustedGenesis, verifyOffline } from "../../operator/proof-verification.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import { readInput } from "../client/read-file.ts";
 import { bold, dim, green, groupThousands, red } from "../client/terminal.ts";
 import type { OpenAccess } from "../cluster/discovery.ts";
 import { loadTrustedGenesis } from "../cluster/trusted-genesis.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { VerifyResult } from "./schemas.ts";
-import { readInput } from "../client/read-file.ts";
 
 export interface VerifyOptions {
   readonly swarm?: string;

@@ -5,7 +5,7 @@ import { parse, stringify } from "yaml";
 import { invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
 import { statusReply } from "../../operator/kube/testing/object-storage.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { failure, type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import { type Cluster, createCluster, failure, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
 import { quickstart, quickstartFile, scalableQuickstart } from "../testing/quickstart.ts";
 
 let cluster: Cluster;

@@ -4,10 +4,12 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { explanationData } from "../../operator/api/explanation.ts";
 import { statusReply } from "../../operator/kube/testing/object-storage.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { failure, parseDocumentedLines,
+import {
   type Cluster,
   createCluster,
+  failure,
   mapResource,
+  parseDocumentedLines,
   parseDocumentedOutput,
   podResource,
   swarmResource,
@@ -127,9 +129,9 @@ describe("logs", () => {
     putQuickstart(cluster);
     const { promise, resolve } = Promise.withResolvers<(text: string | undefined) => void>();
     serveLogs((response) => {
-            response.writeHead(200).flushHeaders();
-            resolve((text) => (text === undefined ? response.end() : response.write(`${text}\n`)));
-          });
+      response.writeHead(200).flushHeaders();
+      resolve((text) => (text === undefined ? response.end() : response.write(`${text}\n`)));
+    });
     const running = cluster.start(["logs", "quickstart-us-east-0", "--follow"]);
     const writeLine = await promise;
     writeLine("one");
@@ -145,12 +147,12 @@ describe("logs", () => {
   test("exits quietly when the reader closes the pipe", async () => {
     putQuickstart(cluster);
     serveLogs((response) => {
-            const more = () => {
-              while (!response.destroyed && response.write(`${"x".repeat(1_000)}\n`));
-            };
-            response.on("drain", more);
-            more();
-          });
+      const more = () => {
+        while (!response.destroyed && response.write(`${"x".repeat(1_000)}\n`));
+      };
+      response.on("drain", more);
+      more();
+    });
     const running = cluster.start(["logs", "quickstart-us-east-0", "--follow"]);
     for await (const _ of running.lines) break;
     running.lines.close();

@@ -5,8 +5,8 @@ import type { Problem } from "../../operator/api/validation-errors.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, type Kind, type KubeObject, textAt } from "../../operator/kube/objects.ts";
-import { isName, nameRule } from "../cluster/names.ts";
 import { readInput } from "../client/read-file.ts";
+import { isName, nameRule } from "../cluster/names.ts";
 
 /** One object of a file. */
 export interface Manifest {

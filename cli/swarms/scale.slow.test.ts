@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { failure, type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import { type Cluster, createCluster, failure, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
 import { condition, healthyStatus, scalableQuickstart } from "../testing/quickstart.ts";
 
 let cluster: Cluster;
@@ -127,7 +127,9 @@ describe("nothing is sent", () => {
   });
 
   test.each(["..", "a/b", "A", "", "x..y"])("a name that could be a path: %j", async (name) => {
-    expect(await cluster.run(["scale", name, "--replicas", "4"])).toMatchObject(failure(2, "A name has lower-case letters"));
+    expect(await cluster.run(["scale", name, "--replicas", "4"])).toMatchObject(
+      failure(2, "A name has lower-case letters"),
+    );
     expect(cluster.server.requests).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, numberAt, pathOf, type StoredObject } from "../../operator/kube/objects.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold, dim, green } from "../client/terminal.ts";
-import { sendRequest, getObject } from "../cluster/api-reads.ts";
+import { getObject, sendRequest } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { failureOf } from "../cluster/failures.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -34,7 +34,8 @@ export async function scaleSwarm(
   const { replicas } = options;
   const got = await getObject(cluster, validatorSwarms, name, `swarm ${name}`);
   if (got.kind === "failed") return output.fail(got.code, got.reason);
-  if (got.object.metadata.deletionTimestamp !== undefined) return output.fail(exitCodes.refused, `Swarm ${name} is being deleted.`);
+  if (got.object.metadata.deletionTimestamp !== undefined)
+    return output.fail(exitCodes.refused, `Swarm ${name} is being deleted.`);
   const problems = validateReplicas(got.object, replicas);
   if (problems.length > 0) {
     output.error(`Swarm ${name} cannot have ${replicas} seats:`);

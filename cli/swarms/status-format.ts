@@ -132,7 +132,7 @@ function regionLines(regions: readonly RegionReport[]): readonly string[] {
   let next = 0;
   return regions.flatMap(({ name, power, required, degraded, seats }, i) => {
     const last = i === regions.length - 1;
-    const mode = degraded ? yellow("not waited for") : required > 0 ? `${required} required` : "not required";
+    const mode = degraded ? yellow("degraded") : required > 0 ? `${required} required` : "not required";
     return [
       `${last ? "└" : "├"}─ ${bold(name)}  power ${power}, ${mode}`,
       ...seats.map((_, n) => `${last ? " " : "│"}  ${n === seats.length - 1 ? "└" : "├"}─ ${cells[next++] ?? ""}`),

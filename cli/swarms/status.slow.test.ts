@@ -2,7 +2,14 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { outputSchemas } from "../output/schemas.ts";
-import { failure, type Cluster, createCluster, parseDocumentedOutput, podResource, swarmResource } from "../testing/cluster.ts";
+import {
+  type Cluster,
+  createCluster,
+  failure,
+  parseDocumentedOutput,
+  podResource,
+  swarmResource,
+} from "../testing/cluster.ts";
 import {
   condition,
   healthyStatus,
@@ -83,12 +90,12 @@ test("a swarm as a tree by region", async () => {
   const { code, out, err } = await cluster.run(["status", "quickstart"]);
   expect([code, err]).toEqual([1, ""]);
   expect(out).toBe(`quickstart  namespace default  chain abababababababab…  epoch 3
-seats   4 of 4; tolerates 0 of 3 validators failing
+seats   4 of 4; tolerates 0 of 2 validators failing
 power   3 of 4 votes available, F = 1, spare votes: 0
 lock    rotate quickstart-us-east-0, membership of quickstart-us-east-0, 0 power, since 2030-01-01T00:00:00Z
 ├─ eu-west  power 1, 1 required
 │  └─ quickstart-eu-west-0   g1  power 1  validator  height 120  lag 0   healthy  Running  node-1
-├─ us-east  power 1, not waited for
+├─ us-east  power 1, degraded
 │  └─ quickstart-us-east-0   g1  power 1  validator  height ?    lag ?   missed   Running  node-1                       will be replaced at 2030-01-01T00:05:00Z unless it comes back
 ├─ ap-south  power 0, 1 required
 │  └─ quickstart-ap-south-0  g2  power 0  learner    height ?    lag ?   joining  CrashLoopBackOff  3 restarts  node-1  pod CrashLoopBackOff: back-off 10s
@@ -219,7 +226,9 @@ test("devnet validators are scraped directly", async () => {
 
 describe("API server errors", () => {
   test("no such swarm", async () => {
-    expect(await cluster.run(["status", "none"])).toMatchObject(failure(3, /^There is no swarm none in namespace default of http:/));
+    expect(await cluster.run(["status", "none"])).toMatchObject(
+      failure(3, /^There is no swarm none in namespace default of http:/),
+    );
   });
 
   test.each<[number, string, number, string]>([

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { outputSchemas } from "../output/schemas.ts";
-import { failure, type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import { type Cluster, createCluster, failure, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
 import { healthyStatus, quickstart, seat } from "../testing/quickstart.ts";
 
 let cluster: Cluster;

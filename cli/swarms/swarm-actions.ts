@@ -13,7 +13,7 @@ import {
 import { replaceAnnotation, replacedOf, restartAnnotation } from "../../operator/objects/names.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold } from "../client/terminal.ts";
-import { sendRequest, getObject, listObjects } from "../cluster/api-reads.ts";
+import { getObject, listObjects, sendRequest } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { type Failed, failed, failureOf } from "../cluster/failures.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";

@@ -191,6 +191,6 @@ function pruneValue(schema: StructuralSchema, value: Json, path: string, unknown
 }
 
 function propertyOf(schema: StructuralSchema, name: string): StructuralSchema | undefined {
-const { properties, additionalProperties } = schema;
+  const { properties, additionalProperties } = schema;
   return properties && Object.hasOwn(properties, name) ? properties[name] : additionalProperties;
 }

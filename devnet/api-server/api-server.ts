@@ -68,7 +68,14 @@ const historyLimits = { historyChanges: 10_000, historyBytes: 32 << 20 };
 const requestLimits = { bookmarkMs: 30_000, maxObjectBytes: 1_536 << 10, maxBytes: 512 << 20 };
 
 export async function createApiServer(options: ApiServerOptions): Promise<OpenedApiServer> {
-  const { clock, directory, compactBytes, maxWatches = 1_024, namespaces = ["default"], onFailure = () => {} } = options;
+  const {
+    clock,
+    directory,
+    compactBytes,
+    maxWatches = 1_024,
+    namespaces = ["default"],
+    onFailure = () => {},
+  } = options;
   const all = servedKinds.map(resourceOf);
   const resources = new Map<string, Resource>(all.map((resource) => [resource.id, resource]));
   const opened = await openStore({ ...historyLimits, directory, resources: all, compactBytes, onFailure });
@@ -88,14 +95,19 @@ export async function createApiServer(options: ApiServerOptions): Promise<Opened
     },
     maxWatches,
     ...requestLimits,
-    });
+  });
 
-    const collectorContext = () => ({ manager: "garbage-collector", subresource: "", strict: false, nowMs: clock.wall() });
-    const drop = (entry: Entry) => {
+  const collectorContext = () => ({
+    manager: "garbage-collector",
+    subresource: "",
+    strict: false,
+    nowMs: clock.wall(),
+  });
+  const drop = (entry: Entry) => {
     const deletion = { preconditions: { uid: entry.uid }, propagation: "Background", grace: undefined } as const;
     handler.commit(decideDelete(entry, entry, { ...deletion, nowMs: clock.wall() }));
-    };
-    const everything = all.flatMap((resource) => store.list(resource, undefined));
+  };
+  const everything = all.flatMap((resource) => store.list(resource, undefined));
   const collector = createCollector(store, everything, {
     remove: drop,
     patch: (entry, body) => handler.commit(decidePatch(entry, entry, body, "merge", collectorContext())),

@@ -41,12 +41,12 @@ export function kubeconfigText(port: number, namespace: string, { certificate, t
   const name = "validator-swarm";
   const authority = Buffer.from(certificate).toString("base64");
   const config = {
-  apiVersion: "v1",
-  kind: "Config",
-  "current-context": name,
-  clusters: [{ name, cluster: { server: `https://127.0.0.1:${port}`, "certificate-authority-data": authority } }],
-  users: [{ name, user: { token } }],
-  contexts: [{ name, context: { cluster: name, user: name, namespace } }],
+    apiVersion: "v1",
+    kind: "Config",
+    "current-context": name,
+    clusters: [{ name, cluster: { server: `https://127.0.0.1:${port}`, "certificate-authority-data": authority } }],
+    users: [{ name, user: { token } }],
+    contexts: [{ name, context: { cluster: name, user: name, namespace } }],
   };
   return `${JSON.stringify(config, null, 2)}\n`;
 }

@@ -2,16 +2,16 @@
 import type { JsonObject } from "./json.ts";
 import { serveOpenApi } from "./openapi.ts";
 import type { Resource } from "./resources.ts";
-import { notFound, type Reply, statusError, unknownPath, ok } from "./responses.ts";
+import { notFound, ok, type Reply, statusError, unknownPath } from "./responses.ts";
 
 const verbs = ["create", "delete", "get", "list", "patch", "update", "watch"];
 const namespaceResource = {
-name: "namespaces",
-            singularName: "namespace",
-            namespaced: false,
-            kind: "Namespace",
-            verbs: ["get", "list"],
-            shortNames: ["ns"],
+  name: "namespaces",
+  singularName: "namespace",
+  namespaced: false,
+  kind: "Namespace",
+  verbs: ["get", "list"],
+  shortNames: ["ns"],
 };
 
 /** Returns a discovery document; undefined for paths that are answered with the text `ok`. */

@@ -50,10 +50,10 @@ function sendRequest({ method = "GET", path = collection, body, headers = {} }: 
   const framed = body === undefined ? {} : { "content-length": String(Buffer.byteLength(body)) };
   const options = { host: "127.0.0.1", port: base.port, ca: base.ca, method, path };
   const sent = request({ ...options, headers: { authorization, ...framed, ...headers } }, (response) => {
-  const pieces: Buffer[] = [];
-      response.on("data", (piece: Buffer) => pieces.push(piece));
-      response.on("error", () => resolve(undefined));
-  response.on("end", () => resolve({ status: response.statusCode ?? 0, text: Buffer.concat(pieces).toString() }));
+    const pieces: Buffer[] = [];
+    response.on("data", (piece: Buffer) => pieces.push(piece));
+    response.on("error", () => resolve(undefined));
+    response.on("end", () => resolve({ status: response.statusCode ?? 0, text: Buffer.concat(pieces).toString() }));
   });
   sent.on("error", () => resolve(undefined));
   sent.end(body);
@@ -77,13 +77,20 @@ describe("rejected with a message", () => {
     ["no JSON", post("{"), 400, "cannot be read"],
     ["a list", post("[]"), 400, "no JSON object"],
     ["protobuf", post("k8s", protobuf), 415, "application/json"],
-    ["kubectl create namespace", { ...post("k8s\0\n\x0f\n\x02v1\x12\tNamespace", protobuf), path: "/api/v1/namespaces" },
-    405,
+    [
+      "kubectl create namespace",
+      { ...post("k8s\0\n\x0f\n\x02v1\x12\tNamespace", protobuf), path: "/api/v1/namespaces" },
+      405,
       "the devnet's namespaces are fixed",
     ],
     ["JSON patch", { method: "PATCH", path: `${collection}/a`, body: "[]", headers: jsonPatch }, 415, "merge-patch"],
     ["deep nesting", post(`{"a":${"[".repeat(50_000)}${"]".repeat(50_000)}}`), 400, "128 levels"],
-    ["an object too large", post(configMap({ metadata: { name: "large" }, data: { a: "x".repeat(2 << 20) } })), 413, "1572864"],
+    [
+      "an object too large",
+      post(configMap({ metadata: { name: "large" }, data: { a: "x".repeat(2 << 20) } })),
+      413,
+      "1572864",
+    ],
     ["no such kind", { path: "/api/v1/namespaces/default/pants" }, 404, "could not find"],
     [
       "no such namespace",

@@ -6,12 +6,12 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { parse as parseYaml } from "yaml";
 import { readBounded } from "../../operator/kube/response-reader.ts";
+import type { Credentials } from "./credentials.ts";
 import { type Json, parseJson, toJson } from "./json.ts";
 import { protobufType, readProtobuf } from "./protobuf.ts";
 import type { Handler } from "./request-handler.ts";
 import { badRequest, type Reply, statusError, tooLarge } from "./responses.ts";
 import type { HandlerResult } from "./server-request.ts";
-import type { Credentials } from "./credentials.ts";
 
 export interface HttpServer {
   readonly port: number;
@@ -19,7 +19,7 @@ export interface HttpServer {
 }
 
 export interface HttpServerOptions extends Credentials {
-readonly handler: Handler;
+  readonly handler: Handler;
   /** 0 takes any free port. */
   readonly port: number;
 }

@@ -2,7 +2,7 @@
 import type { Clock } from "../../operator/kube/clock.ts";
 import { isObject, type JsonObject, parseJson, stringAt } from "./json.ts";
 import type { Resource } from "./resources.ts";
-import { badRequest, expired, type Reply, ok } from "./responses.ts";
+import { badRequest, expired, ok, type Reply } from "./responses.ts";
 import { parseSelectors } from "./selectors.ts";
 import type { Entry, Store } from "./store.ts";
 import { tableOf, wantsTable } from "./table.ts";

@@ -1,8 +1,8 @@
 /** Field ownership for server-side apply: who owns which field, and which owners conflict with a write. */
 
 import { type Json, type JsonObject, sameJson } from "./json.ts";
-import { type Fields, formatPath, type Path } from "./structured-merge.ts";
 import { systemFields } from "./metadata.ts";
+import { type Fields, formatPath, type Path } from "./structured-merge.ts";
 
 /** An entry of an object's managed fields. A manager has one per operation and subresource. */
 export interface FieldOwner {

@@ -69,7 +69,7 @@ export function toMergeSchema(schema: StructuralSchema): MergeSchema {
     ...(type === "map" && keys ? { list: keys } : {}),
     ...(schema.items ? { items: toMergeSchema(schema.items) } : {}),
     ...(schema.additionalProperties ? { values: toMergeSchema(schema.additionalProperties) } : {}),
-  ...(schema.properties ? { fields: Object.fromEntries(fields) } : {}),
+    ...(schema.properties ? { fields: Object.fromEntries(fields) } : {}),
   };
 }
 

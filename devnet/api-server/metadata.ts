@@ -11,25 +11,25 @@ const qualifiedName =
 const maxAnnotationBytes = 256 * 1_024;
 
 const labelMessage =
-"a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character (at most 63)";
+  "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character (at most 63)";
 const subdomainMessage =
-"a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (at most 253)";
+  "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (at most 253)";
 const qualifiedNameMessage =
-"name part must consist of alphanumeric characters, '-', '_' or '.', with an optional DNS subdomain prefix and '/'";
+  "name part must consist of alphanumeric characters, '-', '_' or '.', with an optional DNS subdomain prefix and '/'";
 const labelValueMessage =
-"a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (at most 63)";
+  "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (at most 63)";
 
 /** Fields of the metadata that a writer cannot change. */
 export const systemFields = [
-"name",
-    "namespace",
-    "uid",
-    "resourceVersion",
-    "generation",
-    "creationTimestamp",
-    "deletionTimestamp",
-    "deletionGracePeriodSeconds",
-    "generateName",
+  "name",
+  "namespace",
+  "uid",
+  "resourceVersion",
+  "generation",
+  "creationTimestamp",
+  "deletionTimestamp",
+  "deletionGracePeriodSeconds",
+  "generateName",
 ];
 
 /** Returns everything wrong with an object's metadata; `old` is the stored object. */
@@ -62,8 +62,7 @@ function validateStringMap(field: string, map: Json | undefined, labels: boolean
   const causes: Cause[] = [];
   let bytes = 0;
   for (const [name, value] of Object.entries(map)) {
-    if (!qualifiedName.test(name) || name.length > 317)
-      causes.push(invalidValue(field, name, qualifiedNameMessage));
+    if (!qualifiedName.test(name) || name.length > 317) causes.push(invalidValue(field, name, qualifiedNameMessage));
     if (typeof value !== "string") causes.push(invalidValue(`${field}.${name}`, value, "must be text"));
     else if (labels && (value.length > 63 || !labelValue.test(value)))
       causes.push(invalidValue(field, value, labelValueMessage));

@@ -5,7 +5,7 @@
 import { kinds } from "../../operator/api/crd/definitions.ts";
 import { type JsonObject, toJson } from "./json.ts";
 import type { Resource } from "./resources.ts";
-import { type Reply, unknownPath, ok } from "./responses.ts";
+import { ok, type Reply, unknownPath } from "./responses.ts";
 
 const root = "/openapi/v3";
 const pathOf = (apiVersion: string) => (apiVersion.includes("/") ? `apis/${apiVersion}` : `api/${apiVersion}`);

@@ -5,9 +5,9 @@ import { namespaceNotFound, namespaceReply, namespacesFixed, serveDiscovery } fr
 import type { KubeletHooks } from "./kubelet-hooks.ts";
 import { evict, openLog } from "./kubelet-hooks.ts";
 import { listReply } from "./list-pagination.ts";
-import { parseRequestPath, type PathTarget } from "./request-path.ts";
+import { type PathTarget, parseRequestPath } from "./request-path.ts";
 import { objectRefOf, type Resource } from "./resources.ts";
-import { internalError, methodNotAllowed, notFound, type Reply, statusError, unknownPath, ok } from "./responses.ts";
+import { internalError, methodNotAllowed, notFound, ok, type Reply, statusError, unknownPath } from "./responses.ts";
 import { scaleOf } from "./scale.ts";
 import type { HandlerResult, ServerRequest } from "./server-request.ts";
 import type { Store } from "./store.ts";
@@ -56,20 +56,20 @@ export function createHandler(options: HandlerOptions): Handler {
   }
 
   function handleWatch({ resource, namespace, name }: ObjectsPath, request: ServerRequest): HandlerResult {
-  const parsed = parseWatchRequest(resource, namespace, name, request.query, store.published());
-  if (parsed.kind === "refused") return reply(parsed.reply);
-  if (watches >= maxWatches) {
-  const message = `there are ${maxWatches} watches already`;
-  return reply(statusError(429, "TooManyRequests", message, { retryAfterSeconds: 5 }));
-  }
+    const parsed = parseWatchRequest(resource, namespace, name, request.query, store.published());
+    if (parsed.kind === "refused") return reply(parsed.reply);
+    if (watches >= maxWatches) {
+      const message = `there are ${maxWatches} watches already`;
+      return reply(statusError(429, "TooManyRequests", message, { retryAfterSeconds: 5 }));
+    }
     const lines = watchLines({ store: storeOf(resource), clock, bookmarkMs }, parsed.watch, request.signal);
     watches++;
     return { kind: "lines", lines: withCleanup(lines, () => void watches--) };
   }
 
   async function handleResource(path: ObjectsPath, request: ServerRequest): Promise<HandlerResult> {
-  const { resource, namespace, name, subresource } = path;
-  const { method, query } = request;
+    const { resource, namespace, name, subresource } = path;
+    const { method, query } = request;
     if (namespace !== undefined && !namespaces.includes(namespace))
       return reply(
         method === "GET" && name === "" ? emptyOrMissing(resource, namespace) : namespaceNotFound(namespace),
@@ -86,8 +86,7 @@ export function createHandler(options: HandlerOptions): Handler {
       (subresource === "status" && resource.status) ||
       (subresource === "scale" && resource.scale);
     if (!allowed) return reply(unknownPath());
-    if (method === "GET" && (query("watch") === "true" || query("watch") === "1"))
-      return handleWatch(path, request);
+    if (method === "GET" && (query("watch") === "true" || query("watch") === "1")) return handleWatch(path, request);
     if (method === "GET" && name === "")
       return reply(listReply({ store: storeOf(resource), clock }, resource, namespace, query, request.accept));
     const target: Target = { resource, namespace: namespace ?? "", name };
@@ -104,14 +103,14 @@ export function createHandler(options: HandlerOptions): Handler {
     switch (target.kind) {
       case "unknown":
         return reply(unknownPath());
-        case "namespaces":
+      case "namespaces":
         return reply(request.method === "GET" ? namespaceReply(namespaces, target.name) : namespacesFixed(namespaces));
-        case "other": {
+      case "other": {
         if (request.method !== "GET") return reply(methodNotAllowed());
         const document = serveDiscovery(all, target.path);
         return document ? reply(document) : { kind: "text", text: "ok" };
-        }
-        case "objects":
+      }
+      case "objects":
         return handleResource(target, request);
     }
   }
@@ -132,8 +131,8 @@ export function createHandler(options: HandlerOptions): Handler {
 
 /** Answers for a missing namespace like a real server: with an empty list. */
 function emptyOrMissing({ kind, apiVersion }: Resource, namespace: string): Reply {
-if (namespace === "") return unknownPath();
-return ok({ kind: `${kind.kind}List`, apiVersion, metadata: { resourceVersion: "1" }, items: [] });
+  if (namespace === "") return unknownPath();
+  return ok({ kind: `${kind.kind}List`, apiVersion, metadata: { resourceVersion: "1" }, items: [] });
 }
 
 /** Runs `cleanup` when the lines end or are closed, even if none was read. */

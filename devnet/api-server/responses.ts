@@ -1,5 +1,5 @@
 /** Responses of the API server: a status code and a body. Errors use kube-apiserver's wording. */
-import type { JsonObject, Json } from "./json.ts";
+import type { Json, JsonObject } from "./json.ts";
 
 export interface Reply {
   readonly status: number;
@@ -81,4 +81,4 @@ export function invalid({ group, kind, name }: ObjectRef, causes: readonly Cause
 }
 
 export const success = (ref: ObjectRef, uid: string) =>
-ok({ kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", details: { ...detailsOf(ref), uid } });
+  ok({ kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", details: { ...detailsOf(ref), uid } });

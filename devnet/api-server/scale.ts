@@ -1,7 +1,7 @@
 /** The scale subresource (`autoscaling/v1`): wanted and observed replicas, and the selector of their pods. */
 import { isObject, type Json, type JsonObject, objectAt, stringAt } from "./json.ts";
 import { objectRefOf } from "./resources.ts";
-import { invalid, type Reply, invalidValue } from "./responses.ts";
+import { invalid, invalidValue, type Reply } from "./responses.ts";
 import type { Entry } from "./store.ts";
 
 export function scaleOf({ object, resource }: Entry): JsonObject {
@@ -34,11 +34,10 @@ export type ScalePatch =
 export function scaleToPatch(entry: Entry, scale: Json): ScalePatch {
   const about = objectRefOf(entry.resource, entry.name);
   const replicas = objectAt(scale, "spec")["replicas"] ?? 0;
-  if (typeof replicas !== "number" || !Number.isInteger(replicas) || replicas < 0)
-    {
+  if (typeof replicas !== "number" || !Number.isInteger(replicas) || replicas < 0) {
     const cause = invalidValue("spec.replicas", replicas, "should be a non-negative integer");
     return { kind: "refused", reply: invalid(about, [cause]) };
-    }
+  }
   const metadata = objectAt(scale, "metadata");
   const preconditions = Object.fromEntries(
     ["uid", "resourceVersion"].flatMap((field) =>

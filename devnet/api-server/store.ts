@@ -3,11 +3,11 @@
  * watches and pages of lists. A change is published once it is durable; nothing is answered before that.
  */
 
+import { createEmitter } from "../../lib/emitter.ts";
 import { type AppendResult, type Journal, openJournal } from "./journal.ts";
 import { isObject, type JsonObject, objectAt, parseJson, stringAt } from "./json.ts";
 import { type FieldOwners, ownersFromJson, ownersToJson } from "./managed-fields.ts";
 import type { Resource } from "./resources.ts";
-import { createEmitter } from "../../lib/emitter.ts";
 
 export interface Entry {
   readonly resource: Resource;
@@ -178,8 +178,8 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
   }
 
   const fail = (message: string) => {
-  failure = message;
-            onFailure(message);
+    failure = message;
+    onFailure(message);
   };
   const journalOptions = { onRecord: replay, snapshot, onFailure: fail, compactBytes };
   const opened = directory === undefined ? undefined : await openJournal({ ...journalOptions, directory });
@@ -290,7 +290,7 @@ function inNamespace(entries: readonly Entry[], namespace: string | undefined): 
 
 /** Writes a record as one line, without owners if they are the same as in the record before. */
 function encodeRecord(entry: Entry, object: string, withOwners: boolean, deleted = false) {
-const { resource, namespace, name, version, owners } = entry;
+  const { resource, namespace, name, version, owners } = entry;
   const head = `{"v":${version},"r":"${resource.id}","ns":${JSON.stringify(namespace)},"n":${JSON.stringify(name)}`;
   // The state of a deleted object is never read again.
   if (deleted) return `${head},"d":true}`;

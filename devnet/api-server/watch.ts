@@ -76,8 +76,8 @@ export async function* watchLines(
   const { resource, namespace, matches, bookmarks, markInitial, timeoutMs } = request;
   const { apiVersion, kind } = resource;
   const bookmark = (version: number, annotations?: JsonObject) => {
-  const metadata = { resourceVersion: String(version), creationTimestamp: null, annotations };
-  return encodeEvent("BOOKMARK", JSON.stringify({ apiVersion, kind: kind.kind, metadata }));
+    const metadata = { resourceVersion: String(version), creationTimestamp: null, annotations };
+    return encodeEvent("BOOKMARK", JSON.stringify({ apiVersion, kind: kind.kind, metadata }));
   };
   const tooOld = (at: number) =>
     encodeEvent("ERROR", JSON.stringify(expired(`too old resource version: ${at} (${store.oldest()})`).body));

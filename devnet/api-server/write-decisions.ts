@@ -17,7 +17,16 @@ import {
 } from "./managed-fields.ts";
 import { finalizersOf, formatTimestamp, keepSystemFields, sameSpec, validateMetadata } from "./metadata.ts";
 import { objectRefOf, type Resource } from "./resources.ts";
-import { alreadyExists, badRequest, conflict, invalid, notFound, type Reply, invalidValue, type Cause } from "./responses.ts";
+import {
+  alreadyExists,
+  badRequest,
+  type Cause,
+  conflict,
+  invalid,
+  invalidValue,
+  notFound,
+  type Reply,
+} from "./responses.ts";
 import type { Draft, Entry } from "./store.ts";
 import {
   fieldsOf,
@@ -163,13 +172,13 @@ type AdmittedObject =
   | (WriteDecision & { readonly kind: "refused" });
 
 function validateUniqueEntries({ mergeSchema }: Resource, object: JsonObject): readonly Cause[] {
-const duplicate = findDuplicateEntry(object, mergeSchema);
-if (duplicate === undefined) return [];
-return [{ reason: "FieldValueDuplicate", field: formatPath(duplicate).slice(1), message: "Duplicate value" }];
+  const duplicate = findDuplicateEntry(object, mergeSchema);
+  if (duplicate === undefined) return [];
+  return [{ reason: "FieldValueDuplicate", field: formatPath(duplicate).slice(1), message: "Duplicate value" }];
 }
 
 function admitObject(resource: Resource, name: string, object: JsonObject, old?: JsonObject): AdmittedObject {
-const causes = [...validateMetadata(resource, object, old), ...validateUniqueEntries(resource, object)];
+  const causes = [...validateMetadata(resource, object, old), ...validateUniqueEntries(resource, object)];
   const admitted = resource.admission(object, old);
   if (admitted.kind === "invalid") causes.push(...admitted.causes);
   if (causes.length > 0) return { kind: "refused", reply: invalid(objectRefOf(resource, name), causes) };
@@ -188,11 +197,10 @@ export function decideReplace(
   if (refusal) return refused(refusal);
   if (!entry) return refused(notFound(objectRefOf(resource, name)));
   const metadata = objectAt(body, "metadata");
-  if (resource.versionedUpdates && stringAt(metadata, "resourceVersion") === "")
-    {
+  if (resource.versionedUpdates && stringAt(metadata, "resourceVersion") === "") {
     const cause = invalidValue("metadata.resourceVersion", 0, "must be specified for an update");
     return refused(invalid(objectRefOf(resource, name), [cause]));
-    }
+  }
   const outdated = checkPreconditions(entry, metadata);
   return outdated ? refused(outdated) : decideUpdate(target, entry, body, context);
 }
@@ -224,7 +232,9 @@ function decideUpdate(target: Target, entry: Entry, next: JsonObject, context: W
   const object = restrictToSubresource(entry, given.object, context);
   const { mergeSchema } = target.resource;
   const writer = fieldManagerOf(target, context, "Update");
-  return decideChange(entry, object, (stored) => ownersAfterUpdate(entry.owners, writer, fieldsOf(entry.object, mergeSchema), fieldsOf(stored, mergeSchema)));
+  return decideChange(entry, object, (stored) =>
+    ownersAfterUpdate(entry.owners, writer, fieldsOf(entry.object, mergeSchema), fieldsOf(stored, mergeSchema)),
+  );
 }
 
 /** Keeps the part that the path does not address: the status, or everything else. */

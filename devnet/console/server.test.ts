@@ -1,8 +1,8 @@
+import { once } from "node:events";
 import { request } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ConsoleEvent, ConsoleSnapshot, ConsoleSource } from "./data-source.ts";
 import { type ConsoleServer, startConsole } from "./server.ts";
-import { once } from "node:events";
 
 const snapshot: ConsoleSnapshot = {
   swarm: {

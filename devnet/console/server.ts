@@ -1,10 +1,10 @@
 /** Serves the page on the loopback address: its files, events and proofs. */
 
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { checkHostAndOrigin } from "../../lib/net/host-check.ts";
 import { buildAssets } from "./assets.ts";
 import type { ConsoleEvent, ConsoleSource } from "./data-source.ts";
-import { once } from "node:events";
 
 export interface ConsoleServer {
   readonly url: string;
@@ -34,8 +34,7 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
   const server = createServer({ requestTimeout: 10_000, maxHeaderSize: 16_384 }, (request, response) => {
     handleRequest(request, response).catch(() => {
       if (response.headersSent) response.destroy();
-      else
-        sendJson(response, 502, { reason: "No validator answered. Try again." });
+      else sendJson(response, 502, { reason: "No validator answered. Try again." });
     });
   });
 
@@ -52,10 +51,11 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
     if (pathname !== "/proof" && pathname !== "/proof.bin")
       return sendResponse(response, 404, "text/plain", "Not found.\n");
     if (!uetrPattern.test(uetr))
-      return sendJson(response, 400, { reason: "A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001." });
+      return sendJson(response, 400, {
+        reason: "A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.",
+      });
     // A missing proof is answered with 200 too, since the request was valid.
-    if (pathname === "/proof")
-      return sendJson(response, 200, await source.proof(uetr));
+    if (pathname === "/proof") return sendJson(response, 200, await source.proof(uetr));
     const bytes = await source.proofBytes(uetr);
     if (bytes === undefined) return sendResponse(response, 404, "text/plain", "No proof.\n");
     response.setHeader("content-disposition", `attachment; filename="${uetr}.proof"`);
@@ -96,7 +96,7 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
 }
 
 function sendJson(response: ServerResponse, status: number, value: unknown): void {
-sendResponse(response, status, "application/json", JSON.stringify(value));
+  sendResponse(response, status, "application/json", JSON.stringify(value));
 }
 
 function sendResponse(response: ServerResponse, status: number, type: string, content: string | Uint8Array): void {

@@ -78,9 +78,9 @@ const linkRetryMs = 5_000;
 const done: RunResult = { kind: "done" };
 
 /** Asks for a retry if a write may succeed later. Writes that never will have been reported. */
-  function toRunResult(...results: readonly KubeletWriteResult[]): RunResult {
-    return results.some(({ kind }) => kind === "unavailable") ? { kind: "retry" } : done;
-  }
+function toRunResult(...results: readonly KubeletWriteResult[]): RunResult {
+  return results.some(({ kind }) => kind === "unavailable") ? { kind: "retry" } : done;
+}
 
 export function createControllers(options: ControllersOptions): Controllers {
   const { objects, writes, clock, claims, images, addresses, links, onProblem, isHeld, onLost } = options;
@@ -195,10 +195,10 @@ export function createControllers(options: ControllersOptions): Controllers {
     // Conditions are set before the link opens, so that a cut link never carries a byte.
     for (const { from, to } of pairs) links.set(from.pod, to.pod, linkRules.conditionsFor(from, to));
     const specs = pairs.map(({ from, to }) => ({
-    from: from.pod,
-        to: to.pod,
-        port: addresses.link(from.pod, to.pod),
-        target: to.port,
+      from: from.pod,
+      to: to.pod,
+      port: addresses.link(from.pod, to.pod),
+      target: to.port,
     }));
     const problems = await links.sync(key, specs);
     for (const { message } of problems) onProblem(message);
@@ -213,7 +213,7 @@ export function createControllers(options: ControllersOptions): Controllers {
       const known = objects.get(nodeKind, name);
       const node = { apiVersion: "v1", kind: "Node", metadata: { name, labels: all }, spec: {} };
       const written: KubeletWriteResult = !known
-      ? await writes.create(nodeKind, undefined, node)
+        ? await writes.create(nodeKind, undefined, node)
         : hasLabels(known.metadata.labels ?? {}, all)
           ? { kind: "written", object: known }
           : await writes.merge(nodeKind, known, { metadata: { labels: all } });

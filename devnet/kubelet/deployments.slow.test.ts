@@ -12,7 +12,7 @@ import {
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
 import { sourcesImage } from "./images.ts";
-import { createKubeletFixture, type KubeletFixture, statusOf, ready } from "./testing/kubelet-fixture.ts";
+import { createKubeletFixture, type KubeletFixture, ready, statusOf } from "./testing/kubelet-fixture.ts";
 
 let env: KubeletFixture;
 beforeEach(async () => {

@@ -104,7 +104,7 @@ export function planDeployment(
   const stuck = isStuck ? ({ reason: "ImagePullBackOff", message: noImage } as const) : undefined;
   return {
     steps: [...[...gone].map((pod): DeploymentStep => ({ kind: "delete", pod })), ...create],
-  status: buildStatus(deployment, owned, hash, replicas, stuck),
+    status: buildStatus(deployment, owned, hash, replicas, stuck),
   };
 }
 

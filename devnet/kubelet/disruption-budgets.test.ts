@@ -80,8 +80,8 @@ describe("a budget", () => {
 
 describe("an eviction", () => {
   test("checks the budget, and concurrent evictions are serialized", async () => {
-  await using env = await createKubeletFixture();
-  const ready = (found: StoredObject | undefined) => isReady(found?.["status"]);
+    await using env = await createKubeletFixture();
+    const ready = (found: StoredObject | undefined) => isReady(found?.["status"]);
     const kubelet = await env.start();
     await Promise.all([env.createMember("quick-a"), env.createMember("quick-b")]);
     env.put(podDisruptionBudgets, {

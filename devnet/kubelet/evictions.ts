@@ -2,12 +2,13 @@
  * Evictions: deletions that a disruption budget must allow. They are serialized, so that each accounts for the previous
  * one.
  */
+
+import { createMutex } from "../../lib/async/mutex.ts";
 import { pods as podKind } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import type { EvictionResult } from "../api-server/kubelet-hooks.ts";
 import type { KubeletWriter } from "./api-writer.ts";
 import { evaluateEviction } from "./disruption-budgets.ts";
-import { createMutex } from "../../lib/async/mutex.ts";
 
 export interface EvictionsOptions {
   readonly pods: (namespace: string) => readonly StoredObject[];

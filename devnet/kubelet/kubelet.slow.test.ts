@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { nodes, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { identifyProcess } from "../process-identity.ts";
-import { createKubeletFixture, type KubeletFixture, statusOf, ready } from "./testing/kubelet-fixture.ts";
+import { createKubeletFixture, type KubeletFixture, ready, statusOf } from "./testing/kubelet-fixture.ts";
 
 let env: KubeletFixture;
 beforeEach(async () => {

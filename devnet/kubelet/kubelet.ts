@@ -18,7 +18,7 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../../operator/kube/kinds.ts";
-import { keyOf, type ObjectKey, type StoredObject, type Kind } from "../../operator/kube/objects.ts";
+import { type Kind, keyOf, type ObjectKey, type StoredObject } from "../../operator/kube/objects.ts";
 import { createWorkQueue, type RunResult } from "../../operator/kube/work-queue.ts";
 import type { Addresses } from "../addresses.ts";
 import type { Backoff } from "../backoff.ts";
@@ -257,19 +257,19 @@ function dedupeMessages(report: (message: string) => void): (message: string) =>
 }
 
 function keysOfPod(pod: StoredObject): readonly string[] {
-    const { namespace = "", ownerReferences = [] } = pod.metadata;
-    const owner = ownerReferences.find(
-      ({ controller, kind }) => controller === true && [deployments, statefulSets].some((each) => each.kind === kind),
-    );
-    return [
-      queueKey.pod(keyOf(pod)),
-      ...referencesOf(pod).claims.map(queueKey.claim),
-      ...(owner ? [queueKey.deployment(`${namespace}/${owner.name}`)] : []),
-      queueKey.budgets(pod),
-      queueKey.links(namespace, swarmOf(pod)),
-      ...(pod.metadata.deletionTimestamp === undefined ? [] : [queueKey.nodes]),
-    ];
-  }
+  const { namespace = "", ownerReferences = [] } = pod.metadata;
+  const owner = ownerReferences.find(
+    ({ controller, kind }) => controller === true && [deployments, statefulSets].some((each) => each.kind === kind),
+  );
+  return [
+    queueKey.pod(keyOf(pod)),
+    ...referencesOf(pod).claims.map(queueKey.claim),
+    ...(owner ? [queueKey.deployment(`${namespace}/${owner.name}`)] : []),
+    queueKey.budgets(pod),
+    queueKey.links(namespace, swarmOf(pod)),
+    ...(pod.metadata.deletionTimestamp === undefined ? [] : [queueKey.nodes]),
+  ];
+}
 
 function isScheduled({ spec }: StoredObject): boolean {
   return typeof spec === "object" && spec !== null && "nodeName" in spec && spec.nodeName !== "";

@@ -53,12 +53,12 @@ async function* readChunks(
   await using handle = await open(file, "r").catch(() => undefined);
   if (!handle) return;
   for (let at = from; at < to && !signal.aborted; ) {
-      const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, to - at));
-      const { bytesRead } = await handle.read(buffer, 0, buffer.length, at);
-      if (bytesRead === 0) return;
-      at += bytesRead;
-      yield buffer.subarray(0, bytesRead);
-    }
+    const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, to - at));
+    const { bytesRead } = await handle.read(buffer, 0, buffer.length, at);
+    if (bytesRead === 0) return;
+    at += bytesRead;
+    yield buffer.subarray(0, bytesRead);
+  }
 }
 
 /** Returns where the last lines begin, and how many of them are not in this file. */
@@ -70,20 +70,20 @@ async function startOfTail(
   if (lines <= 0) return { offset: size, missing: 0 };
   await using handle = await open(file, "r").catch(() => undefined);
   if (!handle) return { offset: 0, missing: lines };
-    let found = 0;
-    for (let end = size; end > 0; ) {
-      const start = Math.max(0, end - chunkBytes);
-      const buffer = Buffer.allocUnsafe(end - start);
-      const { bytesRead } = await handle.read(buffer, 0, buffer.length, start);
-      for (let at = bytesRead - 1; at >= 0; at--) {
-        // The final newline does not start another line.
-        if (buffer[at] !== 0x0a || start + at === size - 1) continue;
-        found++;
-        if (found === lines) return { offset: start + at + 1, missing: 0 };
-      }
-      end = start;
+  let found = 0;
+  for (let end = size; end > 0; ) {
+    const start = Math.max(0, end - chunkBytes);
+    const buffer = Buffer.allocUnsafe(end - start);
+    const { bytesRead } = await handle.read(buffer, 0, buffer.length, start);
+    for (let at = bytesRead - 1; at >= 0; at--) {
+      // The final newline does not start another line.
+      if (buffer[at] !== 0x0a || start + at === size - 1) continue;
+      found++;
+      if (found === lines) return { offset: start + at + 1, missing: 0 };
     }
-    return { offset: 0, missing: size === 0 ? lines : lines - found - 1 };
+    end = start;
+  }
+  return { offset: 0, missing: size === 0 ? lines : lines - found - 1 };
 }
 
 async function sizeOf(file: string): Promise<number> {

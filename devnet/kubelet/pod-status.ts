@@ -54,15 +54,15 @@ export function buildPodStatus(facts: PodFacts, previous: unknown, nowMs: number
   ].map((condition) => ({ ...condition, lastTransitionTime: lastTransitionTimeOf(condition, previous) ?? now }));
   const address = facts.unscheduled === "" ? "127.0.0.1" : null;
   const container = {
-  name: facts.containerName,
-              image: facts.image,
-              imageID: facts.imageId,
-              ready,
-              started: state.kind === "running",
-              restartCount: facts.restarts,
-              state: stateOf(state),
-              ...(facts.lastEnd ? { lastState: { terminated: facts.lastEnd } } : {}),
-              ...(state.kind === "running" ? { containerID: `process://${state.pid}` } : {}),
+    name: facts.containerName,
+    image: facts.image,
+    imageID: facts.imageId,
+    ready,
+    started: state.kind === "running",
+    restartCount: facts.restarts,
+    state: stateOf(state),
+    ...(facts.lastEnd ? { lastState: { terminated: facts.lastEnd } } : {}),
+    ...(state.kind === "running" ? { containerID: `process://${state.pid}` } : {}),
   };
   return {
     phase,

@@ -25,11 +25,11 @@ export type Processes = ReturnType<typeof createProcesses>;
 const logTailLines = 4;
 
 function stopProbes(run: PodState): void {
-    for (const { stop } of run.probes) stop();
-    run.probes = [];
-    run.ready = false;
-    run.unreadyWhy = "";
-  }
+  for (const { stop } of run.probes) stop();
+  run.probes = [];
+  run.ready = false;
+  run.unreadyWhy = "";
+}
 
 export function createProcesses(options: ProcessesOptions) {
   const { runtime, clock, backoff, holders, onDue } = options;

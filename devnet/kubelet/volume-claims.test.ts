@@ -6,7 +6,7 @@ import { configMaps, persistentVolumeClaims, pods } from "../../operator/kube/ki
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { statusReply } from "../../operator/kube/testing/object-storage.ts";
 import { identifyProcess } from "../process-identity.ts";
-import { createKubeletFixture, type KubeletFixture, labelsOf, statusOf, ready } from "./testing/kubelet-fixture.ts";
+import { createKubeletFixture, type KubeletFixture, labelsOf, ready, statusOf } from "./testing/kubelet-fixture.ts";
 import { markerFile } from "./volume-claims.ts";
 
 let env: KubeletFixture;
@@ -20,8 +20,8 @@ const volume = (name: string) => join(folder(), name);
 const mentions = (text: string) => (pod: StoredObject | undefined) => JSON.stringify(statusOf(pod)).includes(text);
 const phase = (wanted: string) => (claim: StoredObject | undefined) => statusOf(claim)["phase"] === wanted;
 function pidOf(name: string): number {
-const starts = readFileSync(join(volume(name), "starts"), "utf8");
-return Number(starts.trim().split("\n").at(-1));
+  const starts = readFileSync(join(volume(name), "starts"), "utf8");
+  return Number(starts.trim().split("\n").at(-1));
 }
 const isRunning = (pid: number) => identifyProcess(pid) !== undefined;
 

@@ -17,7 +17,11 @@ test("rules match pods, seats, regions and any, in one direction", () => {
 });
 
 test("the worst of several matching entries applies", () => {
-  const rules = parseLinkRules({ "eu.us": "delay=40ms,rate=5000", "any.any": "delay=10, rate=9000", "eu.any": "rate=1000" });
+  const rules = parseLinkRules({
+    "eu.us": "delay=40ms,rate=5000",
+    "any.any": "delay=10, rate=9000",
+    "eu.any": "rate=1000",
+  });
   expect(rules.conditionsFor(a, b)).toEqual({ cut: false, delayMs: 40, bytesPerSecond: 1_000 });
 });
 

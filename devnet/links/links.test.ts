@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { findFreePort } from "../../lib/testing/free-port.ts";
 import { createLinks, type Links } from "./links.ts";
 import { resetSocket } from "./proxy.ts";
-import { findFreePort } from "../../lib/testing/free-port.ts";
 
 /** A member with the bytes that it has received and its open connections. */
 interface Member {

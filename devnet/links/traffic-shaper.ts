@@ -38,7 +38,7 @@ const minChunkBytes = 1_024;
 const maxChunkBytes = 65_536;
 
 export function createLane(): Lane {
-const changes = createEmitter<[LinkConditions]>();
+  const changes = createEmitter<[LinkConditions]>();
   let conditions = healthyLink;
   let sent = 0;
   let budget = 0;

@@ -5,14 +5,10 @@ import { fetchText } from "../../operator/observe/samples/source.ts";
 import type { ConsoleAudit, ConsoleTrail } from "../console/data-source.ts";
 import type { SwarmView } from "../swarm-view.ts";
 
-const recordsMetric =
-"audit_trail_records";
-const unarchivedMetric =
-"audit_trail_unarchived_bytes";
-const archiveSeenMetric =
-"audit_trail_archive_seen";
-const signedUntilMetric =
-"audit_signed_until_timestamp_seconds";
+const recordsMetric = "audit_trail_records";
+const unarchivedMetric = "audit_trail_unarchived_bytes";
+const archiveSeenMetric = "audit_trail_archive_seen";
+const signedUntilMetric = "audit_signed_until_timestamp_seconds";
 const wanted = new Set([recordsMetric, unarchivedMetric, archiveSeenMetric, signedUntilMetric]);
 
 /** Half of the interval at which trails are signed. */

@@ -125,8 +125,8 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
 }
 
 function pushBounded<Item>(list: Item[], item: Item, max: number): void {
-list.push(item);
-    if (list.length > max) list.shift();
+  list.push(item);
+  if (list.length > max) list.shift();
 }
 
 function describeBlock({ height, view, time, block, messages }: SettledBlock): Omit<ConsoleBlock, "interval"> {

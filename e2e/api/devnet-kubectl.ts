@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { expect, beforeAll } from "vitest";
+import { beforeAll, expect } from "vitest";
 import { createApiServer } from "../../devnet/api-server/api-server.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
@@ -83,10 +83,7 @@ export function defineDevnetScenarios({ plane }: Suite, kubectl: string): void {
     const lines = async (...args: readonly string[]) =>
       (await runKubectl(...args)).split("\n").map((line) => line.trim().replace(/\s+/g, " "));
     const [header, row = ""] = await lines("get", "pods");
-    assert(
-      header === "NAME READY STATUS RESTARTS AGE" && row.startsWith(`${pod} 1/1 Running 0 `),
-      `${header}\n${row}`,
-    );
+    assert(header === "NAME READY STATUS RESTARTS AGE" && row.startsWith(`${pod} 1/1 Running 0 `), `${header}\n${row}`);
     const [titles, event = ""] = await lines("get", "events");
     assert(titles === "LAST SEEN TYPE REASON OBJECT MESSAGE", `${titles}`);
     assert(event.endsWith(` Normal SeatRequested pod/${pod} ${note}`), event);

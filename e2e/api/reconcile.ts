@@ -347,15 +347,9 @@ function testSpecChanges(context: StepContext): void {
 
   scenario("swarm status and swarm explain", async () => {
     const statusResult = await runCli(suite, ["status", swarm]);
-    assert(
-      statusResult.code === 0 && /eu-west/.test(statusResult.out),
-      `${statusResult.code}: ${statusResult.out}`,
-    );
+    assert(statusResult.code === 0 && /eu-west/.test(statusResult.out), `${statusResult.code}: ${statusResult.out}`);
     const explainResult = await runCli(suite, ["explain", swarm]);
-    assert(
-      explainResult.code === 0 && explainResult.out.trim() !== "",
-      `${explainResult.code}: ${explainResult.out}`,
-    );
+    assert(explainResult.code === 0 && explainResult.out.trim() !== "", `${explainResult.code}: ${explainResult.out}`);
     return `${statusResult.out.split("\n")[0]} | ${explainResult.out.split("\n")[0]}`;
   });
 }

@@ -2,9 +2,10 @@
  * The server's guarantees that the operator's writes depend on: field ownership, preconditions, garbage collection,
  * Events.
  */
-import { expect } from "vitest";
+
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { expect } from "vitest";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { createEventRecorder } from "../../operator/kube/event-recorder.ts";
 import { configMaps, events, pods } from "../../operator/kube/kinds.ts";

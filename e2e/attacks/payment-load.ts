@@ -1,5 +1,5 @@
 /** A bank that sends one payment after the other and measures each from its POST to the report that it has settled. */
-import { fetchContract } from "../gateways/bank-client.ts";
+
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
@@ -7,6 +7,7 @@ import { request } from "node:https";
 import { createInterface } from "node:readline";
 import { writeFile } from "../../gateway/testing/files.ts";
 import { scaledNow, sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { fetchContract } from "../gateways/bank-client.ts";
 import { banks, type Target } from "./swarm.ts";
 
 export interface Payments {

@@ -3,7 +3,7 @@ import { mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import type { Browser, Page } from "playwright-core";
-import { expect, beforeAll, describe, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { useCleanup, useLogDirectory } from "../fixtures.ts";
 import { browserTimeoutMs, openBrowser } from "./browser.ts";
 import { type DevnetProcess, startDevnetProcess } from "./devnet-process.ts";
@@ -20,7 +20,8 @@ async function assertAccessible(page: Page): Promise<void> {
   const { violations } = await new AxeBuilder({ page })
     .withTags(["wcag2a", "wcag2aa", "wcag21aa", "best-practice"])
     .analyze();
-  expect(violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ target }) => target.join(" ")).join(", ")}`)).toEqual([],
+  expect(violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ target }) => target.join(" ")).join(", ")}`)).toEqual(
+    [],
   );
 }
 
@@ -105,9 +106,9 @@ function inspectRollout(): void {
       "quickstart-us-east-0-g2": { ...green, differsAt: 1_205 },
     });
     await section().getByText("2 of 4 seats moved to green").waitFor();
-    expect(await texts(page, "#rollout caption")).toEqual(regions.map((region) => `${region}-0`),
-    );
-    expect(await texts(page, "#rollout .role")).toEqual(regions.flatMap((_, i) => (i < 2 ? ["follows", "holds the seat"] : ["holds the seat", "follows"])),
+    expect(await texts(page, "#rollout caption")).toEqual(regions.map((region) => `${region}-0`));
+    expect(await texts(page, "#rollout .role")).toEqual(
+      regions.flatMap((_, i) => (i < 2 ? ["follows", "holds the seat"] : ["holds the seat", "follows"])),
     );
     expect((await texts(page, "#rollout td[data-fleet=green]")).slice(0, 6)).toEqual([
       ...["1,204", "abababab…abab", "412 blocks"],
@@ -152,8 +153,7 @@ function inspectTrails(): void {
       .locator("#trails td", { hasText: / s ago$/ })
       .first()
       .waitFor();
-    expect(await texts(page, "#trails th")).toEqual(regions.map((region) => `${region}-0`),
-    );
+    expect(await texts(page, "#trails th")).toEqual(regions.map((region) => `${region}-0`));
     expect(await texts(page, "#signed-day")).toEqual(["no day is signed by an auditor yet"]);
   });
 }
@@ -161,10 +161,8 @@ function inspectTrails(): void {
 function inspectPage(): void {
   test("shows every region, required for settlement, with a voting seat", async () => {
     expect(await texts(page, ".region h3")).toEqual(regions);
-    expect(await texts(page, ".region .mode")).toEqual(regions.map(() => "required"),
-    );
-    expect(await texts(page, ".seat .state")).toEqual(regions.map(() => "voting"),
-    );
+    expect(await texts(page, ".region .mode")).toEqual(regions.map(() => "required"));
+    expect(await texts(page, ".seat .state")).toEqual(regions.map(() => "voting"));
   });
 
   test("says that the swarm is healthy", async () => {
@@ -265,8 +263,7 @@ function inspectOutages(): void {
   test("Ctrl-C stops the devnet with exit code 0 and leaves no process", async () => {
     const pids = [...devnet.processes().values()];
     expect(await devnet.stop()).toEqual(0);
-    expect(pids.filter((pid) => isAlive(pid))).toEqual([],
-    );
+    expect(pids.filter((pid) => isAlive(pid))).toEqual([]);
     await page.locator("#health", { hasText: "Disconnected" }).waitFor();
   });
 }

@@ -3,17 +3,17 @@
  * seats. Takes about 4 minutes.
  */
 import assert from "node:assert/strict";
-import { isSteady, startQuickstart } from "../rollouts/harness.ts";
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { beforeAll } from "vitest";
-import { type Devnet } from "../../devnet/devnet.ts";
+import type { Devnet } from "../../devnet/devnet.ts";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { findUnsettled, type Load, startLoad } from "../../devnet/load/load-generator.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
+import { isSteady, startQuickstart } from "../rollouts/harness.ts";
 
 const portBase = 18_600;
 /** Few large messages: two cores cannot execute many blocks on seven validators. */
@@ -88,10 +88,7 @@ async function waitForRecovery(devnet: Devnet, load: Load): Promise<string> {
     let missing = await findUnsettled(link, [...load.acknowledged.values()]);
     const until = scaledNow() + drainTimeoutMs;
     while (missing.length > 0) {
-      assert(
-        scaledNow() < until,
-        `${missing.length} of ${load.acknowledged.size} acknowledged messages not settled`,
-      );
+      assert(scaledNow() < until, `${missing.length} of ${load.acknowledged.size} acknowledged messages not settled`);
       const height = devnet.view.state.seats()[index]?.status?.settledHeight ?? 0;
       await waitForState(
         devnet,
@@ -196,10 +193,7 @@ async function scaleUnderLoad(devnet: Devnet, steps: readonly number[]): Promise
       scaleTimeoutMs,
     );
     const { epoch, power } = await readCliStatus(devnet);
-    assert(
-      power.total === 48 && power.available === 48,
-      `power ${power.available} of ${power.total} after scaling`,
-    );
+    assert(power.total === 48 && power.available === 48, `power ${power.available} of ${power.total} after scaling`);
     figures.push(`${replicas} seats after ${ms} ms in epoch ${epoch}`);
   }
   const [commit, settlement] = [gaps.commit(), gaps.settlement()];

@@ -4,14 +4,15 @@
  * schema covers. Any other has to be refused with an answer that names the fault. Every answer, report and delivery has
  * to be valid itself. DOCUMENTS sets their number.
  */
-import { fetchChecked, loadContract } from "../../gateway/testing/openapi-client.ts";
-import { startQuickstart } from "../rollouts/harness.ts";
+
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll } from "vitest";
-import { type Devnet } from "../../devnet/devnet.ts";
+import type { Devnet } from "../../devnet/devnet.ts";
+import { fetchChecked, loadContract } from "../../gateway/testing/openapi-client.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
+import { startQuickstart } from "../rollouts/harness.ts";
 import { mutateDocument } from "../schemas/mutations.ts";
 import { supportedMessages } from "../schemas/official-schemas.ts";
 import { createSeededRandom } from "../schemas/random.ts";

@@ -1,9 +1,10 @@
 /** A bank that can call any gateway of the swarm with its certificate. */
-import { type Contract, parseContract } from "../../gateway/testing/openapi-client.ts";
+
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
-import { type RequestOptions, Agent, request } from "node:https";
+import { Agent, type RequestOptions, request } from "node:https";
 import { text } from "node:stream/consumers";
+import { type Contract, parseContract } from "../../gateway/testing/openapi-client.ts";
 import type { Issued } from "../../lib/testing/certificates.ts";
 
 export interface GatewayResponse {
@@ -38,7 +39,11 @@ export function openBank(ca: string, certificate: Issued): Bank {
     const headers = file === undefined ? {} : { "content-type": "application/xml" };
     const outgoing = request({ ...gateway, path, headers, method });
     const [response] = (await once(outgoing.end(file), "response")) as [IncomingMessage];
-    const [status, type, body] = [response.statusCode ?? 0, response.headers["content-type"] ?? "", await text(response)];
+    const [status, type, body] = [
+      response.statusCode ?? 0,
+      response.headers["content-type"] ?? "",
+      await text(response),
+    ];
     const check = checkFor(method, path.replace(/\?.*/, ""), status, type);
     if (type.includes("json")) body.split("\n").filter(Boolean).forEach(check);
     return { status, body };

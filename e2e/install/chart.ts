@@ -4,10 +4,10 @@
  */
 
 import assert from "node:assert/strict";
-import { expect } from "vitest";
 import { execFile } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { expect } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import { pods } from "../../operator/kube/kinds.ts";

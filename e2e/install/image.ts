@@ -42,10 +42,7 @@ export function defineImageScenarios(): void {
         [name, version ?? []].flat().join(" "),
     );
     const without = names.filter((name) => !terms.has(name));
-    assert(
-      names.length > 100 && without.length === 0,
-      `of ${names.length} without a licence: ${without.join(", ")}`,
-    );
+    assert(names.length > 100 && without.length === 0, `of ${names.length} without a licence: ${without.join(", ")}`);
     return `${names.length} components`;
   });
   scenario("every program runs from its files alone, read-only and unprivileged", async () => {

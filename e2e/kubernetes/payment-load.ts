@@ -2,11 +2,12 @@
  * A bank's client outside the cluster: sends files through the gateways, and remembers each accepted one until it has
  * settled.
  */
-import { type Contract, parseContract } from "../../gateway/testing/openapi-client.ts";
+
 import { randomUUID } from "node:crypto";
 import { Agent, request } from "node:https";
 import { setTimeout as delay } from "node:timers/promises";
 import { writeFile } from "../../gateway/testing/files.ts";
+import { type Contract, parseContract } from "../../gateway/testing/openapi-client.ts";
 import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { gatewayHost } from "./bank-fixture.ts";

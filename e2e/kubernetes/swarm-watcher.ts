@@ -1,5 +1,5 @@
 /** Watches the swarm's status, and measures commit gaps. */
-import { subscribeTo, waitForCondition } from "../wait.ts";
+
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
@@ -12,6 +12,7 @@ import { portAddress } from "../../operator/objects/pod.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../../validator/rpc/settlement-service.ts";
 import { bodyOf, type Suite } from "../api/suite.ts";
+import { subscribeTo, waitForCondition } from "../wait.ts";
 import { namespace, swarm } from "./bank-fixture.ts";
 
 export interface SwarmWatcher {

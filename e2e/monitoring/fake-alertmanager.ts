@@ -1,10 +1,10 @@
 /** Receives alerts from Prometheus in place of an Alertmanager, and lets the suite wait for them. */
 import { once } from "node:events";
-import { subscribeTo, waitForCondition } from "../wait.ts";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { z } from "zod";
+import { subscribeTo, waitForCondition } from "../wait.ts";
 
 export interface FakeAlertmanager {
   /** `host:port`, for `alertmanagers`. */

@@ -33,7 +33,9 @@ export const faults: readonly Fault[] = [
     alerts: ["SwarmOneFailureFromStopping"],
     async inject(devnet) {
       const region = devnet.view.seats.at(-1)!.region;
-      await createObject(devnet.cluster, configMaps, links, { data: { [`any.${region}`]: "cut", [`${region}.any`]: "cut" } });
+      await createObject(devnet.cluster, configMaps, links, {
+        data: { [`any.${region}`]: "cut", [`${region}.any`]: "cut" },
+      });
       return () => deleteObject(devnet.cluster, configMaps, links);
     },
   },

@@ -2,15 +2,16 @@
  * `npm run e2e:monitoring`: a real Prometheus watches a swarm with the shipped rules and dashboards. Every panel has to
  * have data, and real faults have to cause exactly the right alerts.
  */
-import { startQuickstart } from "../rollouts/harness.ts";
+
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { beforeAll, describe } from "vitest";
-import { type Devnet } from "../../devnet/devnet.ts";
+import type { Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { startProbes } from "../../operator/kube/probes.ts";
 import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 import { buildPrograms } from "../programs/build.ts";
+import { startQuickstart } from "../rollouts/harness.ts";
 import { waitForPanelData } from "./dashboard-queries.ts";
 import { startFakeAlertmanager } from "./fake-alertmanager.ts";
 import { faults } from "./faults.ts";

@@ -1,7 +1,8 @@
 /** Normal changes of a swarm, which must cause no alert. */
-import { isSteady, waitForStatus } from "../rollouts/harness.ts";
+
 import type { Devnet } from "../../devnet/devnet.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
+import { isSteady, waitForStatus } from "../rollouts/harness.ts";
 import { createObject } from "./api-objects.ts";
 
 const reconcileTimeoutMs = 90_000;

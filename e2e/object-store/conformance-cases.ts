@@ -1,12 +1,12 @@
 /** Requirements on every object store: one regression case for each way a checkpoint was once lost. */
 import assert from "node:assert/strict";
-import { expect } from "vitest";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { DeleteObjectCommand, PutObjectCommand, PutObjectLegalHoldCommand } from "@aws-sdk/client-s3";
+import { expect } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { chunkKey, sha256Hex } from "../../protocol/checkpoint/manifest.ts";
@@ -146,10 +146,7 @@ async function testUnresponsiveStore(fixture: StoreFixture): Promise<string> {
   const began = performance.now();
   const stalled = await list().finally(() => signal("SIGCONT"));
   const took = Math.round(performance.now() - began);
-  assert(
-    stalled.code === 1 && /did not answer/.test(stalled.stderr),
-    `ended with ${stalled.code}: ${stalled.stderr}`,
-  );
+  assert(stalled.code === 1 && /did not answer/.test(stalled.stderr), `ended with ${stalled.code}: ${stalled.stderr}`);
   assert((await list()).code === 0, "it did not go on");
   return `ended after ${took} ms, and went on`;
 }
@@ -204,4 +201,3 @@ async function expectStoreError(work: Promise<unknown>, reason: StoreError["reas
   assert(error instanceof StoreError && error.reason === reason, `instead of ${reason}: ${error}`);
   return (error as StoreError).message;
 }
-

@@ -1,5 +1,5 @@
 /** Lets a scenario start, kill and restart the devnet (`npm start`) at any moment. */
-import { subscribeTo, waitForCondition } from "../wait.ts";
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -14,6 +14,7 @@ import { persistentVolumeClaims, pods, validatorSwarms } from "../../operator/ku
 import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import { type ListWatch, startListWatch } from "../../operator/kube/list-watch.ts";
 import { type Kind, pathOf, type StoredObject } from "../../operator/kube/objects.ts";
+import { subscribeTo, waitForCondition } from "../wait.ts";
 
 export const swarm = "quickstart";
 export const namespace = "default";

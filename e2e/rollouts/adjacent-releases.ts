@@ -1,12 +1,12 @@
-import { isSteady, quickstart, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { type Devnet } from "../../devnet/devnet.ts";
+import type { Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { readSeed } from "../../operator/apply/keys.ts";
+import { isSteady, quickstart, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
 import { type BuiltRelease, buildReleaseImage, laterRelease, type Release, release } from "./release-builds.ts";
 
 const root = join(import.meta.dirname, "../..");

@@ -8,7 +8,17 @@ import { startLoad } from "../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
-import { inStage, findCondition, maxCommitGapMs, minPaymentsPerSecond, readValidatorLogs, sendRolloutOrder, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
+import {
+  findCondition,
+  inStage,
+  maxCommitGapMs,
+  minPaymentsPerSecond,
+  readValidatorLogs,
+  sendRolloutOrder,
+  startSwarm,
+  type Workspace,
+  waitForStatus,
+} from "./harness.ts";
 import { buildReleaseImage, nextRelease } from "./release-builds.ts";
 
 /** Few large files: on two cores 14 validators spend their time on messages, not on payments. */
@@ -32,12 +42,7 @@ async function run(workspace: Workspace): Promise<string> {
     const gaps = watchGaps(devnet, { clock: scaledNow });
     const epochs = watchEpochs(devnet);
     await devnet.patchSpec({ image });
-    const promoted = await waitForStatus(
-      devnet,
-      "every seat is green's",
-      inStage("Promoted"),
-      rolloutTimeoutMs,
-    );
+    const promoted = await waitForStatus(devnet, "every seat is green's", inStage("Promoted"), rolloutTimeoutMs);
     const { revision = "", updatedSeats } = devnet.status()?.rollout ?? {};
     assert(updatedSeats === seats, `${updatedSeats} of ${seats} seats have moved`);
     const forward = gaps.commit();

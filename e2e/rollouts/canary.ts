@@ -11,7 +11,15 @@ import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/objects.ts";
-import { isSteady, findCondition, minPaymentsPerSecond, startSwarm, swarm, type Workspace, waitForStatus } from "./harness.ts";
+import {
+  findCondition,
+  isSteady,
+  minPaymentsPerSecond,
+  startSwarm,
+  swarm,
+  type Workspace,
+  waitForStatus,
+} from "./harness.ts";
 
 /** The far region; the others are near each other. */
 const region = "us-east";
@@ -87,10 +95,7 @@ async function testEagerPolicyAborted(devnet: Devnet): Promise<string> {
   );
   const { seats = [], analysis = [], message = "" } = devnet.status()?.canary ?? {};
   const worse = analysis.find(({ verdict }) => verdict === "Worse");
-  assert(
-    worse !== undefined && worse.p <= 0.05 && worse.changedValue > worse.othersValue,
-    `no numbers: ${message}`,
-  );
+  assert(worse !== undefined && worse.p <= 0.05 && worse.changedValue > worse.othersValue, `no numbers: ${message}`);
   await waitForOutcome(devnet, "CanaryAborted", reconcileTimeoutMs);
   const after = await podsOf(devnet);
   assert(

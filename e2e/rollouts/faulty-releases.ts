@@ -9,7 +9,7 @@ import { join } from "node:path";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
-import { inStage, isIdle, findCondition, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
+import { findCondition, inStage, isIdle, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
 import { brokenReleases, buildReleaseImage, type Release } from "./release-builds.ts";
 
 /** Few large files: on two cores eight validators spend their time on messages, not on payments. */
@@ -74,12 +74,7 @@ async function testRollback(
   const { image } = await buildReleaseImage(release, workspace.directory);
   const before = devnet.status()?.epoch ?? 0;
   await devnet.patchSpec({ image, rollout: { shadow } });
-  const found = await waitForStatus(
-    devnet,
-    `${release.name} is detected`,
-    inStage("RollingBack"),
-    detectionTimeoutMs,
-  );
+  const found = await waitForStatus(devnet, `${release.name} is detected`, inStage("RollingBack"), detectionTimeoutMs);
   const { reason = "", message = "" } = findCondition(devnet.status()!, "RolloutHealthy") ?? {};
   const failure = devnet.status()?.operatorState?.rollout?.failure;
   assert(reasons.includes(reason), `${release.name} was rolled back for ${reason}: ${message}`);
@@ -103,11 +98,6 @@ async function testAllGreensCrash(devnet: Devnet, workspace: Workspace, check: (
   await waitForStatus(devnet, "all of them died", inStage("Recovering"), detectionTimeoutMs);
   const { reason, message = "" } = findCondition(devnet.status()!, "RolloutHealthy") ?? {};
   assert(reason === "GreenFleetCrashed", `the status says ${reason}: ${message}`);
-  const back = await waitForStatus(
-    devnet,
-    "the former release votes on their volumes",
-    isIdle,
-    rollbackTimeoutMs,
-  );
+  const back = await waitForStatus(devnet, "the former release votes on their volumes", isIdle, rollbackTimeoutMs);
   return `all four died at once; the former release voted on their volumes ${back} ms after that was seen. ${message}`;
 }

@@ -10,7 +10,16 @@ import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts
 import { deployments, statefulSets } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { gatewayName, greenGatewayName } from "../../operator/objects/names.ts";
-import { inStage, isIdle, findCondition, sendRolloutOrder, startSwarm, swarm, type Workspace, waitForStatus } from "./harness.ts";
+import {
+  findCondition,
+  inStage,
+  isIdle,
+  sendRolloutOrder,
+  startSwarm,
+  swarm,
+  type Workspace,
+  waitForStatus,
+} from "./harness.ts";
 import { brokenReleases, buildReleaseImage, nextRelease } from "./release-builds.ts";
 
 const timeoutMs = 120_000;
@@ -44,20 +53,12 @@ async function run(workspace: Workspace): Promise<string> {
       timeoutMs,
     );
     await waitForStatus(devnet, "the former release is back", isIdle, timeoutMs);
-    assert(
-      gatewayPid(devnet) === pid,
-      "the gateway that takes payments was replaced by one that was never promoted",
-    );
+    assert(gatewayPid(devnet) === pid, "the gateway that takes payments was replaced by one that was never promoted");
     assert(unserved() === 0, `the status said ${unserved()} times that no gateway takes payments`);
 
     const { image } = await buildReleaseImage(nextRelease, workspace.directory, programs);
     await devnet.patchSpec({ image });
-    const promotionMs = await waitForStatus(
-      devnet,
-      "it is promoted",
-      inStage("Promoted"),
-      timeoutMs,
-    );
+    const promotionMs = await waitForStatus(devnet, "it is promoted", inStage("Promoted"), timeoutMs);
     await waitForGatewayImages(devnet, [image]);
     await waitForStatus(devnet, "its gateway takes payments", isServed, timeoutMs);
     await sendRolloutOrder(devnet, "rollback", devnet.status()?.rollout?.revision ?? "");
@@ -72,7 +73,6 @@ async function run(workspace: Workspace): Promise<string> {
 const sourcesImage = "validator-swarm:sources";
 const reason = (status: ValidatorSwarmStatus) => findCondition(status, "RolloutHealthy")?.reason;
 const isServed = (status: ValidatorSwarmStatus) => findCondition(status, "GatewaysAvailable")?.status === "True";
-
 
 function gatewayPid(devnet: Devnet): number {
   const pid = devnet.pidOf(`${gatewayName(swarm)}-0`);

@@ -1,5 +1,5 @@
 /** Starts a devnet in the process of a suite, and waits for its status. */
-import { waitForCondition } from "../wait.ts";
+
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
@@ -9,6 +9,7 @@ import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { formatRolloutCommand, rolloutAnnotation } from "../../operator/objects/names.ts";
 import type { RolloutCommand } from "../../operator/plan/desired-state.ts";
+import { waitForCondition } from "../wait.ts";
 
 const root = join(import.meta.dirname, "../..");
 export const quickstart = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));

@@ -15,7 +15,16 @@ import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
-import { isSteady, maxCommitGapMs, readValidatorLogs, sendRolloutOrder, startSwarm, swarm, type Workspace, waitForStatus } from "./harness.ts";
+import {
+  isSteady,
+  maxCommitGapMs,
+  readValidatorLogs,
+  sendRolloutOrder,
+  startSwarm,
+  swarm,
+  type Workspace,
+  waitForStatus,
+} from "./harness.ts";
 import { buildReleaseImage, nextRelease } from "./release-builds.ts";
 
 const loadIntervalMs = 800;
@@ -76,12 +85,7 @@ async function run(workspace: Workspace): Promise<string> {
       ({ operatorState }) => operatorState?.rollout === undefined,
     );
     launch("immortal");
-    const ms = await waitForStatus(
-      devnet,
-      "every seat votes and nothing is left to do",
-      isSteady,
-      reconcileTimeoutMs,
-    );
+    const ms = await waitForStatus(devnet, "every seat votes and nothing is left to do", isSteady, reconcileTimeoutMs);
     const commit = gaps.commit();
     gaps.stop();
     await load.stop();

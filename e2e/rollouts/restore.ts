@@ -4,14 +4,13 @@
  * truncated, forged and stale checkpoints have to be refused with their reasons.
  */
 import assert from "node:assert/strict";
-import { createObject } from "../monitoring/api-objects.ts";
 import { execFile } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { DeleteObjectCommand, ListObjectVersionsCommand, S3Client } from "@aws-sdk/client-s3";
-import { type Devnet } from "../../devnet/devnet.ts";
+import type { Devnet } from "../../devnet/devnet.ts";
 import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { scaledNow, sleepScaled } from "../../lib/testing/scaled-clock.ts";
@@ -34,8 +33,9 @@ import { GetMessageResponse_State as State } from "../../protocol/proto/validato
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
 import { openS3Store } from "../../validator/checkpoint/s3-store.ts";
+import { createObject } from "../monitoring/api-objects.ts";
 import { type ObjectStoreServer, startObjectStore } from "../object-store/server.ts";
-import { isSteady, quickstart, startSwarm, type Workspace, waitForStatus, minPaymentsPerSecond } from "./harness.ts";
+import { isSteady, minPaymentsPerSecond, quickstart, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
 import {
   fetchDirectory,
   openPayer,
@@ -324,7 +324,11 @@ function storeOf({ endpoint, region, credentials }: ObjectStoreServer): ObjectSt
   return openS3Store({ bucket, prefix: "", endpoint, region, credentials, now: Date.now });
 }
 
-function createSecret(cluster: EmbeddedCluster, secret: string, texts: Readonly<Record<string, string>>): Promise<void> {
+function createSecret(
+  cluster: EmbeddedCluster,
+  secret: string,
+  texts: Readonly<Record<string, string>>,
+): Promise<void> {
   const data = Object.fromEntries(
     Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString("base64")]),
   );

@@ -15,16 +15,7 @@ import { restore } from "./restore.ts";
 import { shadow } from "./shadow-execution.ts";
 
 /** Each scenario has its own directory and ports, so that none disturbs another. */
-const scenarios = [
-  restore,
-  canary,
-  shadow,
-  blueGreen,
-  faultyReleases,
-  killedOperator,
-  adjacent,
-  gateways,
-];
+const scenarios = [restore, canary, shadow, blueGreen, faultyReleases, killedOperator, adjacent, gateways];
 const firstPort = 19_200;
 const portsEach = 1_000;
 

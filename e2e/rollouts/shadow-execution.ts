@@ -10,7 +10,7 @@ import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts"
 import type { Report, Shadow } from "../../operator/plan/snapshot.ts";
 import type { Transaction } from "../../operator/plan/transactions.ts";
 import { type ReportedFleet, startReportedFleet } from "../operator/testing/real-validators.ts";
-import { type Workspace, maxCommitGapMs, minPaymentsPerSecond } from "./harness.ts";
+import { maxCommitGapMs, minPaymentsPerSecond, type Workspace } from "./harness.ts";
 import { brokenReleases, buildReleaseImage, nextRelease } from "./release-builds.ts";
 
 const loadIntervalMs = 200;
@@ -114,4 +114,3 @@ async function waitForReport<T>(swarm: ReportedFleet, what: string, find: () => 
   const summarize = () => swarm.reporters.reports().map(({ identity, role, shadow }) => [identity, role, shadow]);
   return withScaledTimeout(waitTimeoutMs, () => `${what}. ${JSON.stringify(summarize())}`, swarm.until(find));
 }
-

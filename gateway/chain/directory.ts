@@ -1,8 +1,9 @@
 /** The chain's directory, as agreed by more than F voting power. */
+
+import { toHex } from "../../protocol/codec/bytes.ts";
 import type { GetDirectoryResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { normalizeBic } from "../iso20022/fields.ts";
 import type { Participants } from "../iso20022/validate.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
 
 interface DirectoryInstitution {
   readonly index: number;

@@ -1,6 +1,6 @@
 /** Quorum reads of messages that another gateway of the institution submitted, to replay their outcome. */
 
-import { toHex, bytesEqual } from "../../protocol/codec/bytes.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/bytes.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import {
   type MessageOutcome,
@@ -62,10 +62,7 @@ const prunedQuery =
   };
 
 /** True when the first message of a file with this id has settled. */
-export async function isFileSettled(
-  scope: LookupScope,
-  messageId: string,
-): Promise<boolean> {
+export async function isFileSettled(scope: LookupScope, messageId: string): Promise<boolean> {
   return (await readMessageOutcome(scope, messageKey(messageId, 1))) !== undefined;
 }
 

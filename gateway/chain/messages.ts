@@ -182,10 +182,7 @@ export function paymentsDigest(records: Uint8Array, items: readonly Pick<Private
 }
 
 /** Signs all payments at once, because a device makes few signatures per second. Undefined if signing fails. */
-export async function signMessage(
-  unsigned: UnsignedMessage,
-  { sign }: Signer,
-): Promise<SignedMessage | undefined> {
+export async function signMessage(unsigned: UnsignedMessage, { sign }: Signer): Promise<SignedMessage | undefined> {
   const { message } = unsigned;
   const signed = await sign(messageSignedBytes(message));
   if (signed.kind === "failed") return undefined;

@@ -59,7 +59,9 @@ test("a device's failure and recovery are each detected at once and logged once"
   put(arn);
   let isDown = true;
   const signer = seedSigner(seeds[0]!);
-  await watch(device(async (bytes) => (isDown ? { kind: "failed", reason: "device unreachable" } : signer.sign(bytes))));
+  await watch(
+    device(async (bytes) => (isDown ? { kind: "failed", reason: "device unreachable" } : signer.sign(bytes))),
+  );
   expect([loadedKeys(), keys?.usable()]).toEqual([[], false]);
   await expect.poll(() => logged.length).toBe(1);
   isDown = false;

@@ -225,10 +225,7 @@ export async function fetchDirectory(
       }
     }),
   );
-  return agreeOnDirectory(
-    answers.flat(),
-    new Map(validators.map(({ seat, power = 1 }) => [seat, power])),
-  );
+  return agreeOnDirectory(answers.flat(), new Map(validators.map(({ seat, power = 1 }) => [seat, power])));
 }
 
 /** Queries validators in failover order until one replies; undefined if none does. */

@@ -5,7 +5,7 @@ import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { parseStoredMessage } from "../testing/fake-ledger.ts";
-import { failWith, BANKS } from "../testing/fake-swarm.ts";
+import { BANKS, failWith } from "../testing/fake-swarm.ts";
 import { uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
 

@@ -103,11 +103,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
   const context: DispatchContext = { ...options, fetcher, feedTails: new Map(options.held) };
 
   /** Queues a block's deliveries, followed by `commit`. Resolves when another block may follow. */
-  async function enqueueBlock(
-    block: SettledBlock,
-    unsettled: Unsettled,
-    commit?: () => Promise<void>,
-  ) {
+  async function enqueueBlock(block: SettledBlock, unsettled: Unsettled, commit?: () => Promise<void>) {
     const weight = 1 + block.messages.length;
     backlogSize += weight;
     const done = Promise.all([backlog.at(-1), ...enqueueDeliveries(context, block, unsettled)]).then(async () => {

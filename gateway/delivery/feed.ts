@@ -135,9 +135,7 @@ const CHUNK_BYTES = 64 * 1024;
 type FeedMessage = Pick<FeedHead, "name" | "messageId"> & { readonly xml: readonly Buffer<ArrayBuffer>[] };
 
 /** Returns an entry's message: its name and id, and its XML in pieces of UTF-8. */
-export function* extractMessage(
-  json: Buffer,
-): Generator<void, FeedMessage> {
+export function* extractMessage(json: Buffer): Generator<void, FeedMessage> {
   const { name, messageId } = headOf(json);
   const xml: Buffer<ArrayBuffer>[] = [];
   const end = json.length - 2;

@@ -3,16 +3,17 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { clone } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { vi, expect, test } from "vitest";
-import { type SettledBlock,
+import { expect, test, vi } from "vitest";
+import {
   SubmitResponse_Outcome as Outcome,
+  type SettledBlock,
   SettledBlockSchema,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { failWith } from "../testing/fake-swarm.ts";
 import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
-import { failWith } from "../testing/fake-swarm.ts";
 
 const it = harness();
 
@@ -168,10 +169,7 @@ test("a message that no block includes in time is reported as expired", async ()
   await until(() => it.settledHeight() === 2);
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AB03" } }] });
   const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
-  expect(reports.map(({ xml }) => /<GrpSts>(\w+)</.exec(xml)?.[1])).toEqual([
-    "ACSC",
-    "RJCT",
-  ]);
+  expect(reports.map(({ xml }) => /<GrpSts>(\w+)</.exec(xml)?.[1])).toEqual(["ACSC", "RJCT"]);
 });
 
 test("an unaccepted payment delays no other when it expires, and a retry learns of the expiry", async () => {

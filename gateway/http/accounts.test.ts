@@ -9,29 +9,29 @@ test("a bank sees its balances and limits as of a block, despite one Byzantine v
   const answer = await it.get("/accounts");
   expect(answer.status).toBe(200);
   expect(await answer.json()).toEqual({
-      height: 0,
-      time: "1970-01-01T00:00:00.000Z",
-      accounts: [
-        {
-          currency: "EUR",
-          balance: "-1.50",
-          debitCap: "100.00",
-          available: "98.50",
-          paymentLimit: "5000.00",
-          dayLimit: "10000.00",
-          paidToday: "2.50",
-        },
-        {
-          currency: "USD",
-          balance: "0.07",
-          debitCap: "0.00",
-          available: "0.07",
-          paymentLimit: null,
-          dayLimit: null,
-          paidToday: "0.00",
-        },
-      ],
-    });
+    height: 0,
+    time: "1970-01-01T00:00:00.000Z",
+    accounts: [
+      {
+        currency: "EUR",
+        balance: "-1.50",
+        debitCap: "100.00",
+        available: "98.50",
+        paymentLimit: "5000.00",
+        dayLimit: "10000.00",
+        paidToday: "2.50",
+      },
+      {
+        currency: "USD",
+        balance: "0.07",
+        debitCap: "0.00",
+        available: "0.07",
+        paymentLimit: null,
+        dayLimit: null,
+        paidToday: "0.00",
+      },
+    ],
+  });
 });
 
 test("the read is retried while validators are at different heights", async () => {

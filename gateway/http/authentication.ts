@@ -20,15 +20,13 @@ export function authenticateCaller(
   feedBic: string | undefined,
 ): Caller {
   const directory = gateway.directory();
-  if (directory === undefined)
-    return refuse(503, "the gateway does not know the participants yet; try again");
+  if (directory === undefined) return refuse(503, "the gateway does not know the participants yet; try again");
   const subject = certificateSubject(request);
   const named = request.headers["x-institution"] ?? (subject === undefined ? undefined : feedBic);
   const bic = typeof named === "string" ? normalizeBic(named) : undefined;
   if (subject === undefined && !gateway.config.allowInsecureInstitutionHeader)
     return refuse(401, "a client certificate is needed");
-  if (subject === undefined && bic === undefined)
-    return refuse(401, "the header x-institution does not contain a BIC");
+  if (subject === undefined && bic === undefined) return refuse(401, "the header x-institution does not contain a BIC");
   let caller: Caller | undefined;
   let unserved: string | undefined;
   for (const { index, bic: one, certificateSubject: registered } of directory.institutions.values()) {

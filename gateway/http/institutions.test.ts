@@ -7,16 +7,16 @@ test("a bank reads the participants and the parties reachable through each", asy
   const answer = await it.get("/institutions");
   expect(answer.status).toBe(200);
   expect(await answer.json()).toEqual({
-      institutions: [
-        ["QSWADEFFXXX", ["KLNBDE33XXX", "QSWFCHZZXXX", "USABA/011000015"]],
-        ["QSWBUS33XXX", ["USABA/091000019"]],
-        ["QSWCSGSGXXX", ["INFSC/QSWC0*"]],
-        ["QSWDSESSXXX", ["QSWDSESS777"]],
-      ].map(([bic, reachableParties]) => ({
-        bic,
-        currencies: ["EUR", "USD", "CHF"],
-        suspended: false,
-        reachableParties,
-      })),
-    });
+    institutions: [
+      ["QSWADEFFXXX", ["KLNBDE33XXX", "QSWFCHZZXXX", "USABA/011000015"]],
+      ["QSWBUS33XXX", ["USABA/091000019"]],
+      ["QSWCSGSGXXX", ["INFSC/QSWC0*"]],
+      ["QSWDSESSXXX", ["QSWDSESS777"]],
+    ].map(([bic, reachableParties]) => ({
+      bic,
+      currencies: ["EUR", "USD", "CHF"],
+      suspended: false,
+      reachableParties,
+    })),
+  });
 });

@@ -15,7 +15,7 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../lib/testing/certificates.ts";
-import { type Gateway } from "../gateway.ts";
+import type { Gateway } from "../gateway.ts";
 import { startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { writeFile } from "../testing/files.ts";
 import { type Contract, readCheckedStatus } from "../testing/openapi-client.ts";

@@ -1,5 +1,5 @@
 /** The pacs.008 that an institution receives once payments to it have settled. */
-import { optionalXml, escapeXml, xmlText } from "./escape.ts";
+import { escapeXml, optionalXml, xmlText } from "./escape.ts";
 import { formatDate } from "./fields.ts";
 import { FIRST_VERSION_WITH_UETR, namespaceOf, type Version } from "./message.ts";
 import { formatMinorUnits } from "./money.ts";

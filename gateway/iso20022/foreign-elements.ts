@@ -3,8 +3,8 @@
  * included, since they may be signed. Namespace declarations of surrounding elements are added where needed.
  */
 import type { SaxesAttributeNS, SaxesTagNS } from "saxes";
-import type { XmlBuffer } from "./xml-buffer.ts";
 import { escapeCharacter } from "./escape.ts";
+import type { XmlBuffer } from "./xml-buffer.ts";
 
 /** A namespace declaration in scope, with the depth of its element. */
 export interface Binding {

@@ -1,5 +1,5 @@
 /** Status reports: pacs.002 for a file and its payments. */
-import { optionalXml, escapeXml, xmlText } from "./escape.ts";
+import { escapeXml, optionalXml, xmlText } from "./escape.ts";
 import { messageNameOf, type Version } from "./message.ts";
 import { isUetr } from "./uetr.ts";
 

@@ -31,22 +31,8 @@ test("a good file becomes payments in minor units with accounts and dates", () =
   const valueDate = 20_261_123;
   if (checked.kind === "refused") throw new Error(JSON.stringify(checked.findings));
   expect(checked.payments.map(({ transaction, ...rest }) => rest)).toEqual([
-    { index: 0,
-      uetr: uetrAt(1),
-      debtorAccount: 0,
-      creditorAccount: 6,
-      amount: 123_450n,
-      currency: 978,
-      valueDate
-    },
-    { index: 1,
-      uetr: uetrAt(2),
-      debtorAccount: 1,
-      creditorAccount: 3,
-      amount: 1n,
-      currency: 840,
-      valueDate
-    },
+    { index: 0, uetr: uetrAt(1), debtorAccount: 0, creditorAccount: 6, amount: 123_450n, currency: 978, valueDate },
+    { index: 1, uetr: uetrAt(2), debtorAccount: 1, creditorAccount: 3, amount: 1n, currency: 840, valueDate },
   ]);
 });
 

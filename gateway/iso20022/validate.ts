@@ -52,10 +52,7 @@ export interface RefusedPayment {
 
 export type ValidationResult =
   | { readonly kind: "refused"; readonly findings: readonly Finding[] }
-  | { readonly kind: "checked";
-      readonly payments: readonly Payment[];
-      readonly refused: readonly RefusedPayment[];
-    };
+  | { readonly kind: "checked"; readonly payments: readonly Payment[]; readonly refused: readonly RefusedPayment[] };
 
 /**
  * Validates a file that the institution with the BIC `sender` sent. `fits` says whether a payment's details fit a

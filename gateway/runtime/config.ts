@@ -85,10 +85,7 @@ const schema = z.strictObject({
     })
     .prefault({}),
   /** How long a message may wait for its block, ms; at most 90 % of the chain's expiry window. */
-  messageLifetimeMs: z
-    .int()
-    .min(1000)
-    .default(3_600_000),
+  messageLifetimeMs: z.int().min(1000).default(3_600_000),
   /** Timeout of one submission, ms. */
   submitTimeoutMs: z.int().min(100).default(10_000),
 });

@@ -223,7 +223,11 @@ const steps = fc.array(
 
 test("a store with a small cache behaves like one that keeps everything in memory", async () => {
   let run = 0;
-  const compare = async (maxPayments: number, segmentBytes: number, happened: readonly (readonly [string, number])[]) => {
+  const compare = async (
+    maxPayments: number,
+    segmentBytes: number,
+    happened: readonly (readonly [string, number])[],
+  ) => {
     const base = join(folder, String(run++));
     const reference = await openStore(join(base, "reference"), 1_000_000);
     let starts = 0;
@@ -274,5 +278,7 @@ test("a store with a small cache behaves like one that keeps everything in memor
     expect(open(store)).toEqual(open(reference));
     for (const each of [reference, store]) await each.close();
   };
-  await fc.assert(fc.asyncProperty(fc.constantFrom(1, 4), fc.constantFrom(600, 2 ** 20), steps, compare), { numRuns: 25 });
+  await fc.assert(fc.asyncProperty(fc.constantFrom(1, 4), fc.constantFrom(600, 2 ** 20), steps, compare), {
+    numRuns: 25,
+  });
 });

@@ -2,7 +2,7 @@
 import { readdir, writeFile as writeToDisk } from "node:fs/promises";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
-import { vi, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { seedSigner } from "../../lib/keys/signer.ts";
 import { readEntry } from "../../protocol/codec/bundle.ts";
@@ -18,9 +18,9 @@ import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { failWith } from "../testing/fake-swarm.ts";
 import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
-import { failWith } from "../testing/fake-swarm.ts";
 
 const it = harness();
 const seed = new Uint8Array(32).fill(7);

@@ -54,20 +54,20 @@ test("payments that the ledger would reject now are reported with their reasons"
   const answer = await postDryRun({ payments });
   expect(answer.status).toBe(200);
   expect(await answer.json()).toMatchObject({
-      status: "PART",
-      payments: [
-        { status: "ACTC" },
-        { status: "RJCT", reason: { code: "AM14" } },
-        { status: "ACTC" },
-        { status: "RJCT", reason: { code: "AM04" } },
-        { status: "RJCT", reason: { code: "AM04" } },
-      ],
-    });
+    status: "PART",
+    payments: [
+      { status: "ACTC" },
+      { status: "RJCT", reason: { code: "AM14" } },
+      { status: "ACTC" },
+      { status: "RJCT", reason: { code: "AM04" } },
+      { status: "RJCT", reason: { code: "AM04" } },
+    ],
+  });
   const all = await postDryRun({ payments }, { ...inJson, "x-atomicity": "message" });
   expect(all.status).toBe(422);
   expect(await all.json()).toMatchObject({
-      payments: ["ED05", "AM14", "ED05", "ED05", "ED05"].map((code) => ({ reason: { code } })),
-    });
+    payments: ["ED05", "AM14", "ED05", "ED05", "ED05"].map((code) => ({ reason: { code } })),
+  });
 });
 
 test("a previously submitted payment is a duplicate, unless it did not settle", async () => {
@@ -115,7 +115,7 @@ test("a misspelt dry-run parameter executes nothing", async () => {
   for (const query of ["?dryrun", "?dry-run=yes", "?dry-run&x=1", "?dry-run=false"]) {
     const answer = await postDryRun({}, asSender, query);
     expect(answer.status).toBe(400);
-  expect(await answer.json()).toMatchObject({ detail: expect.stringContaining("nothing was executed") });
+    expect(await answer.json()).toMatchObject({ detail: expect.stringContaining("nothing was executed") });
   }
   expect(it.swarm.submissions).toEqual([]);
 });

@@ -10,9 +10,10 @@ import type { MessageState } from "../store/message-state.ts";
 import { findDuplicates } from "./duplicates.ts";
 import { type FileResult, rejectAtomicFile, rejectDuplicate, toFileResult } from "./responses.ts";
 import { buildStatusReport } from "./status.ts";
-import { lookupScopeOf,
+import {
   buildFileRecord,
   buildUnsignedMessages,
+  lookupScopeOf,
   prepareFile,
   type SubmissionAttempt,
   signingKeysOf,

@@ -17,7 +17,8 @@ const LOOKUP_CONCURRENCY = 16;
 
 /** The file being submitted, and where to look for earlier submissions of its payments. */
 interface DuplicateQuery {
-  readonly options: { readonly validators: readonly Validator[];
+  readonly options: {
+    readonly validators: readonly Validator[];
     readonly store: Store;
     readonly submitTimeoutMs: number;
   };

@@ -1,7 +1,7 @@
 /** Rebuilds files from the chain, so that any gateway can report on a file that another one accepted. */
 import { toHex } from "../../protocol/codec/bytes.ts";
 import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
-import { type LookupScope, isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
+import { isMessageKnown, type LookupScope, readMessageOutcome } from "../chain/message-lookup.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payloads.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";

@@ -10,10 +10,10 @@ import type { Directory } from "../chain/directory.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { SentMessage } from "../store/outbox.ts";
+import { failWith } from "../testing/fake-swarm.ts";
 import { uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
 import { createResubmitter } from "./resubmission.ts";
-import { failWith } from "../testing/fake-swarm.ts";
 
 const it = harness();
 const files = ["ONE", "TWO", "THREE", "FOUR"];

@@ -169,11 +169,7 @@ async function resubmitMessage(
   const others = validators.filter(({ seat }) => !acceptedBy.includes(seat));
   const submitOptions = { traceparent: "", timeoutMs, first: messageHash(message)[0] ?? 0, signal };
   const candidates = others.length > 0 ? others : validators;
-  const answer = await submitWithFailover(candidates,
-    message,
-    privatePayload,
-    submitOptions,
-  );
+  const answer = await submitWithFailover(candidates, message, privatePayload, submitOptions);
   if (answer.kind !== "accepted") return answer;
   const last = acceptedBy.at(-1);
   if (last !== undefined && !isHeld && answer.height === 0) metrics.missing.inc({ seat: last });

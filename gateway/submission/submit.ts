@@ -135,14 +135,12 @@ async function acceptFile(
     };
   }
   const attributes = { "payment.count": checked.payments.length, "message.count": messages.length };
-  return withSpan("gateway.file", attributes,
-    async (_span, traceparent) => {
-      const started = performance.now();
-      const answer = await submitAll(attempt, messages, traceparent, prepared, roundRobin, largeMessageMutex);
-      if (answer.kind === "accepted") options.metrics.acceptance.observe((performance.now() - started) / 1000);
-      return answer;
-    },
-  );
+  return withSpan("gateway.file", attributes, async (_span, traceparent) => {
+    const started = performance.now();
+    const answer = await submitAll(attempt, messages, traceparent, prepared, roundRobin, largeMessageMutex);
+    if (answer.kind === "accepted") options.metrics.acceptance.observe((performance.now() - started) / 1000);
+    return answer;
+  });
 }
 
 /**

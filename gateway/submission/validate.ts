@@ -1,7 +1,7 @@
 /** Checks before signing: message type, idempotency, and validation of each payment. */
 import { bytesEqual, toHex } from "../../protocol/codec/bytes.ts";
 import { type Directory, missingZoneError } from "../chain/directory.ts";
-import { type LookupScope, isFileSettled } from "../chain/message-lookup.ts";
+import { isFileSettled, type LookupScope } from "../chain/message-lookup.ts";
 import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/messages.ts";
 import type { InstitutionKey, Keys } from "../chain/signing.ts";
 import type { Validator } from "../chain/validator-client.ts";
@@ -155,10 +155,7 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   const withDates = await validateFile(attempt, record?.received ?? options.now());
   // A file that another gateway settled in time is not refused as late here.
   const late = isLate(withDates);
-  const isRepeated =
-    record === undefined &&
-    late &&
-    (await isFileSettled(lookupScopeOf(attempt), messageId));
+  const isRepeated = record === undefined && late && (await isFileSettled(lookupScopeOf(attempt), messageId));
   const withoutDates = late ? await validateFile(attempt) : withDates;
   const checked =
     isRepeated || !late

@@ -1,13 +1,13 @@
 /** Messages submitted to the fake swarm, and their state on its chain. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { entryToMessage } from "../../protocol/codec/bundle.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
 import { entryLength, type PaymentMessage, parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
 import {
   type GetPaymentResponseSchema,
   type SettledBlock,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { toHex } from "../../protocol/codec/bytes.ts";
 
 export interface StoredMessage {
   /** The message; a bundle is stored entry by entry. */

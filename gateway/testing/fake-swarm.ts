@@ -7,6 +7,7 @@ import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { hashEntry } from "../../protocol/codec/bundle.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
 import {
   creditBundle,
   entryLength,
@@ -30,8 +31,14 @@ import {
   GetMessageResponse_State as State,
   type SubmitResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { applyPruning, executedIn, findPayment, parseStoredMessage, receiverOf, type StoredMessage } from "./fake-ledger.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import {
+  applyPruning,
+  executedIn,
+  findPayment,
+  parseStoredMessage,
+  receiverOf,
+  type StoredMessage,
+} from "./fake-ledger.ts";
 
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 

@@ -99,7 +99,9 @@ describe("a change", () => {
       "spec.members": [{ ...member, ...other }],
       "spec.exposure.type": "LoadBalancer",
     });
-    expect(changed(withMember({ blsKey: "d4".repeat(48) }), withMember({}))).toEqual(["members[].blsKey: chain-governed"]);
+    expect(changed(withMember({ blsKey: "d4".repeat(48) }), withMember({}))).toEqual([
+      "members[].blsKey: chain-governed",
+    ]);
     expect(changed(withMember({ addresses: ["/dns4/other.example.org/tcp/7100"] }), withMember({}))).toEqual([
       "members[].addresses: rolling",
     ]);

@@ -4,8 +4,8 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
-import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 import { isObject } from "./common.ts";
+import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 
 /**
  * Effect of a change. `live`: no pod restarts. `rolling`: pods are replaced, one at a time or by a green fleet.

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { readQuickstart, quickstartText } from "./testing/quickstart.ts";
-import { faultBudget, parseValidatorSwarm } from "./validator-swarm.ts";
 import { withEdits } from "./testing/invalid-specs.ts";
+import { quickstartText, readQuickstart } from "./testing/quickstart.ts";
+import { faultBudget, parseValidatorSwarm } from "./validator-swarm.ts";
 
 const quickstart = quickstartText;
 
@@ -60,6 +60,7 @@ describe("a mistake is named with its field and its fix", () => {
 });
 
 test("the swarm in the README is valid", () => {
-  const [, manifest = ""] = /```yaml\n(.*?)```/s.exec(readFileSync(new URL("../../README.md", import.meta.url), "utf8")) ?? [];
+  const [, manifest = ""] =
+    /```yaml\n(.*?)```/s.exec(readFileSync(new URL("../../README.md", import.meta.url), "utf8")) ?? [];
   expect(parseValidatorSwarm(manifest)).toMatchObject({ swarm: { spec: { replicas: 4 } } });
 });

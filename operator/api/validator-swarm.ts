@@ -6,7 +6,14 @@ import { parse, YAMLParseError } from "yaml";
 import { z } from "zod";
 import { apiVersion, metadata, parseStored, withoutNulls } from "./common.ts";
 import { evaluateChangeRules, evaluateRules } from "./rules/rule.ts";
-import { changeRules, objectChangeRules, objectRules, plannerRules, type SwarmVersion, specRules } from "./rules/swarm-rules.ts";
+import {
+  changeRules,
+  objectChangeRules,
+  objectRules,
+  plannerRules,
+  type SwarmVersion,
+  specRules,
+} from "./rules/swarm-rules.ts";
 import { spec } from "./spec/spec.ts";
 import type { ValidatorSwarmStatus } from "./status.ts";
 import { issueToProblems, type Problem } from "./validation-errors.ts";

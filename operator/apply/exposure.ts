@@ -3,13 +3,13 @@
  * selects its present holder, and keeps its address for as long as the seat exists.
  */
 import type { ValidatorSwarmStatus } from "../api/validator-swarm.ts";
-import type { ApplyContext } from "./context.ts";
 import { networkPolicies, services } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, keyOf } from "../kube/objects.ts";
 import { seatLabel } from "../objects/names.ts";
 import { networkPolicyObject } from "../objects/network-policy.ts";
 import { seatServiceObject } from "../objects/service.ts";
 import { contains } from "./compare.ts";
+import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./expectations.ts";
 import { removeObject } from "./remove-object.ts";

@@ -74,8 +74,7 @@ test("volumes are expanded in place, because claim templates are immutable; a ne
 test("deleting the swarm applies the current retain policy to all gateway volumes, including scaled-down ones", async () => {
   addVolume(4);
   const volumes = () => objects.list(persistentVolumeClaims);
-  const deleteSwarm = (retainPolicy: "Retain" | "Delete") =>
-    {
+  const deleteSwarm = (retainPolicy: "Retain" | "Delete") => {
     const spec = { ...given, storage: { ...given.storage, retainPolicy } };
     return applyGatewayRetainPolicy({ ...context, spec, claims: volumes() });
   };

@@ -4,13 +4,22 @@
  */
 
 import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
-import type { ApplyContext } from "./context.ts";
-import { arrayAt, isRecord, type Kind, type KubeObject, keyOf, type StoredObject, textAt, objectKey } from "../kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  type Kind,
+  type KubeObject,
+  keyOf,
+  objectKey,
+  type StoredObject,
+  textAt,
+} from "../kube/objects.ts";
 import type { WriteResult } from "../kube/writer.ts";
 import { type GatewayInput, gatewayObjects, gatewayPods } from "../objects/gateway.ts";
 import { greenGatewayName } from "../objects/names.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { contains } from "./compare.ts";
+import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./expectations.ts";
 import { removeObject } from "./remove-object.ts";

@@ -50,7 +50,10 @@ test("a disruption budget relaxed by hand for a drain is restored, and unmanaged
   }
 
   fixture.server.objects.create(pathOf(resource, "other"), { spec: { minAvailable: 1 } }, "other-manager");
-  expect(await ensureBudget("other", "")).toMatchObject({ kind: "refused", message: expect.stringContaining("conflict") });
+  expect(await ensureBudget("other", "")).toMatchObject({
+    kind: "refused",
+    message: expect.stringContaining("conflict"),
+  });
   expect(specOf("other")).toEqual({ minAvailable: 1 });
 });
 

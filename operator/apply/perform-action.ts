@@ -2,7 +2,7 @@
  * Performs the planner's actions: each becomes one or two writes with the preconditions it carries. This module decides
  * nothing, and returns refusals of the API server or a validator unchanged.
  */
-import type { ApplyContext } from "./context.ts";
+
 import { buildGenesisDocument } from "../genesis-document.ts";
 import {
   configMaps,
@@ -26,6 +26,7 @@ import { keyRecord, volumeObject } from "../objects/volume.ts";
 import type { CallResult, Validators } from "../observe/validators.ts";
 import type { Action } from "../plan/actions.ts";
 import type { Budget, IdentityLabels, Snapshot } from "../plan/snapshot.ts";
+import type { ApplyContext } from "./context.ts";
 import type { InstitutionKeys, KeyResult, RecoveryRead } from "./keys.ts";
 import { buildConfiguration } from "./validator-config.ts";
 

@@ -1,8 +1,8 @@
 /** Deletes objects that are no longer needed. */
 
-import { type Kind, type StoredObject, keyOf } from "../kube/objects.ts";
-import type { ApplyContext } from "./context.ts";
+import { type Kind, keyOf, type StoredObject } from "../kube/objects.ts";
 import type { RemoveOptions } from "../kube/writer.ts";
+import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 
 /** Deletes an object as the stores show it; one that is gone already counts as removed. */

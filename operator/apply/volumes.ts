@@ -3,13 +3,13 @@
  * applies the retain policy to gateway volumes when the swarm is deleted.
  */
 import { compareQuantities } from "../api/rules/quantities.ts";
-import type { ApplyContext } from "./context.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
 import { buildManifest } from "../kube/manifest.ts";
 import { isRecord, type KubeObject, keyOf, type StoredObject, textAt } from "../kube/objects.ts";
 import { componentOf } from "../objects/names.ts";
 import { keyRecord, readVolume } from "../objects/volume.ts";
+import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { removeObject } from "./remove-object.ts";
 

@@ -65,10 +65,12 @@ test("requests all certificates, including the operator's, from the spec's issue
   expect(await ensure().result).toMatchObject({ kind: "refused", message: expect.stringContaining(own) });
   const requested = fixture.server.objects.list(resource, namespace).map((each) => Object(each["spec"]));
   const usages = ["digital signature", "server auth", "client auth"];
-  expect(requested.map((each) => [each.secretName, each.commonName, each.subject?.organizations, each.usages])).toEqual([
-    [own, "validator-swarm-operator", undefined, ["digital signature", "client auth"]],
-    ["quickstart-tls", "quickstart", [namespace], usages],
-  ]);
+  expect(requested.map((each) => [each.secretName, each.commonName, each.subject?.organizations, each.usages])).toEqual(
+    [
+      [own, "validator-swarm-operator", undefined, ["digital signature", "client auth"]],
+      ["quickstart-tls", "quickstart", [namespace], usages],
+    ],
+  );
   expect(requested.every((each) => JSON.stringify(each.issuerRef) === JSON.stringify(issuerRef))).toBe(true);
 
   const files = await issueOwn();

@@ -3,10 +3,10 @@
  * including its own as a client of the swarm's validators; cert-manager issues and renews their Secrets.
  */
 import { createSecureContext } from "node:tls";
-import type { CredentialTexts } from "../cluster/credentials.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { contains } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import type { CredentialTexts } from "../cluster/credentials.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { certificates, secrets } from "../kube/kinds.ts";
 import { type KubeObject, pathOf, readObject, type StoredObject, textAt } from "../kube/objects.ts";

@@ -144,9 +144,7 @@ test("after two thirds of its life it is renewed, by the same authority, also by
   // other.
   const mixed = { ...first, "ca.crt": second["ca.crt"] ?? "" };
   expect(await tryHandshake(mixed, next.credentials(keyOf(swarm)))).toContain("hello");
-  expect(await tryHandshake(second, { ...next.credentials(keyOf(swarm)), ca: first["ca.crt"] })).toContain(
-    "hello",
-  );
+  expect(await tryHandshake(second, { ...next.credentials(keyOf(swarm)), ca: first["ca.crt"] })).toContain("hello");
 });
 
 test("a user-provided Secret is left alone; a deleted one is recreated", async () => {
@@ -178,9 +176,7 @@ test("of two operators that begin at once, both end with one authority", async (
   expect(results).toEqual([{ kind: "ensured" }, { kind: "ensured" }]);
   const pod = await secret("quickstart-tls");
   for (const each of operators) {
-    expect(await tryHandshake(pod, each.credentials(keyOf(swarm)))).toContain(
-      "hello",
-    );
+    expect(await tryHandshake(pod, each.credentials(keyOf(swarm)))).toContain("hello");
   }
 });
 

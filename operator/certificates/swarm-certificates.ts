@@ -4,9 +4,9 @@
  * Secret that its pods mount; it is renewed after two thirds of its life, and validators reload it without a restart.
  */
 import { X509Certificate } from "node:crypto";
-import type { CredentialTexts } from "../cluster/credentials.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import type { CredentialTexts } from "../cluster/credentials.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
 import { secrets } from "../kube/kinds.ts";
@@ -142,7 +142,11 @@ export function createCertificates(options: CertificateOptions): Certificates {
 }
 
 /** Writes one Secret with a new certificate, unless the existing one is still good. */
-async function ensureSecret(options: CertificateOptions, request: SecretRequest, writer: Writer): Promise<EnsureResult> {
+async function ensureSecret(
+  options: CertificateOptions,
+  request: SecretRequest,
+  writer: Writer,
+): Promise<EnsureResult> {
   const { api, signal } = options;
   const { swarm, secret: secretName, subject, names, validMs, issuer } = request;
   const { name, namespace = "default" } = swarm.metadata;

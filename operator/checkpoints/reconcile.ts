@@ -3,15 +3,15 @@
  * the swarm's reconcile.
  */
 import type { ValidatorSwarmStatus } from "../api/status.ts";
-import type { ApplyContext } from "../apply/context.ts";
 import { contains, sameJson } from "../apply/compare.ts";
+import type { ApplyContext } from "../apply/context.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { trackWrite } from "../apply/expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import { isSmaller, sizeOf } from "../apply/volumes.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
 import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
-import { type Kind, type KubeObject, keyOf, type StoredObject, objectKey } from "../kube/objects.ts";
+import { type Kind, type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/objects.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
 import { isAbandoned, runName, runObjects } from "../objects/checkpoint-run.ts";
 import { checkpointLabel, checkpointVolume } from "../objects/names.ts";

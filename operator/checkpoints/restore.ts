@@ -3,15 +3,15 @@
  * that waits for it.
  */
 import { parseGenesis, type Recovery } from "../../protocol/ledger/genesis.ts";
-import type { Finding } from "../apply/status-writer.ts";
-import type { ApplyContext } from "../apply/context.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { ApplyContext } from "../apply/context.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { removeObject } from "../apply/remove-object.ts";
+import type { Finding } from "../apply/status-writer.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
-import { keyOf, type StoredObject, textAt, objectKey } from "../kube/objects.ts";
+import { keyOf, objectKey, type StoredObject, textAt } from "../kube/objects.ts";
 import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-run.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";

@@ -66,43 +66,41 @@ export function operatorCommand(): Command {
   const option = (flags: string, description: string, variable: string) => new Option(flags, description).env(variable);
   const options = [
     option("--namespace <name>", "namespace to watch; may be repeated, or a list with commas", "SWARM_NAMESPACES")
-        .argParser(parseNamespaces)
-        .default([], "all namespaces"),
+      .argParser(parseNamespaces)
+      .default([], "all namespaces"),
     option("--lease-namespace <name>", "namespace of the Lease; default: the pod's own", "POD_NAMESPACE"),
-    option("--lease-name <name>", "name of the Lease that the leader holds", "SWARM_LEASE_NAME").default(
-        operatorName,
-      ),
+    option("--lease-name <name>", "name of the Lease that the leader holds", "SWARM_LEASE_NAME").default(operatorName),
     option(
-        "--image <image>",
-        "image of validators and gateways whose spec names none",
-        "SWARM_IMAGE",
-      ).makeOptionMandatory(),
+      "--image <image>",
+      "image of validators and gateways whose spec names none",
+      "SWARM_IMAGE",
+    ).makeOptionMandatory(),
     option("--health-address <host:port>", "address of /healthz, /readyz and /metrics", "SWARM_HEALTH_ADDRESS")
-        .argParser(parseAddress)
-        .default({ host: "0.0.0.0", port: 8081 }, "0.0.0.0:8081"),
+      .argParser(parseAddress)
+      .default({ host: "0.0.0.0", port: 8081 }, "0.0.0.0:8081"),
     option(
-        "--metrics-address <host:port>",
-        "second address of /metrics, only for Prometheus",
-        "SWARM_METRICS_ADDRESS",
-      ).argParser(parseAddress),
+      "--metrics-address <host:port>",
+      "second address of /metrics, only for Prometheus",
+      "SWARM_METRICS_ADDRESS",
+    ).argParser(parseAddress),
     option("--log-level <level>", "lowest level that is written to standard output", "SWARM_LOG_LEVEL")
-        .choices(levels)
-        .default("info"),
+      .choices(levels)
+      .default("info"),
     option(
-        "--kubeconfig <file>",
-        "kubeconfig with the API server and credentials; default: the pod's service account",
-        "KUBECONFIG",
-      ),
+      "--kubeconfig <file>",
+      "kubeconfig with the API server and credentials; default: the pod's service account",
+      "KUBECONFIG",
+    ),
     option(
-        "--validator-ca <file>",
-        "PEM file with the authority that issues validators' certificates; default: the operator's own. All three files are reread when they change",
-        "SWARM_VALIDATOR_CA",
-      ),
+      "--validator-ca <file>",
+      "PEM file with the authority that issues validators' certificates; default: the operator's own. All three files are reread when they change",
+      "SWARM_VALIDATOR_CA",
+    ),
     option(
-        "--validator-cert <file>",
-        "PEM file with the certificate that the operator shows to validators",
-        "SWARM_VALIDATOR_CERT",
-      ),
+      "--validator-cert <file>",
+      "PEM file with the certificate that the operator shows to validators",
+      "SWARM_VALIDATOR_CERT",
+    ),
     option("--validator-key <file>", "PEM file with the private key of that certificate", "SWARM_VALIDATOR_KEY"),
   ];
   const command = new Command("operator")

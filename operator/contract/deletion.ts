@@ -1,7 +1,7 @@
 /** Deletion: preconditions, finalizers, and garbage collection by owner. */
 import { expect, test } from "vitest";
 import { configMaps, pods, secrets } from "../kube/kinds.ts";
-import { type JsonRecord, textAt, arrayAt } from "../kube/objects.ts";
+import { arrayAt, type JsonRecord, textAt } from "../kube/objects.ts";
 import { bodyOf, failureOf, recordAt, type Session, uidOf, versionOf } from "./session.ts";
 
 const isGone = (object: unknown) => object === undefined;

@@ -111,16 +111,9 @@ function testOwnership(session: () => Session): void {
     const { apply, uniqueName, create } = session();
     const name = uniqueName("map");
     const made = await create(configMaps, name, {});
-    const taken = bodyOf(
-      await apply(configMaps, name, { data: { lock: "1" } }, atVersionOf(made)),
-    );
+    const taken = bodyOf(await apply(configMaps, name, { data: { lock: "1" } }, atVersionOf(made)));
     expect(taken["data"]).toEqual({ lock: "1" });
-    const late = await apply(
-      configMaps,
-      name,
-      { data: { lock: "2" } },
-      atVersionOf(made),
-    );
+    const late = await apply(configMaps, name, { data: { lock: "2" } }, atVersionOf(made));
     expect(failureOf(late)).toMatchObject({ status: 409, reason: "Conflict" });
     const free = await apply(configMaps, name, { data: {} }, atVersionOf(taken));
     expect(recordAt(bodyOf(free), "data")["lock"]).toBeUndefined();

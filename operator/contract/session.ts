@@ -1,7 +1,7 @@
 /** An API server that the contract runs over, with a namespace in it. */
 import { randomBytes } from "node:crypto";
 import type { ApiClient, ApiFailure, ApiRequest, ApiResponse, ContentType } from "../kube/api-client.ts";
-import { isRecord, type JsonRecord, type Kind, pathOf, textAt, apiVersionOf } from "../kube/objects.ts";
+import { apiVersionOf, isRecord, type JsonRecord, type Kind, pathOf, textAt } from "../kube/objects.ts";
 
 export interface ContractServer {
   readonly api: ApiClient;

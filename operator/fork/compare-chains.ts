@@ -1,8 +1,8 @@
 /** Compares the proven final blocks of members with each other and with those of checkpoints. */
 
-import { tryParseJson } from "../kube/objects.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
 import { type Finality, verifyFinality } from "../../protocol/ledger/proof-finality.ts";
+import { tryParseJson } from "../kube/objects.ts";
 import { fetchText } from "../observe/samples/source.ts";
 import { blocksOf, evaluateChains, type Holder, type Verdict } from "./bisect.ts";
 

@@ -1,9 +1,9 @@
 import { once } from "node:events";
-import { createServer, type AddressInfo } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { startWorkerServer } from "../../lib/testing/worker-server.ts";
 import { type ApiRequest, createApiClient } from "./api-client.ts";
-import { systemClock, sleep } from "./clock.ts";
+import { sleep, systemClock } from "./clock.ts";
 import { KubeConfig } from "./kube-config.ts";
 import { listPages } from "./list-pages.ts";
 import { configMaps, createFixture, type Fixture, putConfigMap } from "./testing/fixture.ts";

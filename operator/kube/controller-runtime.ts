@@ -5,7 +5,7 @@
  */
 import { sleep, waitForAbort } from "./clock.ts";
 import { createEventRecorder, type EventRecorder } from "./event-recorder.ts";
-import { type Informers, type ObjectCache, startInformers, type InformerOptions } from "./informers.ts";
+import { type InformerOptions, type Informers, type ObjectCache, startInformers } from "./informers.ts";
 import { type ElectionEvent, type ElectionTimes, type Leadership, runElection } from "./leader-election.ts";
 import type { Observation } from "./list-watch.ts";
 import type { Metrics } from "./metrics.ts";

@@ -35,8 +35,7 @@ test("after any sequence of changes, the index equals a scan of the collection",
       const store = createStore();
       const index = createParentIndex({ part });
       for (const step of steps) {
-        const changes =
-          step.kind === "replace" ? store.replace(step.objects) : store[step.kind](step.object);
+        const changes = step.kind === "replace" ? store.replace(step.objects) : store[step.kind](step.object);
         for (const change of changes) index.update(change);
         for (const parent of ["x", "y"]) {
           const found = store.list().filter((object) => part(object) === parent);

@@ -6,14 +6,22 @@ import { createHash } from "node:crypto";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, persistentVolumeClaims, pods } from "../kube/kinds.ts";
 import { buildManifest } from "../kube/manifest.ts";
-import { arrayAt, isRecord, type JsonRecord, type Kind, type KubeObject, type StoredObject, textAt } from "../kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  type JsonRecord,
+  type Kind,
+  type KubeObject,
+  type StoredObject,
+  textAt,
+} from "../kube/objects.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
+import { ownedMetadata, unownedMetadata } from "./metadata.ts";
 import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import { checkpointTlsSecret, swarmLabels } from "./names.ts";
 import type { Platform } from "./platform.ts";
 import { isOnLostNode, mainContainerStatus } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./security.ts";
-import { ownedMetadata, unownedMetadata } from "./metadata.ts";
 
 /** Exactly one of the two. */
 export type Destination = NonNullable<NonNullable<ValidatorSwarmSpec["checkpoints"]>["destination"]>;

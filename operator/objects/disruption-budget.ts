@@ -6,8 +6,8 @@
 import { buildManifest } from "../kube/manifest.ts";
 import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
 import type { Budget } from "../plan/snapshot.ts";
-import { seatLabel, swarmLabels } from "./names.ts";
 import { ownedMetadata } from "./metadata.ts";
+import { seatLabel, swarmLabels } from "./names.ts";
 
 export function budgetObject(swarm: StoredObject, { budget, version, held, minAvailable }: Budget): KubeObject {
   const { name } = swarm.metadata;

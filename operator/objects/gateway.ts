@@ -9,12 +9,23 @@ import { configMaps, deployments, podDisruptionBudgets, services, statefulSets }
 import { buildManifest } from "../kube/manifest.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/objects.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
+import { ownedMetadata } from "./metadata.ts";
 import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
-import { configAnnotation, delegateKey, gatewayName, greenGatewayName, institutionKeys, institutionsAnnotation, retentionAnnotation, revisionAnnotation, swarmLabels, withAnnotationNames } from "./names.ts";
+import {
+  configAnnotation,
+  delegateKey,
+  gatewayName,
+  greenGatewayName,
+  institutionKeys,
+  institutionsAnnotation,
+  retentionAnnotation,
+  revisionAnnotation,
+  swarmLabels,
+  withAnnotationNames,
+} from "./names.ts";
 import type { Platform } from "./platform.ts";
 import { tracingEnv } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./security.ts";
-import { ownedMetadata } from "./metadata.ts";
 
 export interface GatewayInput {
   readonly swarm: StoredObject;

@@ -1,6 +1,7 @@
 /** Metadata of the objects that the operator creates for a swarm. */
-import { controllerReference } from "../kube/owner-reference.ts";
+
 import type { StoredObject } from "../kube/objects.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
 
 type Labels = Readonly<Record<string, string>>;
 

@@ -5,8 +5,8 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { buildManifest } from "../kube/manifest.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
-import { gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
 import { ownedMetadata } from "./metadata.ts";
+import { gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
 
 const namespaceWith = (matchLabels: Readonly<Record<string, string>>) => ({ namespaceSelector: { matchLabels } });
 const podsOf = (matchLabels: Readonly<Record<string, string>>) => ({ podSelector: { matchLabels } });

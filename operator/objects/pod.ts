@@ -7,11 +7,26 @@ import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt
 import type { PodLocation } from "../plan/actions.ts";
 import { placingsOf, resourcesOf } from "../plan/revision.ts";
 import type { IdentityLabels, Pod } from "../plan/snapshot.ts";
+import { ownedMetadata } from "./metadata.ts";
 import { mountPath, secretMount, workingDir } from "./mounts.ts";
-import { announcedAnnotation, identityFinalizer, identityLabels, identityOf, peersService, placingAnnotation, refusedResources, regionLabel, resourcesAnnotation, restartAnnotation, restartOf, revisionAnnotation, swarmLabels, userPodMetadata } from "./names.ts";
+import {
+  announcedAnnotation,
+  identityFinalizer,
+  identityLabels,
+  identityOf,
+  peersService,
+  placingAnnotation,
+  refusedResources,
+  regionLabel,
+  resourcesAnnotation,
+  restartAnnotation,
+  restartOf,
+  revisionAnnotation,
+  swarmLabels,
+  userPodMetadata,
+} from "./names.ts";
 import type { Platform } from "./platform.ts";
 import { restrictedContainer, restrictedPod } from "./security.ts";
-import { ownedMetadata } from "./metadata.ts";
 
 /** Variables that bound the freed memory that a validator keeps (docs/operations/running-a-validator.md). */
 const allocatorEnv = [

@@ -9,6 +9,7 @@ import { fieldsOf } from "../api/crd/reference-docs.ts";
 import type { StructuralSchema } from "../api/crd/structural-schema.ts";
 import { member } from "../api/testing/invalid-fields.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
+import { storedSwarm } from "../api/testing/quickstart.ts";
 import type { Edits } from "../api/testing/types.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
@@ -16,7 +17,6 @@ import { arrayAt, isRecord, textAt } from "../kube/objects.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
 import { podObject } from "./pod.ts";
 import { configObject } from "./validator-config.ts";
-import { storedSwarm } from "../api/testing/quickstart.ts";
 
 const platform = clusterPlatform("validator-swarm:1", "operators");
 const name = "quickstart";

@@ -2,12 +2,12 @@
 import { expect, test } from "vitest";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import { fullSpec } from "../api/testing/full-swarm.ts";
+import { storedSwarm } from "../api/testing/quickstart.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { arrayAt, isRecord, type JsonRecord, textAt } from "../kube/objects.ts";
 import { runObjects } from "./checkpoint-run.ts";
 import { gatewayObjects } from "./gateway.ts";
 import { podObject } from "./pod.ts";
-import { storedSwarm } from "../api/testing/quickstart.ts";
 
 const platform = clusterPlatform("validator:0", "operators");
 const swarm = storedSwarm("bank", "payments");

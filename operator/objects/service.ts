@@ -7,8 +7,8 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { buildManifest } from "../kube/manifest.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
-import { identityLabels, seatLabel, swarmLabels, withAnnotationNames } from "./names.ts";
 import { ownedMetadata } from "./metadata.ts";
+import { identityLabels, seatLabel, swarmLabels, withAnnotationNames } from "./names.ts";
 
 export function serviceObject(
   swarm: StoredObject,

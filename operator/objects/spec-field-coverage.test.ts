@@ -7,6 +7,7 @@ import type { StructuralSchema } from "../api/crd/structural-schema.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import { fullSpec } from "../api/testing/full-swarm.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
+import { storedSwarm } from "../api/testing/quickstart.ts";
 import { policyOf } from "../checkpoints/observe.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { buildGenesisDocument } from "../genesis-document.ts";
@@ -20,7 +21,6 @@ import { podObject } from "./pod.ts";
 import { seatServiceObject, serviceObject } from "./service.ts";
 import { configObject } from "./validator-config.ts";
 import { volumeObject } from "./volume.ts";
-import { storedSwarm } from "../api/testing/quickstart.ts";
 
 /** Fields whose effect no object shows, each with the place that covers it. */
 const elsewhere: Readonly<Record<string, string>> = {

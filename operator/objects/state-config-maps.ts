@@ -12,8 +12,8 @@ import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt
 import { controllerReference } from "../kube/owner-reference.ts";
 import { revisionOf, revisionText } from "../plan/revision.ts";
 import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/snapshot.ts";
-import { auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
 import { unownedMetadata } from "./metadata.ts";
+import { auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
 import { tryParseJson } from "./validator-config.ts";
 
 const text = () => z.string().max(1_024);

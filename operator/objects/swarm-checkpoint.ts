@@ -2,8 +2,8 @@
 import { apiVersion } from "../api/common.ts";
 import type { SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
-import { scheduledLabel, swarmLabels } from "./names.ts";
 import { unownedMetadata } from "./metadata.ts";
+import { scheduledLabel, swarmLabels } from "./names.ts";
 
 /** The request that `spec.checkpoints` leads to. People can create similar ones at any time. */
 export function scheduledCheckpoint(
@@ -13,7 +13,10 @@ export function scheduledCheckpoint(
   return {
     apiVersion,
     kind: "SwarmCheckpoint",
-    metadata: unownedMetadata(swarm, name, { ...swarmLabels(swarm.metadata.name, "checkpoint"), [scheduledLabel]: "true" }),
+    metadata: unownedMetadata(swarm, name, {
+      ...swarmLabels(swarm.metadata.name, "checkpoint"),
+      [scheduledLabel]: "true",
+    }),
     spec: { swarm: swarm.metadata.name, verifyByRestore: verify } satisfies Partial<SwarmCheckpoint["spec"]>,
   };
 }

@@ -2,7 +2,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { expect, test } from "vitest";
 import { parseConfig } from "../../validator/config.ts";
 import { gateway } from "../api/spec/access.ts";
-import { storedSwarm, readQuickstart } from "../api/testing/quickstart.ts";
+import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import { textAt } from "../kube/objects.ts";
 import type { Platform } from "./platform.ts";
 import { configObject } from "./validator-config.ts";
@@ -22,13 +22,7 @@ const platform: Platform = {
 };
 
 function configOf(asked: Partial<typeof spec>, on = platform) {
-  const input = { swarm,
-    spec: { ...spec, ...asked },
-    identity,
-    region: "eu-west",
-    genesis: undefined,
-    others: [],
-  };
+  const input = { swarm, spec: { ...spec, ...asked }, identity, region: "eu-west", genesis: undefined, others: [] };
   const result = parseConfig(textAt(configObject(input, on)["data"], "config.json"));
   if (result.kind === "invalid") throw new Error(result.problems.join("\n"));
   return result.config;

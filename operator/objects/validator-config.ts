@@ -11,10 +11,10 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { buildManifest } from "../kube/manifest.ts";
 import { isRecord, type KubeObject, type StoredObject } from "../kube/objects.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
+import { ownedMetadata } from "./metadata.ts";
 import { relativePath, tlsFilesOf } from "./mounts.ts";
 import { checkpointSubject, identityLabels, operatorSubject, regionAnnotation, swarmSubject } from "./names.ts";
 import type { Platform } from "./platform.ts";
-import { ownedMetadata } from "./metadata.ts";
 
 export interface ConfigInput {
   readonly swarm: StoredObject;

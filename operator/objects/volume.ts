@@ -5,8 +5,8 @@ import type { KubeObject, StoredObject } from "../kube/objects.ts";
 import { textAt } from "../kube/objects.ts";
 import type { IdentityLabels, Volume } from "../plan/snapshot.ts";
 import type { PublicKeys } from "../plan/transactions.ts";
-import { identityLabels, identityOf, keyAnnotations } from "./names.ts";
 import { unownedMetadata } from "./metadata.ts";
+import { identityLabels, identityOf, keyAnnotations } from "./names.ts";
 
 /**
  * Builds the claim. It has no owner, so that deleting a swarm does not delete its volumes; the planner deletes them

@@ -16,7 +16,7 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../kube/kinds.ts";
-import { type Kind, keyOf, type StoredObject, objectKey } from "../kube/objects.ts";
+import { type Kind, keyOf, objectKey, type StoredObject } from "../kube/objects.ts";
 import { readBudget } from "../objects/disruption-budget.ts";
 import { readGateways } from "../objects/gateway-status.ts";
 import {
@@ -92,8 +92,7 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
   }
 
   const own = (kind: Kind) => objects.childrenOf(kind, keyOf(object));
-  const named = (kind: Kind, wanted: string) =>
-    objects.get(kind, objectKey(namespace, wanted));
+  const named = (kind: Kind, wanted: string) => objects.get(kind, objectKey(namespace, wanted));
   const genesis = genesisOf(object, named(configMaps, genesisName(name)), status);
   if (genesis.kind === "damaged") return genesis;
   const lockMap = named(configMaps, lockName(name));

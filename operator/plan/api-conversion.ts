@@ -4,7 +4,13 @@ import { seatPrefix } from "../api/rules/seat-names.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { serializeFindings } from "./analysis-status.ts";
-import { deserializeFailedRollout, deserializeRolloutState, serializeFailedRollout, serializeRolloutState, serializeRolloutStatus } from "./blue-green/api-conversion.ts";
+import {
+  deserializeFailedRollout,
+  deserializeRolloutState,
+  serializeFailedRollout,
+  serializeRolloutState,
+  serializeRolloutStatus,
+} from "./blue-green/api-conversion.ts";
 import type { GreenRollout } from "./blue-green/rollout-state.ts";
 import type { CanaryStatus } from "./canary.ts";
 import type { Desired } from "./desired-state.ts";

@@ -132,7 +132,7 @@ export function planGenesis(facts: Facts): readonly Decision[] {
   if (missing.length > 0) {
     const names = missing.map(({ plan, identity }) => identity?.name ?? plan.id).join(", ");
     const message = `The chain starts once ${names} report their public keys. See why their pods do not answer.`;
-    return [wait( "Bootstrap", "KeysMissing", message)];
+    return [wait("Bootstrap", "KeysMissing", message)];
   }
   const own = ready.flatMap(({ plan, identity }): MemberChange[] => {
     if (!identity?.keys) return [];

@@ -11,7 +11,7 @@ import { specOf } from "./model-checker/scenarios.ts";
 import { copyWorld, editRegion, now, type World } from "./model-checker/world.ts";
 import { type Plan, plan } from "./plan.ts";
 import type { CanaryTrial, Snapshot } from "./snapshot.ts";
-import { scenarioOf, afterSpecChange, runRounds, conditionIn } from "./testing/model.ts";
+import { afterSpecChange, conditionIn, runRounds, scenarioOf } from "./testing/model.ts";
 
 const minute = 60_000;
 const canary: DesiredCanary = {

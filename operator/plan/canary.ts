@@ -98,7 +98,7 @@ export function planCanary(facts: Facts): readonly Decision[] {
   const chosen = chooseSeats(facts, chain, canary);
   if (chosen.length === canary.seats) return [];
   const message = `${chosen.length} of ${canary.seats} canary seats can be chosen. Together they may hold at most F = ${chain.fault} power, and each required region needs enough power without them. Lower canary.seats, give regions more seats, or set disruption.allowSettlementPause.`;
-  return [wait( "Canary", "CanaryInsufficientSeats", message)];
+  return [wait("Canary", "CanaryInsufficientSeats", message)];
 }
 
 /** Whether the spec already says the same as the overrides. */

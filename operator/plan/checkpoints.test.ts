@@ -120,9 +120,7 @@ const conditionsOf = (snapshot: CheckpointSnapshot, name: string) =>
 
 describe("on demand", () => {
   test("a manual checkpoint is written and verified, and its pod is deleted", () => {
-    const { log, snapshot, plan } = play(requested, [
-      good,
-    ]);
+    const { log, snapshot, plan } = play(requested, [good]);
     expect(log).toEqual(["take mine", "end"]);
     expect(conditionsOf(snapshot, "mine")).toEqual(["Complete=True Written", "Verified=True Restored"]);
     expect(plan.last).toMatchObject({ name: "mine", verified: true });
@@ -182,19 +180,12 @@ describe("on demand", () => {
     const nowhere = play({ ...base, checkpoints: [manualCheckpoint("mine", { hasDestination: false })] }, []);
     expect(nowhere.log).toEqual([]);
     expect(conditionsOf(nowhere.snapshot, "mine")?.[0]).toBe("Complete=False NoDestination");
-    expect(play({ ...requested, held: "the swarm hibernates" }, []).log).toEqual(
-      [],
-    );
+    expect(play({ ...requested, held: "the swarm hibernates" }, []).log).toEqual([]);
   });
 
   test("one run at a time, oldest first", () => {
     const two = [manualCheckpoint("younger", { createdAt: noon + 5 }), manualCheckpoint("older")];
-    expect(play({ ...base, checkpoints: two }, [good, good]).log).toEqual([
-      "take older",
-      "end",
-      "take younger",
-      "end",
-    ]);
+    expect(play({ ...base, checkpoints: two }, [good, good]).log).toEqual(["take older", "end", "take younger", "end"]);
   });
 });
 

@@ -72,7 +72,10 @@ test("after the only local seat loses its volume, the status says that another i
   };
   expect(conditionWith("Ready", { kind: "absent" })).toMatchObject({ status: "False", reason: "AdmissionRequired" });
   // Neither condition advises to restore a chain that goes on elsewhere.
-  expect(conditionWith("QuorumAvailable", { kind: "absent" })).toMatchObject({ status: "Unknown", reason: "AdmissionRequired" });
+  expect(conditionWith("QuorumAvailable", { kind: "absent" })).toMatchObject({
+    status: "Unknown",
+    reason: "AdmissionRequired",
+  });
   // It is admitted by now, and catches up.
   const sets: Report["sets"] = seen.reports[0]?.sets ?? { kind: "absent" };
   expect([sets.kind, conditionWith("Ready", sets)?.reason]).toEqual(["verified", "TooFewReports"]);

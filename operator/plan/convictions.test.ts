@@ -181,10 +181,7 @@ describe.each([
   test("no seat moves before it is replaced, and the rollback does not return to the convicted key", () => {
     const scenario = scenarioWith(`${seat}-g1`);
     const shadowing = runUntil(runningWorld(scenario), 1, scenario, isAt("Shadowing"));
-    const waiting = runUntil(convict(shadowing, seat),
-      1,
-      scenario,
-    );
+    const waiting = runUntil(convict(shadowing, seat), 1, scenario);
     expect(waiting.chain?.formerKeys).toEqual([]);
     const promoted = runUntil(waiting, 2, scenario, isAt("Promoted"));
     expect(holder(promoted, seat)).toBe(`g2 ${power}`);
@@ -194,10 +191,7 @@ describe.each([
   test("a rollback keeps the convicted green and its volume until a person has it replaced", () => {
     const scenario = scenarioWith(`${seat}-g2`);
     const promoted = runUntil(runningWorld(scenario), 1, scenario, isAt("Promoted"));
-    const waiting = runUntil(convict(promoted, seat),
-      0,
-      scenario,
-    );
+    const waiting = runUntil(convict(promoted, seat), 0, scenario);
     expect(holder(waiting, seat)).toBe("g2 0");
     expect(volumes(waiting)).toContain(`${seat}-g2`);
     const back = runUntil(waiting, 3, scenario);

@@ -25,7 +25,7 @@ export function planConvictions(facts: Facts): readonly Decision[] {
   const elsewhere = convicted.find(({ managed }) => !managed);
   if (elsewhere) {
     const message = `The chain took the power of ${elsewhere.id} for equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`;
-    return [wait( "Membership", "GovernanceRequired", message)];
+    return [wait("Membership", "GovernanceRequired", message)];
   }
   const wanted = seats.filter((seat) => seat.plan && isConvicted(seat));
   const blocked = wanted.flatMap((seat) => findBlocker(facts, chain, seat) ?? []);

@@ -165,12 +165,7 @@ export function refusalOf({ snapshot, now }: Facts): RefusedTransaction | undefi
   for (const { outcomes } of freshReports(snapshot, now)) {
     const outcome = outcomes.kind === "verified" ? outcomes.value.find((each) => each.id === id) : undefined;
     if (outcome?.outcome === "refused")
-      return { id, epoch,
-        identities: lock.identities,
-        reason: outcome.reason,
-        at: now,
-        generation: swarm.generation,
-      };
+      return { id, epoch, identities: lock.identities, reason: outcome.reason, at: now, generation: swarm.generation };
   }
   return undefined;
 }

@@ -5,7 +5,7 @@ import { explainPlan } from "./explain.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { createScenario, runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { copyWorld, editRegion, type Scenario, type World } from "./model-checker/world.ts";
-import { traceFrom, conditionIn } from "./testing/model.ts";
+import { conditionIn, traceFrom } from "./testing/model.ts";
 
 const scenarioOf = (spec: Desired, namespaced = false) => createScenario("drain", [spec], { nodes: 3, namespaced });
 const four = specOf([2, 2, 2, 2], 4);
@@ -17,8 +17,7 @@ const inZone = (spec: Desired, last = 1): Desired => ({
   regions: spec.regions.map((region, i) => ({ ...region, zones: i <= last ? ["EU"] : [] })),
 });
 
-const reported = (world: World, scenario: Scenario) =>
-  conditionIn(planFor(world, scenario), "EvictionAllowed");
+const reported = (world: World, scenario: Scenario) => conditionIn(planFor(world, scenario), "EvictionAllowed");
 
 describe("a drain", () => {
   test.each([

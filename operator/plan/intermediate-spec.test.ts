@@ -10,10 +10,7 @@ import { scenarioOf } from "./testing/model.ts";
 const relaxed = { surviveRegionLoss: false };
 
 /** The world after the operator has done what it can for the spec, and the reason why it is stuck, if it is. */
-function convergeTo(
-  from: World,
-  specs: readonly Desired[],
-  spec: number) {
+function convergeTo(from: World, specs: readonly Desired[], spec: number) {
   const start = { ...copyWorld(from), spec, generation: from.generation + 1 };
   const outcome = converge(start, createWorldCache(scenarioOf(...specs)), new Set());
   const world = "worlds" in outcome ? outcome.worlds.at(-1) : undefined;

@@ -6,7 +6,7 @@ import { votingPower } from "./model-checker/voting.ts";
 import { copyWorld, editRegion, now, type Scenario } from "./model-checker/world.ts";
 import { plan } from "./plan.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { scenarioOf, runRounds } from "./testing/model.ts";
+import { runRounds, scenarioOf } from "./testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
 const base = scenarioOf(four);

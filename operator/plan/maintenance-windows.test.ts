@@ -1,10 +1,10 @@
 /** New revisions wait for a maintenance window; restarts that a person asks for do not. */
 import { describe, expect, test } from "vitest";
 import type { Desired } from "./desired-state.ts";
+import { describeWindowWait } from "./maintenance-windows.ts";
 import { observe } from "./model-checker/observe.ts";
 import { findScenario, runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { now } from "./model-checker/world.ts";
-import { describeWindowWait } from "./maintenance-windows.ts";
 import { plan } from "./plan.ts";
 import { conditionIn } from "./testing/model.ts";
 
@@ -36,8 +36,7 @@ describe("a new revision", () => {
   /** The model's clock stands on a Friday. */
   const planned = (change: Partial<Desired>) =>
     plan({ ...windowed, podRevision: "b", ...change }, observe(world, base), now);
-  const healthOf = (change: Partial<Desired>) =>
-    conditionIn(planned(change), "RolloutHealthy");
+  const healthOf = (change: Partial<Desired>) => conditionIn(planned(change), "RolloutHealthy");
 
   test("waits, and the rollout stays healthy", () => {
     expect(planned({}).actions).toEqual([]);

@@ -197,7 +197,7 @@ export function planExternalMembers({ chain, desired }: Facts): readonly Decisio
   const ids = [...new Set(differ.map(name))];
   if (ids.length === 0) return [];
   const message = `spec.members and the chain differ on ${ids.join(", ")}. The operator never changes other institutions' seats: have the governance keys sign the change, or correct spec.members.`;
-  return [wait( "Membership", "GovernanceRequired", message)];
+  return [wait("Membership", "GovernanceRequired", message)];
 }
 
 /** Asks the chain for the governed parameters that differ from the spec. */

@@ -7,8 +7,8 @@ import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { copyWorld, editRegion, emptyWorld, now, tick, type World } from "./model-checker/world.ts";
 import { type Plan, plan } from "./plan.ts";
 import type { Snapshot } from "./snapshot.ts";
+import { afterSpecChange, conditionIn, scenarioOf, traceFrom } from "./testing/model.ts";
 import { formatTime } from "./time.ts";
-import { scenarioOf, afterSpecChange, traceFrom, conditionIn } from "./testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
 const base = scenarioOf(four, { ...four, podRevision: "b" });

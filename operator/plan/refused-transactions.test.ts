@@ -27,9 +27,7 @@ test("a lost seat gets its new validator", () => {
 test("a release that goes back gives up its seats", () => {
   const scenario = findScenario("blue-green");
   const stageOf = ({ memory }: World) => memory?.rollout?.stage;
-  const promoted = traceOf(scenario).findLast(
-    (each) => stageOf(each) === "Promoted",
-  );
+  const promoted = traceOf(scenario).findLast((each) => stageOf(each) === "Promoted");
   if (!promoted) throw new Error("it is promoted");
   const back = traceFrom(promoted, scenario, 0);
   const world = back.find((each) => stageOf(each) === "RollingBack" && asksChain(scenario, each));

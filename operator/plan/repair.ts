@@ -27,7 +27,7 @@ function planPod(facts: Facts, identity: Identity): readonly Decision[] {
   }
   if (pod?.state === "unscheduled") {
     const message = `The pod of ${name} has no node yet. If that lasts, see its events: its region needs a node with free capacity that can mount its volume.`;
-    return [wait( "Repair", "NotScheduled", message)];
+    return [wait("Repair", "NotScheduled", message)];
   }
   if (pod)
     return pod.deleting && !isNodeReachable(pod, facts.snapshot) ? [waitForTermination(pod, facts.snapshot)] : [];

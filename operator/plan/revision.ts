@@ -179,8 +179,6 @@ function withRollingFields(now: unknown, then: unknown, path: string): unknown {
 /** JSON with sorted keys; absent fields are left out. */
 function canonical(value: unknown): string {
   return JSON.stringify(value, (_, each: unknown) =>
-    isObject(each)
-      ? Object.fromEntries(Object.entries(each).toSorted(([a], [b]) => (a < b ? -1 : 1)))
-      : each,
+    isObject(each) ? Object.fromEntries(Object.entries(each).toSorted(([a], [b]) => (a < b ? -1 : 1))) : each,
   );
 }

@@ -8,6 +8,7 @@ import { greenGenerations, nextRollout, type RolloutState } from "./blue-green/s
 import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./canary.ts";
 import type { Chain } from "./chain-state.ts";
+import { conditionOf } from "./checkpoint-status.ts";
 import { describeConviction, seatConvicted } from "./convictions.ts";
 import type { Decision, Topic } from "./decisions.ts";
 import { type Facts, isConvicted, type Seat, unknownZones } from "./derived-facts.ts";
@@ -17,7 +18,6 @@ import { faultPower, regionPowers } from "./placement.ts";
 import { admissionRequired } from "./repair.ts";
 import type { Condition, ConditionType, PlannerState, SeatMemory } from "./snapshot.ts";
 import { formatTime } from "./time.ts";
-import { conditionOf } from "./checkpoint-status.ts";
 
 export interface SeatStatus {
   readonly seat: string;
@@ -171,7 +171,9 @@ function computeConditions(
     GatewaysAvailable: gatewaysCondition(facts),
     CheckpointFresh: unknown("NotScheduled", "The spec asks for no checkpoints outside the validators' volumes."),
   };
-  return Object.entries(findings).map(([type, finding]) => conditionOf(snapshot.conditions, { type, ...finding }, snapshot.swarm.generation, now));
+  return Object.entries(findings).map(([type, finding]) =>
+    conditionOf(snapshot.conditions, { type, ...finding }, snapshot.swarm.generation, now),
+  );
 }
 
 const firstWait = (decisions: readonly Decision[], ...topics: readonly Topic[]) =>
@@ -180,8 +182,7 @@ const firstWait = (decisions: readonly Decision[], ...topics: readonly Topic[]) 
 function readyCondition(facts: Facts, decisions: readonly Decision[]): ConditionValue {
   const { chain, desired, layout, snapshot, seats } = facts;
   if (snapshot.swarm.deleting) return no("Deleting", "The swarm is being deleted.");
-  if (desired.hibernate)
-    return hibernating;
+  if (desired.hibernate) return hibernating;
   if (layout.kind === "refused" && !chain) return no(layout.reason, layout.message);
   if (!chain)
     return no("Starting", firstWait(decisions, "Bootstrap")?.message ?? "Volumes and pods are being created.");
@@ -279,8 +280,7 @@ function placementCondition(facts: Facts): ConditionValue {
 }
 
 function quorumCondition({ chain, desired, snapshot }: Facts, decisions: readonly Decision[]): ConditionValue {
-  if (desired.hibernate)
-    return hibernating;
+  if (desired.hibernate) return hibernating;
   if (!chain) return no("NoChain", "The chain has not started.");
   if (chain.available >= chain.quorum) return yes("QuorumVoting", quorumNumbers(chain));
   // No local validator sees the chain any more, but it continues elsewhere.
@@ -315,8 +315,7 @@ function gatewaysCondition({ snapshot, desired }: Facts): ConditionValue {
   const { wanted = 0, ready = 0, message = "" } = snapshot.gateways ?? {};
   if (wanted === 0) return yes("NoGatewaysRequested", "The spec asks for no gateway.");
   if (ready > 0) return yes("GatewaysServing", `${ready} of ${wanted} gateways take payments.`);
-  if (desired.hibernate)
-    return hibernating;
+  if (desired.hibernate) return hibernating;
   if (!snapshot.genesis) return no("Starting", "Gateways start after the chain.");
   return no("NoGatewayAvailable", `None of ${wanted} gateways takes payments. ${message}`.trimEnd());
 }

@@ -36,8 +36,7 @@ async function reconcileOnce(localUser?: string, answers: (order: AuditedCommand
   return recorded;
 }
 
-const merge = (patch: object) =>
-  fixture.server.objects.merge(path, JSON.parse(JSON.stringify(patch)), "kubectl");
+const merge = (patch: object) => fixture.server.objects.merge(path, JSON.parse(JSON.stringify(patch)), "kubectl");
 
 test("every command is recorded once, as soon as a validator responds, and again only when reissued", async () => {
   const metadata = { name: "quickstart", namespace: "bank" };

@@ -2,7 +2,7 @@
 import type { Expectations } from "../apply/expectations.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { configMaps, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
-import { isRecord, type StoredObject, textAt, objectKey } from "../kube/objects.ts";
+import { isRecord, objectKey, type StoredObject, textAt } from "../kube/objects.ts";
 import type { Writer } from "../kube/writer.ts";
 import { auditedCommandsName, orderedByAnnotation } from "../objects/names.ts";
 import type { Platform } from "../objects/platform.ts";

@@ -1,7 +1,7 @@
 /** State of one reconcile of one swarm, shared by its steps. */
 
-import type { Expectations } from "../apply/expectations.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { Expectations } from "../apply/expectations.ts";
 import type { Keys } from "../apply/keys.ts";
 import type { ActionResult } from "../apply/perform-action.ts";
 import type { Refusals } from "../apply/refusals.ts";

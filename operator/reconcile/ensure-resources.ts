@@ -8,7 +8,7 @@ import { updateRunningPods } from "../apply/running-pods.ts";
 import { expandVolumes } from "../apply/volumes.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
-import { type ReconcileContext, applyContextOf } from "./context.ts";
+import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import type { RefusalCollector, StatusUpdate } from "./update-status.ts";
 
@@ -41,9 +41,7 @@ export async function ensureResources(
   refused.addResult(checkpointed, "CheckpointsRefused", "ReconcileCheckpoints");
   refused.addResult(volumes, "VolumesRefused", "ExpandVolumes");
   const pruned = await pruneRevisions(shared, [observed.status, status]);
-  return (
-    [gateways, exposed, running, checkpointed, restored, pruned].find(({ kind }) => kind === "failed") ?? volumes
-  );
+  return [gateways, exposed, running, checkpointed, restored, pruned].find(({ kind }) => kind === "failed") ?? volumes;
 }
 
 /** The identities that vote, and those that gateways may call. */

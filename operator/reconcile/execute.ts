@@ -9,7 +9,7 @@ import { delegateKey } from "../objects/names.ts";
 import { resubmitIntervalMs } from "../observe/governance-relay.ts";
 import { describeAction } from "../plan/explain.ts";
 import { auditUserCommands } from "./audit-commands.ts";
-import { type ReconcileContext, retryAfter, applyContextOf } from "./context.ts";
+import { applyContextOf, type ReconcileContext, retryAfter } from "./context.ts";
 import { ensureResources } from "./ensure-resources.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import type { Prerequisites } from "./prerequisites.ts";

@@ -8,7 +8,7 @@ import type { ObjectKey, StoredObject } from "../kube/objects.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { SampleWatch } from "../observe/validators.ts";
 import type { SamplingRequest } from "../plan/canary.ts";
-import { type ReconcileContext, reportBlocked, retryAfter, applyContextOf } from "./context.ts";
+import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 
 /** Delay before a missing Secret is read again; Secrets are not watched. */

@@ -7,7 +7,7 @@ import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { restoreFinding } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { type StoredObject, keyOf } from "../kube/objects.ts";
+import { keyOf, type StoredObject } from "../kube/objects.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { explanationObject } from "../objects/state-config-maps.ts";

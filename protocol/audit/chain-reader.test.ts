@@ -126,7 +126,10 @@ test("the newest block is final, even if a member that is behind repeats an olde
   const { header, body } = testBlock(2);
   const two = sealBlock({ ...header, parent: one.hash }, body, undefined);
   for (const block of [one, two])
-    receive("seat-0", { kind: "proposal", proposal: { block, signature: new Uint8Array(64), finalization: undefined } });
+    receive("seat-0", {
+      kind: "proposal",
+      proposal: { block, signature: new Uint8Array(64), finalization: undefined },
+    });
   receive("seat-0", { kind: "certificate", certificate: testCertificate("finalize", 2, two.hash) });
   receive("seat-1", { kind: "certificate", certificate: testCertificate("finalize", 1, one.hash) });
   reader.end();

@@ -75,20 +75,24 @@ export function renderDailySnapshot({ day, signedAt, digest, money }: DayDocumen
 
 function renderLimits({ limits }: Day, money: DayDocument["money"]): string {
   const rows = limits.map(({ bic, of, currency, limit, used }) => [
-      bic,
-      of === "day" ? "payments of a day" : "debt",
-      money(limit, currency),
-      money(used, currency),
-    ]);
+    bic,
+    of === "day" ? "payments of a day" : "debt",
+    money(limit, currency),
+    money(used, currency),
+  ]);
   return renderTable("Limits used to nine tenths or more", ["Institution", "Limit", "Amount", "Used"], rows);
 }
 
 function renderSetChanges({ changes }: Day): string {
   const rows = changes.map(({ time, joined, left, changed }) => [
-      new Date(time).toISOString(),
-      formatList(joined),
-      formatList(left),
-      formatList(changed),
-    ]);
-  return renderTable("Changes of the validators that day", ["Since", "Joined", "Left", "With other keys, power, regions or zones"], rows);
+    new Date(time).toISOString(),
+    formatList(joined),
+    formatList(left),
+    formatList(changed),
+  ]);
+  return renderTable(
+    "Changes of the validators that day",
+    ["Since", "Joined", "Left", "With other keys, power, regions or zones"],
+    rows,
+  );
 }

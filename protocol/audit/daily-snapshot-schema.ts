@@ -19,12 +19,7 @@ export const dailySnapshotSchema = z.strictObject({
   settledPayments: count,
   /** Minor units: sum of all balances in the currency, and what was paid from them so far on that day. */
   totals,
-  institutions: z.array(
-    z.strictObject({ bic: z.string(),
-      suspended: z.boolean(),
-      accounts: totals,
-    }),
-  ),
+  institutions: z.array(z.strictObject({ bic: z.string(), suspended: z.boolean(), accounts: totals })),
   /**
    * Number of the day's payments by residency zone, rejected ones included; "" is no zone. Absent if the auditor's trails lacked
    * a block of the day.
@@ -33,17 +28,10 @@ export const dailySnapshotSchema = z.strictObject({
   /**
    * Blocks of the day, views that ended without one, and the longest time between two blocks, ms. Absent when `zones` is.
    */
-  blocks: z
-    .strictObject({ final: count, viewsWithout: count, longestPause: count })
-    .optional(),
+  blocks: z.strictObject({ final: count, viewsWithout: count, longestPause: count }).optional(),
   /** Limits of which nine tenths or more were used, minor units: by the payments of the day, or by debt at its end. */
   limits: z.array(
-    z.strictObject({ bic: z.string(),
-      currency: z.string(),
-      of: z.enum(["day", "debt"]),
-      limit: amount,
-      used: amount,
-    }),
+    z.strictObject({ bic: z.string(), currency: z.string(), of: z.enum(["day", "debt"]), limit: amount, used: amount }),
   ),
   epoch: count,
   members: z.array(
@@ -59,14 +47,7 @@ export const dailySnapshotSchema = z.strictObject({
    * Seats that joined or left on that day, or got other keys, power, regions or zones; `time` is that of a block which the
    * new set made final.
    */
-  changes: z.array(
-    z.strictObject({ epoch: count,
-      time: count,
-      joined: names,
-      left: names,
-      changed: names,
-    }),
-  ),
+  changes: z.array(z.strictObject({ epoch: count, time: count, joined: names, left: names, changed: names })),
   /** Seats proven to have equivocated in the epoch, and regions that settlement does not wait for. */
   offenders: names,
   degradedRegions: names,

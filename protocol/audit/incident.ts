@@ -144,7 +144,8 @@ function createFinalityTracker() {
     addMessage(message: Gossip, time: number): void {
       const ballot =
         message.kind === "vote" ? message.vote : message.kind === "certificate" ? message.certificate : undefined;
-      if (ballot?.kind === "finalize" && firstVotes.peek(ballot.block) === undefined) firstVotes.set(ballot.block, time);
+      if (ballot?.kind === "finalize" && firstVotes.peek(ballot.block) === undefined)
+        firstVotes.set(ballot.block, time);
     },
     /** Adds `finalAt`, ms since the Unix epoch, to blocks in ascending order. */
     withTimes(blocks: readonly FinalBlock[]) {

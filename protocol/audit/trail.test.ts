@@ -76,7 +76,8 @@ describe("tampering is detected", () => {
       expect(verifyTampered((files) => files.delete(path)).damage, path).toBeDefined();
       expect(verifyTampered((files) => files.set(path, files.get(path)!.subarray(0, -1))).damage, path).toBeDefined();
       for (const other of whole.keys())
-        if (other !== path) expect(verifyTampered((files) => files.set(path, whole.get(other)!)).damage, path).toBeDefined();
+        if (other !== path)
+          expect(verifyTampered((files) => files.set(path, whole.get(other)!)).damage, path).toBeDefined();
     }
   });
 
@@ -94,9 +95,7 @@ describe("tampering is detected", () => {
     expect(rewritten((entries) => entries.splice(7, 1)).damage).toMatchObject({ kind: "left-out", entry: 263 });
     expect(rewritten((entries) => entries.splice(7)).damage).toMatchObject({ kind: "cut", entry: 263 });
     const added = rewritten((entries) => entries.splice(7, 0, encodeRecord(sampleRecord(9_999))[0]!));
-    expect(added.damage).toMatchObject({ kind: "added",
-      entry: 263,
-    });
+    expect(added.damage).toMatchObject({ kind: "added", entry: 263 });
     const swapped = rewritten((entries) => entries.splice(7, 2, entries[8]!, entries[7]!));
     expect(swapped.damage).toMatchObject({ kind: "reordered", entry: 263 });
     // Those before and after its bundle are read.

@@ -123,5 +123,5 @@ export function decodeHead(source: Uint8Array): Head | undefined {
   }
   if (at !== file.length || width >= tileWidth - 1 || lowest > bundles) return undefined;
   const key = file.subarray(numbersLength, numbersLength + keyLength);
-  return { trail: { bundles, key, tiles, open: [], width }, given, lowest, bytes  };
+  return { trail: { bundles, key, tiles, open: [], width }, given, lowest, bytes };
 }

@@ -237,13 +237,7 @@ function checkBundle({ files, index, bytes, width, key, root }: Bundle): Checked
   const tile = tilePath(0, index, width);
   const first = index * tileWidth;
   const last = first + width - 1;
-  const damage = (
-    kind: TrailViolation["kind"],
-    message: string,
-    entry = first,
-    until = last,
-    where = file,
-  ) => ({
+  const damage = (kind: TrailViolation["kind"], message: string, entry = first, until = last, where = file) => ({
     entries: [],
     hashes: new Uint8Array(0),
     damage: { kind, entry, last: until, file: where, message },

@@ -1,5 +1,5 @@
 /** Each line breaks one bound or rule, and names the reason for the refusal. */
-import { unwrap } from "./testing/unwrap.ts";
+
 import { create, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
@@ -48,6 +48,7 @@ import {
   sampleRecords,
   sequentialBytes,
 } from "./testing/samples.ts";
+import { unwrap } from "./testing/unwrap.ts";
 
 /** Returns a copy with other bytes at an offset. */
 function patched(bytes: Uint8Array, offset: number, ...values: readonly number[]): Uint8Array {
@@ -267,12 +268,7 @@ describe("gossip", () => {
     zone: "EU",
     holders: [seatIndex(3)],
   };
-  const vote = { epoch: 1n,
-    view: 1n,
-    block: new Uint8Array(32),
-    signer: 0,
-    signature: sequentialBytes(0, 96),
-  };
+  const vote = { epoch: 1n, view: 1n, block: new Uint8Array(32), signer: 0, signature: sequentialBytes(0, 96) };
   const wireVote = (change: object) => {
     const value = { ...vote, kind: 3, ...change };
     return toBinary(BroadcastSchema, create(BroadcastSchema, { content: { case: "vote", value } }));

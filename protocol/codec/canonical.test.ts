@@ -1,5 +1,5 @@
 /** Everything that is signed or hashed has one encoding: it survives a round trip, and no other bytes decode to it. */
-import { unwrap } from "./testing/unwrap.ts";
+
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Batch, checkBatch, parseBatch } from "./batch.ts";
@@ -20,6 +20,7 @@ import {
   messages,
   privatePayloads,
 } from "./testing/arbitraries.ts";
+import { unwrap } from "./testing/unwrap.ts";
 
 /** Yields the bytes with one bit flipped in each byte, without the last byte, and with a byte added at either end. */
 function* damages(bytes: Uint8Array): Generator<readonly [string, Uint8Array]> {
@@ -96,15 +97,15 @@ describe("every byte counts", () => {
 
   test("of a certificate: what decodes re-encodes to the same bytes", () => {
     const property = fc.property(certificates, (certificate) =>
-        everyByteCounts(encodeCertificate(certificate), decodeCertificate, (value) => value),
-      );
+      everyByteCounts(encodeCertificate(certificate), decodeCertificate, (value) => value),
+    );
     fc.assert(property, few);
   });
 
   test("of a message: its records are refused under another root, and its hash covers the rest", () => {
     const property = fc.property(messages, ({ bytes }) =>
-        everyByteCounts(bytes, checkMessage, (value) => hex(messageHash(value.bytes))),
-      );
+      everyByteCounts(bytes, checkMessage, (value) => hex(messageHash(value.bytes))),
+    );
     fc.assert(property, few);
   });
 
@@ -115,8 +116,8 @@ describe("every byte counts", () => {
 
   test("of a private payload: what decodes re-encodes to the same bytes", () => {
     const property = fc.property(privatePayloads, (items) =>
-        everyByteCounts(encodePrivatePayload(items), decodePrivatePayload, (value) => hex(encodePrivatePayload(value))),
-      );
+      everyByteCounts(encodePrivatePayload(items), decodePrivatePayload, (value) => hex(encodePrivatePayload(value))),
+    );
     fc.assert(property, few);
   });
 });

@@ -2,7 +2,7 @@
  * Measures codecs and cryptography: `node protocol/codec/codec.bench.ts`. The figure is this process's CPU time, the
  * best of several runs, so that a busy machine changes little.
  */
-import { unwrap } from "./testing/unwrap.ts";
+
 import { randomFillSync } from "node:crypto";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { hashOf } from "../consensus/testing/cluster.ts";
@@ -18,6 +18,7 @@ import { decodeCertificate, encodeCertificate } from "./certificate.ts";
 import { decodeGossip, encodeGossip } from "./gossip.ts";
 import { buildMessage, checkMessage, creditTransfer, messageSignedBytes, recordLength } from "./payment-message.ts";
 import { sampleBlock, sampleCertificate } from "./testing/samples.ts";
+import { unwrap } from "./testing/unwrap.ts";
 
 const rounds = 9;
 const millisecondsPerRound = 60;

@@ -43,69 +43,84 @@ const push = fc
   .map(([batch, privates]) => ({ batch: batch.bytes, privates }));
 const proof = fc.option(fc.record({ block: blocks, finalization: certificates }), { nil: undefined });
 const number = fc.maxSafeNat();
-const batchesRequests = fc.record({ digests: fc.array(someDigest, { maxLength: 3 }),
-        private: fc.boolean(),
-        height: number.map(height),
-      });
+const batchesRequests = fc.record({
+  digests: fc.array(someDigest, { maxLength: 3 }),
+  private: fc.boolean(),
+  height: number.map(height),
+});
 const blocksRequests = fc.record({
-        tip: fc.option(someDigest, { nil: undefined }),
-        above: number.map(height),
-        limit: fc.nat(0xffff_ffff),
-        settled: fc.boolean(),
-        views: fc.option(fc.record({ above: number.map(view), below: number.map(view) }), { nil: undefined }),
-      });
+  tip: fc.option(someDigest, { nil: undefined }),
+  above: number.map(height),
+  limit: fc.nat(0xffff_ffff),
+  settled: fc.boolean(),
+  views: fc.option(fc.record({ above: number.map(view), below: number.map(view) }), { nil: undefined }),
+});
 const blocksReplies = fc.record({
-        blocks: fc.array(blocks.map(encodeBlock), { maxLength: 2 }),
-        finalization: fc.option(certificates, { nil: undefined }),
-        finalizedHeight: number.map(height),
-        lowestHeight: number.map(height),
-        outcomes: fc.constant([]),
-        certificates: fc.array(certificates, { maxLength: 2 }),
-      });
-const checkpointParts = fc.record({ height: number.map(height), parts: fc.nat(65_536), content: fc.uint8Array(), proof });
+  blocks: fc.array(blocks.map(encodeBlock), { maxLength: 2 }),
+  finalization: fc.option(certificates, { nil: undefined }),
+  finalizedHeight: number.map(height),
+  lowestHeight: number.map(height),
+  outcomes: fc.constant([]),
+  certificates: fc.array(certificates, { maxLength: 2 }),
+});
+const checkpointParts = fc.record({
+  height: number.map(height),
+  parts: fc.nat(65_536),
+  content: fc.uint8Array(),
+  proof,
+});
 
 const codecs: readonly { readonly name: string; readonly run: () => void }[] = [
   codec({ name: "header", samples: headers.map(encodeHeader), decode: decodeHeader, encode: encodeHeader }),
   codec({ name: "body", samples: bodies.map(encodeBody), decode: decodeBody, encode: encodeBody }),
-  codec({ name: "certificate",
+  codec({
+    name: "certificate",
     samples: certificates.map(encodeCertificate),
     decode: decodeCertificate,
     encode: encodeCertificate,
   }),
   codec({ name: "payment message", samples: messages.map(({ bytes }) => bytes), decode: checkMessage }),
   codec({ name: "batch", samples: batches.map(({ bytes }) => bytes), decode: checkBatch }),
-  codec({ name: "private payload",
+  codec({
+    name: "private payload",
     samples: privatePayloads.map(encodePrivatePayload),
     decode: decodePrivatePayload,
     encode: encodePrivatePayload,
   }),
   codec({ name: "gossip", samples: gossip.map(encodeGossip), decode: decodeGossip }),
   codec({ name: "batch push", samples: push.map(exchange.encodeBatchPush), decode: exchange.decodeBatchPush }),
-  codec({ name: "fetch-batches request",
+  codec({
+    name: "fetch-batches request",
     samples: batchesRequests.map(exchange.encodeFetchBatches),
     decode: exchange.decodeFetchBatches,
   }),
-  codec({ name: "fetch-batches reply",
+  codec({
+    name: "fetch-batches reply",
     samples: fc.array(push, { maxLength: 2 }).map(exchange.encodeBatches),
     decode: exchange.decodeBatches,
   }),
-  codec({ name: "fetch-blocks request",
+  codec({
+    name: "fetch-blocks request",
     samples: blocksRequests.map(exchange.encodeFetchBlocks),
     decode: exchange.decodeFetchBlocks,
   }),
-  codec({ name: "fetch-blocks reply",
+  codec({
+    name: "fetch-blocks reply",
     samples: blocksReplies.map(exchange.encodeBlocks),
     decode: exchange.decodeBlocks,
   }),
-  codec({ name: "fetch-checkpoint request",
+  codec({
+    name: "fetch-checkpoint request",
     samples: fc.record({ height: number.map(height), part: fc.nat(0xffff_ffff) }).map(exchange.encodeFetchCheckpoint),
     decode: exchange.decodeFetchCheckpoint,
   }),
-  codec({ name: "fetch-checkpoint reply",
+  codec({
+    name: "fetch-checkpoint reply",
     samples: checkpointParts.map(exchange.encodeCheckpointPart),
     decode: exchange.decodeCheckpointPart,
   }),
-  codec({ name: "fetch-signed reply",
+  codec({
+    name: "fetch-signed reply",
     samples: fc.array(gossip, { maxLength: 2 }).map(exchange.encodeSigned),
     decode: exchange.decodeSigned,
   }),

@@ -2,7 +2,7 @@
  * The golden vectors of docs/reference/formats.md, on which other implementations and existing disks depend. `npx vitest run
  * protocol/codec/golden.test.ts -u` rewrites them; review the difference.
  */
-import { unwrap } from "./testing/unwrap.ts";
+
 import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -31,6 +31,7 @@ import {
   sequentialBytes,
   voteKinds,
 } from "./testing/samples.ts";
+import { unwrap } from "./testing/unwrap.ts";
 
 const folder = join(import.meta.dirname, "golden");
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
@@ -76,10 +77,7 @@ const vectors: Readonly<Record<string, unknown>> = {
     entryHashes: [0, 1, 2].map((i) => hashEntry(entryAt(i))),
     messageHash: messageHash(sampleBundle.bytes),
   },
-  "batch.json": { bytes: sampleBatch.bytes,
-    digest: sampleBatch.digest,
-    messageHashes: sampleBatch.hashes,
-  },
+  "batch.json": { bytes: sampleBatch.bytes, digest: sampleBatch.digest, messageHashes: sampleBatch.hashes },
   "private-payload.json": {
     items: samplePrivate,
     bytes: encodePrivatePayload(samplePrivate),

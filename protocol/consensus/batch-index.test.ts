@@ -3,8 +3,18 @@ import { describe, expect, test } from "vitest";
 import { selectBatches } from "./batch-index.ts";
 import { maxIndexedBatches } from "./state.ts";
 import { hashOf } from "./testing/cluster.ts";
-import { certified, block, casts, config, leaderOfFirst, others, propose, self, startMember } from "./testing/member.ts";
-import { type SeatIndex, height } from "./types.ts";
+import {
+  block,
+  casts,
+  certified,
+  config,
+  leaderOfFirst,
+  others,
+  propose,
+  self,
+  startMember,
+} from "./testing/member.ts";
+import { height, type SeatIndex } from "./types.ts";
 
 const batch = (name: string) => ({ digest: hashOf(name), payments: 1, bytes: 300, zone: "" });
 const held = (name: string, creator: SeatIndex | undefined) =>

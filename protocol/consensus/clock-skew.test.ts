@@ -2,11 +2,22 @@
 import { expect, test } from "vitest";
 import { electLeader } from "./leader-election.ts";
 import { asVerified } from "./testing/cluster.ts";
-import { certified, type TestMember, batch, block, casts, certificate, config, others, propose, self, startMember } from "./testing/member.ts";
+import {
+  batch,
+  block,
+  casts,
+  certificate,
+  certified,
+  config,
+  others,
+  propose,
+  self,
+  startMember,
+  type TestMember,
+} from "./testing/member.ts";
 import { type Header, height, view } from "./types.ts";
 
-const nullify = (one: TestMember, at: number) =>
-  one.feed(certified("nullify", at, undefined));
+const nullify = (one: TestMember, at: number) => one.feed(certified("nullify", at, undefined));
 
 const { maxClockDrift } = config.parameters;
 /** Wall clock of the test's members at the start, ms. */
@@ -73,8 +84,7 @@ test("when chain time is ahead of every clock, a block advances it only by the m
   const after = (time: number) => {
     const one = startMember();
     one.feed(propose(first));
-    for (const kind of ["notarize", "finalize"] as const)
-      one.feed(certified(kind, 1, first));
+    for (const kind of ["notarize", "finalize"] as const) one.feed(certified(kind, 1, first));
     return casts(one.feed(propose(block(2, { height: height(2), parentView: view(1), parent: first.hash, time }))));
   };
   expect(after(ahead + 1)).toEqual(["notarize 2"]);

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { regionDigest } from "./coverage.ts";
 import { type Cluster, createCluster } from "./testing/cluster.ts";
-import { type Broadcast, type Certificate, type Vote, seatIndex } from "./types.ts";
+import { type Broadcast, type Certificate, seatIndex, type Vote } from "./types.ts";
 
 const [a, b, c, byzantine] = [seatIndex(0), seatIndex(1), seatIndex(2), seatIndex(3)];
 const honest = [a, b, c];

@@ -3,11 +3,13 @@ import { describe, expect, test } from "vitest";
 import { electLeader } from "./leader-election.ts";
 import { maxParentWaitMs } from "./propose.ts";
 import { asVerified, hashOf, testConfig } from "./testing/cluster.ts";
-import { childOf, certified,
+import {
   batch,
   block,
   casts,
   certificate,
+  certified,
+  childOf,
   config,
   coverage,
   createMember,
@@ -119,8 +121,7 @@ test.each([
     one.feed(propose(of));
     one.feed(certified("finalize", of.header.view, of));
   };
-  const nullify = (at: number) =>
-    one.feed(certified("nullify", at, undefined));
+  const nullify = (at: number) => one.feed(certified("nullify", at, undefined));
   const next = (at: number, time: number) =>
     block(at, { height: height(last.header.height + 1), parentView: last.header.view, parent: last.hash, time });
   finalize(last);

@@ -2,7 +2,18 @@
 import { describe, expect, test } from "vitest";
 import { startEpoch } from "./step.ts";
 import { hashOf } from "./testing/cluster.ts";
-import { certified, type TestMember, batch, block, casts, config, coverage, propose, self, startMember } from "./testing/member.ts";
+import {
+  batch,
+  block,
+  casts,
+  certified,
+  config,
+  coverage,
+  propose,
+  self,
+  startMember,
+  type TestMember,
+} from "./testing/member.ts";
 import { type Block, height, view } from "./types.ts";
 
 const first = block(1, { body: { batches: [batch] } });
@@ -11,9 +22,7 @@ describe("rule 3: a region that signs counts as having all payments up to the bl
   test("no finalize of a final block before its payload is held: its region would count as having it", () => {
     const one = startMember();
     one.feed(propose(first));
-    expect(
-      casts(one.feed(certified("finalize", 1, first))),
-    ).toEqual([]);
+    expect(casts(one.feed(certified("finalize", 1, first)))).toEqual([]);
     expect(casts(one.feed({ kind: "batch-held", batch, creator: undefined }))).toEqual(["finalize 1"]);
   });
 
@@ -34,9 +43,7 @@ describe("rule 3: a region that signs counts as having all payments up to the bl
   const notarized = (one: TestMember, blocks: readonly Block[]) =>
     blocks.flatMap((of) => [
       ...casts(one.feed(propose(of))),
-      ...casts(
-        one.feed(certified("notarize", of.header.view, of)),
-      ),
+      ...casts(one.feed(certified("notarize", of.header.view, of))),
     ]);
 
   /** Returns a member that lacks the payload of the first of two notarized blocks. */
@@ -78,9 +85,7 @@ test("a batch without its private payloads is enough to notarize, and not to fin
   const one = startMember();
   one.feed(propose(first));
   expect(casts(one.feed({ kind: "batch-partial", batch }))).toEqual(["notarize 1"]);
-  expect(
-    casts(one.feed(certified("notarize", 1, first))),
-  ).toEqual([]);
+  expect(casts(one.feed(certified("notarize", 1, first)))).toEqual([]);
   expect(casts(one.feed({ kind: "batch-held", batch, creator: undefined }))).toEqual(["finalize 1"]);
   expect(one.ignored({ kind: "batch-partial", batch })).toBe("batch-not-needed");
 });

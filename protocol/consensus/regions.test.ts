@@ -3,20 +3,23 @@ import { describe, expect, test } from "vitest";
 import { regionDigest, regionKey } from "./coverage.ts";
 import { recover } from "./recover.ts";
 import { asVerified, hashOf } from "./testing/cluster.ts";
-import { childOf, certified, type TestMember,
+import {
   block,
   casts,
   certificate,
+  certified,
+  childOf,
   config,
   coverage,
   others,
   propose,
   self,
   startMember,
+  type TestMember,
   vote,
   voteInput,
 } from "./testing/member.ts";
-import { type Block, type Effect, type Input, type RegionVote, type SeatIndex, height, view } from "./types.ts";
+import { type Block, type Effect, height, type Input, type RegionVote, type SeatIndex, view } from "./types.ts";
 
 const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
 const first = block(1);
@@ -85,18 +88,12 @@ describe("finalize votes already held", () => {
 });
 
 /** Builds a chain of blocks, each finalized by these signers. */
-function finalize(
-  one: TestMember,
-  from: Block,
-  count: number,
-  signers: readonly SeatIndex[],
-): Block {
+function finalize(one: TestMember, from: Block, count: number, signers: readonly SeatIndex[]): Block {
   let parent = from;
   for (let i = 0; i < count; i++) {
     const next = childOf(parent, { time: parent.header.time + 1_000 });
     one.feed(propose(next));
-    for (const kind of ["notarize", "finalize"] as const)
-      one.feed(certified(kind, next.header.view, next, signers));
+    for (const kind of ["notarize", "finalize"] as const) one.feed(certified(kind, next.header.view, next, signers));
     parent = next;
   }
   return parent;

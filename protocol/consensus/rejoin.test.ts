@@ -5,10 +5,11 @@ import { withoutCarriers } from "./block-tree.ts";
 import { electLeader } from "./leader-election.ts";
 import { recover } from "./recover.ts";
 import { asVerified, createCluster, hashOf } from "./testing/cluster.ts";
-import { certified,
+import {
   block,
   casts,
   certificate,
+  certified,
   config,
   others,
   propose,
@@ -17,7 +18,7 @@ import { certified,
   vote,
   voteInput,
 } from "./testing/member.ts";
-import { type SeatIndex, height, seatIndex, view, zeroDigest } from "./types.ts";
+import { height, type SeatIndex, seatIndex, view, zeroDigest } from "./types.ts";
 import { currentTimeout } from "./view-timers.ts";
 
 test("a member that missed ten thousand views asks for their certificates, and votes", () => {

@@ -1,11 +1,13 @@
 /** Tests the rules one by one on a single member; the test plays its peers. */
 import { describe, expect, test } from "vitest";
 import { asVerified, hashOf } from "./testing/cluster.ts";
-import { childOf, certified,
+import {
   batch,
   block,
   casts,
   certificate,
+  certified,
+  childOf,
   config,
   coverage,
   leaderOfFirst,
@@ -16,7 +18,7 @@ import { childOf, certified,
   vote,
   voteInput,
 } from "./testing/member.ts";
-import { type Block, type Effect, type Input, type SeatIndex, height, view } from "./types.ts";
+import { type Block, type Effect, height, type Input, type SeatIndex, view } from "./types.ts";
 import { voteGraceMs } from "./vote-grace-period.ts";
 
 const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
@@ -38,18 +40,14 @@ describe("rule 2: never both nullify and finalize", () => {
     one.feed(propose(first));
     one.wait(60_000);
     expect(casts(one.feed({ kind: "timer", timer: "view", view: view(1) }))).toEqual(["nullify 1"]);
-    expect(
-      casts(one.feed(certified("notarize", 1, first))),
-    ).toEqual([]);
+    expect(casts(one.feed(certified("notarize", 1, first)))).toEqual([]);
     expect(one.state().view).toBe(2);
   });
 
   test("a member that finalized has left the view: its timer means nothing any more", () => {
     const one = startMember();
     one.feed(propose(first));
-    expect(
-      casts(one.feed(certified("notarize", 1, first))),
-    ).toEqual(["finalize 1"]);
+    expect(casts(one.feed(certified("notarize", 1, first)))).toEqual(["finalize 1"]);
     one.wait(60_000);
     expect(one.ignored({ kind: "timer", timer: "view", view: view(1) })).toBe("timer-of-another-view");
   });
@@ -68,9 +66,7 @@ describe("rules 3 and 4: what a vote rests on", () => {
     const one = startMember();
     const first = block(1, { body: { batches: [batch] } });
     one.feed(propose(first));
-    expect(
-      casts(one.feed(certified("notarize", 1, first))),
-    ).toEqual([]);
+    expect(casts(one.feed(certified("notarize", 1, first)))).toEqual([]);
     expect(casts(one.feed({ kind: "batch-held", batch, creator: undefined }))).toEqual(["finalize 1"]);
   });
 
@@ -80,8 +76,7 @@ describe("rules 3 and 4: what a vote rests on", () => {
       const one = startMember();
       one.feed({ kind: "batch-held", batch, creator: undefined });
       one.feed(propose(first));
-      for (const kind of ["notarize", "finalize"] as const)
-        one.feed(certified(kind, 1, first));
+      for (const kind of ["notarize", "finalize"] as const) one.feed(certified(kind, 1, first));
       const parent = { height: height(2), parentView: view(1), parent: first.hash, time: 3_000 };
       return one.feed(propose(block(2, { ...parent, body: { batches } })));
     };
@@ -95,9 +90,7 @@ describe("rules 3 and 4: what a vote rests on", () => {
     expect(one.state().view).toBe(3);
     const third = block(3);
     expect(casts(one.feed(propose(third)))).toEqual([]);
-    expect(
-      casts(one.feed(certified("nullify", 1, undefined))),
-    ).toEqual(["notarize 3"]);
+    expect(casts(one.feed(certified("nullify", 1, undefined)))).toEqual(["notarize 3"]);
   });
 
   const wrong: readonly [string, Block][] = [

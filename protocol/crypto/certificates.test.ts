@@ -1,6 +1,6 @@
-import { unwrap } from "../codec/testing/unwrap.ts";
 import { expect, test } from "vitest";
 import { decodeCertificate, encodeCertificate } from "../codec/certificate.ts";
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { hashOf } from "../consensus/testing/cluster.ts";
 import { type Ballot, seatIndex, type Vote, type VoteKind, view, zeroDigest } from "../consensus/types.ts";
 import { memberKeys } from "./bls.ts";

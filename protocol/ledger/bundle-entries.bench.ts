@@ -4,12 +4,12 @@
  * checking bytes and signatures, execution and the roots. Network and disk are not included.
  */
 
-import { unwrap } from "../codec/testing/unwrap.ts";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { buildBatch, checkBatch } from "../codec/batch.ts";
 import { buildBundle, messageToEntry } from "../codec/bundle.ts";
 import { concat } from "../codec/bytes.ts";
 import { checkMessage, messageSignedBytes, type PaymentMessage, setSignature } from "../codec/payment-message.ts";
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { delegating, message, testChain } from "./testing/chain.ts";
 
 const payments = Number(process.argv[2] ?? 1_000);
@@ -36,12 +36,7 @@ function single(): PaymentMessage {
 
 function bundleOf(singles: readonly PaymentMessage[]): PaymentMessage {
   const { chainId, genesis } = chain;
-  const fields = { chainId,
-    zone: 0,
-    delegate: publicKey,
-    signedAt: genesis.time,
-    privateRoot: new Uint8Array(32),
-  };
+  const fields = { chainId, zone: 0, delegate: publicKey, signedAt: genesis.time, privateRoot: new Uint8Array(32) };
   return unwrap(checkMessage(buildBundle(fields, concat(...singles.map(messageToEntry)), sign)));
 }
 

@@ -5,13 +5,14 @@ import { toHex } from "../codec/bytes.ts";
 import { outcomesOf } from "./bundle-entries.ts";
 import { decodeOutcome, encodeOutcome } from "./outcome.ts";
 import { type ReceiptName, receiptOf } from "./receipts.ts";
-import { signAction,
+import {
   batchOf,
   bundle,
   delegate,
   delegating,
   type EntryFields,
   message,
+  signAction,
   type TestChain,
   testChain,
 } from "./testing/chain.ts";
@@ -90,11 +91,7 @@ describe("a bad entry is rejected without affecting the others", () => {
     chain.execute([], { governance: [suspend] });
     const good = { message: "good", id: 1 };
     const receipts = executeEntries(chain, good, { message: "bad", id: 2, ...changes }, { message: "last", id: 3 });
-    expect(receipts).toEqual([
-      "settled",
-      name,
-      "settled",
-    ]);
+    expect(receipts).toEqual(["settled", name, "settled"]);
   });
 
   test("a forged bundle and one of another chain or zone pay nothing", () => {
@@ -135,12 +132,7 @@ describe("a delegate", () => {
     const chain = testChain(delegating(1_000, 1_500));
     const entry = (id: number, amount: number) => ({ message: `m${id}`, id, amount });
     const receipts = executeEntries(chain, entry(1, 1_000), entry(2, 501), entry(3, 500), entry(4, 1));
-    expect(receipts).toEqual([
-      "settled",
-      "delegate-limit",
-      "settled",
-      "delegate-limit",
-    ]);
+    expect(receipts).toEqual(["settled", "delegate-limit", "settled", "delegate-limit"]);
     expect(chain.execute([batchOf(message(chain, "own", [{ id: 5, amount: 5_000 }]))]).messages[0]?.settled).toBe(1);
     const expiry = chain.genesis.time + 26 * 3_600_000;
     // The institution's own first payment of a day also resets the delegate's daily total.
@@ -154,10 +146,7 @@ describe("an entry has the same outcome as the message that it stands for", () =
     const chain = testChain(delegating());
     const entry = { message: "m", id: 1 };
     const receipts = executeEntries(chain, entry, { message: "poor", id: 2, amount: 900_000_000 });
-    expect(receipts).toEqual([
-      "settled",
-      "insufficient-funds",
-    ]);
+    expect(receipts).toEqual(["settled", "insufficient-funds"]);
     expect(chain.execute([batchOf(message(chain, "m", [{ id: 1 }]))]).messages).toEqual([]);
     chain.execute([batchOf(message(chain, "own", [{ id: 3 }]))]);
     const gift = { message: "gift", id: 4, institution: 1, debtor: 2, creditor: 0, amount: 90_000_000 };

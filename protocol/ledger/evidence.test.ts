@@ -1,9 +1,9 @@
-import { unwrap } from "../codec/testing/unwrap.ts";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { blockHash, sealBlock } from "../codec/block.ts";
 import { signedBytes } from "../codec/certificate.ts";
+import { unwrap } from "../codec/testing/unwrap.ts";
 import type { Ballot, Digest, Evidence, Member, Proposal, Vote } from "../consensus/types.ts";
 import { digest, epoch, height, power, seatIndex, view, zeroDigest } from "../consensus/types.ts";
 import { blsSigner, verifyBls, verifyPossession } from "../crypto/bls.ts";

@@ -98,10 +98,7 @@ function sortPair<S extends Claim>(one: S, other: S): readonly [S, S] {
 const sortKey = ({ kind, block }: Claim) => `${statementCode(kind)} ${block}`;
 
 /** Returns true for two blocks in one view, and for nullify with finalize (rules 0, 1 and 2). */
-function contradicts(
-  first: Claim,
-  second: Claim,
-): boolean {
+function contradicts(first: Claim, second: Claim): boolean {
   if (first.kind === second.kind) return first.kind !== "nullify" && first.block !== second.block;
   return first.kind === "nullify" && second.kind === "finalize";
 }

@@ -3,12 +3,13 @@
  * message] [atomic]`. Messages have 1,000 payments, batches at most 8,000; there are 1,000 accounts, and every payment
  * settles. Only apply and end are timed, not building the messages. `--cpu-prof` shows where the time goes.
  */
-import { unwrap } from "../codec/testing/unwrap.ts";
+
 import { randomFillSync } from "node:crypto";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { type Batch, buildBatch } from "../codec/batch.ts";
 import { sealBlock } from "../codec/block.ts";
 import { buildMessage, checkMessage, creditTransfer, messageKey, recordLength } from "../codec/payment-message.ts";
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { createLedger } from "./execute.ts";
 import { createMemoryKeys } from "./memory-keys.ts";

@@ -1,11 +1,20 @@
-import { unwrap } from "../codec/testing/unwrap.ts";
 import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { openLedger } from "./execute.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
 import { type ReceiptName, receiptCode } from "./receipts.ts";
 import { decodeSnapshot } from "./snapshot.ts";
-import { ledgerOptionsOf, signAction, batchOf, bundle, delegating, message, type PaymentFields, testChain } from "./testing/chain.ts";
+import {
+  batchOf,
+  bundle,
+  delegating,
+  ledgerOptionsOf,
+  message,
+  type PaymentFields,
+  signAction,
+  testChain,
+} from "./testing/chain.ts";
 
 const codesOf = (codes: Uint8Array | undefined) => [...(codes ?? [])];
 const named = (...names: ReceiptName[]) => names.map(receiptCode);
@@ -16,7 +25,9 @@ describe("a payment", () => {
     const before = chain.ledger.executed.root;
     const { messages, root } = chain.execute([batchOf(message(chain, "m1", [{ id: 1, amount: 250 }]))]);
     expect(messages).toMatchObject([{ institution: 0, payments: 1, settled: 1, creditors: [1] }]);
-    expect([chain.ledger.accounts.columns.balance[0], chain.ledger.accounts.columns.balance[2]]).toEqual([99_999_750, 100_000_250]);
+    expect([chain.ledger.accounts.columns.balance[0], chain.ledger.accounts.columns.balance[2]]).toEqual([
+      99_999_750, 100_000_250,
+    ]);
     expect(root).not.toBe(before);
   });
 

@@ -6,7 +6,7 @@ import { restoreLedger } from "./execute.ts";
 import { buildTransaction, parseTransaction } from "./governance-transaction.ts";
 import { buildProof, decodeProof, encodeProof, genesisAnchor, verifyProof } from "./proof.ts";
 import { receiptSource } from "./receipt-tree.ts";
-import { ledgerOptionsOf, batchOf, message, testChain } from "./testing/chain.ts";
+import { batchOf, ledgerOptionsOf, message, testChain } from "./testing/chain.ts";
 
 /** Set `FUZZ_FRAMES=100000` for the long run. */
 const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");

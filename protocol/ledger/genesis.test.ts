@@ -35,44 +35,37 @@ describe("a genesis document", () => {
     ["genesis.requiredRegions.eu-west: holds 1", (d) => ({ ...d, requiredRegions: { "eu-west": 2 } })],
     ["genesis.parameters.epochBlocks: ", (d) => ({ ...d, parameters: { epochBlocks: 0 } })],
     ["genesis.parameters: ", (d) => ({ ...d, parameters: { nonsense: 1 } })],
-    [
-      "genesis.governance.threshold: ",
-      (d) => ({ ...d, governance: { ...d.governance, threshold: 2 } }),
-    ],
+    ["genesis.governance.threshold: ", (d) => ({ ...d, governance: { ...d.governance, threshold: 2 } })],
     [
       "genesis.governance.keys.1: is used twice",
-      ({ governance, ...d }) => ({ ...d,
+      ({ governance, ...d }) => ({
+        ...d,
         governance: { ...governance, keys: [...governance.keys, ...governance.keys] },
       }),
     ],
     ["genesis.expiryWindow: ", (d) => ({ ...d, expiryWindow: 1 })],
     [
       "genesis.institutions.1.reachableParties.0: is used twice",
-      (d) => ({ ...d,
-        institutions: d.institutions?.map((each) => ({ ...each, reachableParties: ["KLNBDE33XXX"] })),
-      }),
+      (d) => ({ ...d, institutions: d.institutions?.map((each) => ({ ...each, reachableParties: ["KLNBDE33XXX"] })) }),
     ],
     [
       "genesis.institutions.0.reachableParties.0: is used twice",
-      (d) => ({ ...d,
+      (d) => ({
+        ...d,
         institutions: d.institutions?.map((each, i) => (i === 0 ? { ...each, reachableParties: [each.bic] } : each)),
       }),
     ],
     ["genesis.accounts.0.institution: ", (d) => ({ ...d, institutions: [] })],
     ["genesis.accounts.1: ", (d) => ({ ...d, accounts: [d.accounts?.[0], d.accounts?.[0]] })],
-    [
-      "genesis.accounts.0.currency: ",
-      (d) => ({ ...d, accounts: [{ institution: one, currency: "XXX" }] }),
-    ],
+    ["genesis.accounts.0.currency: ", (d) => ({ ...d, accounts: [{ institution: one, currency: "XXX" }] })],
     [
       "genesis.accounts.0.debitCap: ",
-      (d) => ({ ...d,
-        accounts: [{ institution: one, currency: "EUR", debitCap: "9007199254740992" }],
-      }),
+      (d) => ({ ...d, accounts: [{ institution: one, currency: "EUR", debitCap: "9007199254740992" }] }),
     ],
     [
       "genesis.accounts.1.openingBalance: brings the money in EUR above",
-      (d) => ({ ...d,
+      (d) => ({
+        ...d,
         accounts: [one, two].map((institution) => ({ institution, currency: "EUR", openingBalance: 2 ** 52 + 1 })),
       }),
     ],

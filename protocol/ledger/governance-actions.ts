@@ -2,7 +2,14 @@
 import { type Accounts, maxBalance } from "./accounts.ts";
 import type { ChainState, InstitutionState, ValidatorSet } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
-import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, maxRetiredKeys, parametersSchema } from "./genesis.ts";
+import {
+  type Genesis,
+  maxAccounts,
+  maxInstitutions,
+  maxReachableParties,
+  maxRetiredKeys,
+  parametersSchema,
+} from "./genesis.ts";
 import type { Action } from "./governance-transaction.ts";
 import {
   type ActionResult,
@@ -101,7 +108,8 @@ export function applyGovernanceAction(
       const moved = action.kind === "fund" ? action.amount : -action.amount;
       const balance = (accounts.columns.balance[index] ?? 0) + moved;
       if (balance > maxBalance) return refuse("the balance would not fit");
-      if (balance < -(accounts.columns.debitCap[index] ?? 0)) return refuse("the balance would fall below its debit cap");
+      if (balance < -(accounts.columns.debitCap[index] ?? 0))
+        return refuse("the balance would fall below its debit cap");
       const next = adjustIssued(state, action.currency, moved);
       if (!next) return refuse("the money in this currency would not fit");
       accounts.columns.balance[index] = balance;

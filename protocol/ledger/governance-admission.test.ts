@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type ActionDocument, buildSeatTransaction } from "./governance-transaction.ts";
-import { signAction, governor, type TestChain, testChain } from "./testing/chain.ts";
+import { governor, signAction, type TestChain, testChain } from "./testing/chain.ts";
 
 const close: ActionDocument = { kind: "set-parameters", parameters: { idleInterval: 60 } };
 const fund: ActionDocument = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 };
@@ -11,7 +11,11 @@ const ownedChain = () => {
   return testChain({ members });
 };
 const delegate = ({ chainId, genesis }: TestChain, epoch: number, key: string) =>
-  buildSeatTransaction(chainId, { kind: "delegate-seat", epoch, seat: genesis.members[0]!.id, delegate: key }, governor);
+  buildSeatTransaction(
+    chainId,
+    { kind: "delegate-seat", epoch, seat: genesis.members[0]!.id, delegate: key },
+    governor,
+  );
 
 describe("admission of a governance transaction", () => {
   test("it waits before its sequence number and is void after it; a block may carry it either way unless it closes the epoch", () => {

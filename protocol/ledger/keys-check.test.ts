@@ -65,12 +65,10 @@ describe("executed keys of a peer", () => {
     const shuffled = exported.toReversed();
     for (const keysInMemory of [24, 25, 40, 100, 1_000]) {
       const result = await checkKeys({ history, above: 0, scan: parts(shuffled), keysInMemory });
-      expect(result).toEqual({ kind: "certified",
-      });
+      expect(result).toEqual({ kind: "certified" });
     }
     const result = await checkKeys({ history, above: 0, scan: parts(shuffled), keysInMemory: 10 });
-    expect(result).toMatchObject({ kind: "wrong",
-    });
+    expect(result).toMatchObject({ kind: "wrong" });
   });
 
   test("are wrong with any one left out, added, doubled, moved to another block or changed in any byte", async () => {

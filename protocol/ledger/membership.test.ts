@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type CoverageChange, type RegionCertificate, epoch, zeroDigest } from "../consensus/types.ts";
+import { type CoverageChange, epoch, type RegionCertificate, zeroDigest } from "../consensus/types.ts";
 import { minBeaconViews } from "./beacon.ts";
 import type { GenesisDocument } from "./genesis.ts";
 import {
@@ -11,7 +11,7 @@ import {
   ownerKey,
 } from "./governance-transaction.ts";
 import { movedPower } from "./membership.ts";
-import { signAction, acceptingCrypto, type TestChain, testChain } from "./testing/chain.ts";
+import { acceptingCrypto, signAction, type TestChain, testChain } from "./testing/chain.ts";
 
 type Members = Extract<ActionDocument, { kind: "set-members" }>["members"];
 
@@ -106,18 +106,14 @@ describe("a set", () => {
     expect(setMembers(members.with(0, fresh(1, "us-east")))).toEqual([
       "region eu-west would hold 0 power, settlement requires 1",
     ]);
-    expect(
-      setMembers([...members, { ...fresh(1), zones: ["US"] }]),
-    ).toEqual(["the chain has no zone US"]);
+    expect(setMembers([...members, { ...fresh(1), zones: ["US"] }])).toEqual(["the chain has no zone US"]);
     expect(setMembers(members.with(0, { ...first, power: 2 }))).toEqual([
       "a member would hold more than F power: no member could be replaced any more",
     ]);
-    expect(
-      setMembers(members.with(0, { ...first, peerKey: hex(5, 32) })),
-    ).toEqual([`${first.id}: a key pair changes as a whole`]);
-    expect(
-      setMembers([...members, { ...fresh(1), id: first.id }]),
-    ).toEqual(["two members share a name or a key"]);
+    expect(setMembers(members.with(0, { ...first, peerKey: hex(5, 32) }))).toEqual([
+      `${first.id}: a key pair changes as a whole`,
+    ]);
+    expect(setMembers([...members, { ...fresh(1), id: first.id }])).toEqual(["two members share a name or a key"]);
   });
 
   test("admits only keys whose possession is proven", () => {
@@ -181,7 +177,12 @@ const createOwnedChain = () => {
     { crypto },
   );
 };
-function executeAsSeat(chain: TestChain, action: ActionDocument, key: number = delegateKey, by = operator): string | undefined {
+function executeAsSeat(
+  chain: TestChain,
+  action: ActionDocument,
+  key: number = delegateKey,
+  by = operator,
+): string | undefined {
   const governance = [buildSeatTransaction(chain.chainId, action, signerOf(key, by))];
   return chain.execute([], { governance }, { closing: true }).governance[0]?.reason;
 }
@@ -292,9 +293,7 @@ describe("a seat's learners", () => {
     const chain = createOwnedChain();
     const before = chain.ledger.state.set.members[0];
     const keep = (keepAs: string) => ({ ...rotate(chain, 0), keepAs });
-    expect(executeAsSeat(chain, keep(seatRef(chain, 1).seat))).toBe(
-      "two of the swarm share a name or a key",
-    );
+    expect(executeAsSeat(chain, keep(seatRef(chain, 1).seat))).toBe("two of the swarm share a name or a key");
     expect(executeAsSeat(chain, keep("former"))).toBe("");
     expect(chain.ledger.state.set.learners).toEqual([
       { id: "former", peerKey: before?.peerKey, seat: seatRef(chain, 0).seat },

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { blockHash, decodeHeader, encodeHeader, headerLength } from "../codec/block.ts";
 import { decodeCertificate, encodeCertificate } from "../codec/certificate.ts";
 import type { Certificate, EpochConfig, Header } from "../consensus/types.ts";
-import { refuse, finalizes, type Refused, type TrustAnchor, verifyHandover } from "./handover.ts";
+import { finalizes, type Refused, refuse, type TrustAnchor, verifyHandover } from "./handover.ts";
 import { decodeHandover, maxHandovers } from "./proof-codec.ts";
 
 export interface FinalityProof {

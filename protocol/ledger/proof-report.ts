@@ -13,11 +13,12 @@ import type { Certificate, CoverageState, Digest, EpochConfig, Header } from "..
 import { initialChainState, type ValidatorSet } from "./chain-state.ts";
 import { type Genesis, genesisSchema, parseCanonicalJson } from "./genesis.ts";
 import type { Governance } from "./governance-transaction.ts";
-import { refuse,
+import {
   finalizes,
   genesisAnchor,
   parseHandoverSet,
   type Refused,
+  refuse,
   type TrustAnchor,
   verifyHandover,
 } from "./handover.ts";
@@ -114,12 +115,7 @@ export function provenCoverage(
   return bytesEqual(coverageLeaf(proven), sha256(coverage)) ? proven.coverage : undefined;
 }
 
-function isUnderRoot(
-  { root }: Header,
-  component: Component,
-  leaf: Uint8Array,
-  path: Uint8Array,
-): boolean {
+function isUnderRoot({ root }: Header, component: Component, leaf: Uint8Array, path: Uint8Array): boolean {
   return path.length === componentPathLength && provesComponent(hexToBytes(root), component, leaf, path);
 }
 

@@ -1,7 +1,7 @@
-import { unwrap } from "../codec/testing/unwrap.ts";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { sealBlock } from "../codec/block.ts";
+import { unwrap } from "../codec/testing/unwrap.ts";
 import type { Block, Certificate, EpochConfig, Header } from "../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { type BlsSigner, blsSigner, memberKeys, verifyPossession } from "../crypto/bls.ts";
@@ -20,12 +20,13 @@ import {
 } from "./proof.ts";
 import { decodeHandover, encodeHandover, maxHandovers } from "./proof-codec.ts";
 import { type ReceiptSource, receiptSource } from "./receipt-tree.ts";
-import { signAction,
+import {
   batchOf,
   bundle,
   delegating,
   message,
   type PaymentFields,
+  signAction,
   type TestChain,
   testChain,
 } from "./testing/chain.ts";

@@ -18,7 +18,7 @@ import {
 } from "../codec/payment-message.ts";
 import { coversZone, uncoveredRegions } from "../consensus/coverage.ts";
 import type { Certificate, EpochConfig, Header, SeatIndex } from "../consensus/types.ts";
-import { refuse, finalizes, type Refused, setIsUnderRoot, type TrustAnchor, verifyHandover } from "./handover.ts";
+import { finalizes, type Refused, refuse, setIsUnderRoot, type TrustAnchor, verifyHandover } from "./handover.ts";
 import { historyLeaf, historyRootOf } from "./history.ts";
 import { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./proof-codec.ts";
 import {
@@ -30,7 +30,7 @@ import {
   receiptLeaves,
   receiptsRoot,
 } from "./receipt-tree.ts";
-import { type ProvenCoverage, coverageLeaf, provesComponent } from "./state-root.ts";
+import { coverageLeaf, type ProvenCoverage, provesComponent } from "./state-root.ts";
 
 export { genesisAnchor, type TrustAnchor } from "./handover.ts";
 export { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./proof-codec.ts";

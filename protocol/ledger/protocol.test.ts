@@ -1,15 +1,25 @@
-import { unwrap } from "../codec/testing/unwrap.ts";
 import { expect, test } from "vitest";
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { restoreLedger } from "./execute.ts";
 import { minActivationDelayBlocks } from "./governance-actions.ts";
-import { type ActionDocument } from "./governance-transaction.ts";
+import type { ActionDocument } from "./governance-transaction.ts";
 import { versionAt } from "./protocol.ts";
-import { ledgerOptionsOf, signAction, batchOf, message, rulesOfTwo, type TestChain, testChain } from "./testing/chain.ts";
+import {
+  batchOf,
+  ledgerOptionsOf,
+  message,
+  rulesOfTwo,
+  signAction,
+  type TestChain,
+  testChain,
+} from "./testing/chain.ts";
 
 const activate = (version: number, height: number): ActionDocument => ({ kind: "activate-protocol", version, height });
 
 function executeAction(chain: TestChain, action: ActionDocument): string {
-  return chain.execute([], { governance: [signAction(chain, action)] }, { closing: true }).governance[0]?.reason ?? "none";
+  return (
+    chain.execute([], { governance: [signAction(chain, action)] }, { closing: true }).governance[0]?.reason ?? "none"
+  );
 }
 
 /** Returns a batch with two payments, the second of which has the amount 0. */

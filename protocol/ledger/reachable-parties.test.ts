@@ -1,7 +1,7 @@
 /** Agents and the institutions through which they are paid, from genesis and by governance. */
 import { expect, test } from "vitest";
 import { restoreLedger } from "./execute.ts";
-import { type ActionDocument } from "./governance-transaction.ts";
+import type { ActionDocument } from "./governance-transaction.ts";
 import { ledgerOptionsOf, signAction, type TestChain, testChain, testGenesis } from "./testing/chain.ts";
 
 const [frankfurt, newYork] = ["QSWADEFFXXX", "QSWBUS33XXX"];

@@ -1,6 +1,6 @@
-import { unwrap } from "../codec/testing/unwrap.ts";
 import { expect, test } from "vitest";
 import { sealBlock } from "../codec/block.ts";
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { openLedger } from "./execute.ts";
 import { createMemoryKeys } from "./memory-keys.ts";

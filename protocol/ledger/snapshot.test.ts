@@ -1,12 +1,12 @@
-import { unwrap } from "../codec/testing/unwrap.ts";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { digest, height } from "../consensus/types.ts";
 import { openLedger, restoreLedger } from "./execute.ts";
 import { canonicalJson } from "./genesis.ts";
 import { createHistory } from "./history.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
-import { ledgerOptionsOf, batchOf, message, type TestChain, testChain } from "./testing/chain.ts";
+import { batchOf, ledgerOptionsOf, message, type TestChain, testChain } from "./testing/chain.ts";
 
 /** Runs a chain through two epochs, with reveals, payments and a degraded region. */
 function runSampleChain(): TestChain {

@@ -18,5 +18,5 @@ test("every bundled package has its licence text, even if it ships none", async 
 test("a package without a licence fails the build", () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), "package-"));
   writeFileSync(join(folder.path, "package.json"), JSON.stringify({ name: "mute", version: "1.0.0", license: "MIT" }));
-    expect(() => collectLicences([relative(root, folder.path)], [])).toThrow("mute");
+  expect(() => collectLicences([relative(root, folder.path)], [])).toThrow("mute");
 });

@@ -6,7 +6,7 @@ import { type Failure, failed, StoreError } from "../../protocol/checkpoint/erro
 import type { RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
 import type { CheckpointConfig } from "./config.ts";
 import type { ObjectStore } from "./object-store.ts";
-import { withScratchVolume, rehearseRestore } from "./restore-rehearsal.ts";
+import { rehearseRestore, withScratchVolume } from "./restore-rehearsal.ts";
 import { pruneCheckpoints, recordVerification } from "./retention.ts";
 import { archiveTrails } from "./trail-archive.ts";
 import type { Source, TrailSource } from "./validator-source.ts";

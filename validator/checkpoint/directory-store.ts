@@ -75,18 +75,18 @@ async function touch(path: string): Promise<void> {
 async function readUpTo(path: string, maxBytes: number): Promise<Uint8Array> {
   const file = await open(path, "r");
   try {
-  const { size } = await file.stat();
-  const into = new Uint8Array(Math.min(size, maxBytes));
-  let done = 0;
-  while (done < into.length) {
-    const { bytesRead } = await file.read(into, done, into.length - done, done);
-    if (bytesRead === 0) break;
-    done += bytesRead;
-  }
-  return into.subarray(0, done);
+    const { size } = await file.stat();
+    const into = new Uint8Array(Math.min(size, maxBytes));
+    let done = 0;
+    while (done < into.length) {
+      const { bytesRead } = await file.read(into, done, into.length - done, done);
+      if (bytesRead === 0) break;
+      done += bytesRead;
+    }
+    return into.subarray(0, done);
   } finally {
- await file.close();
- }
+    await file.close();
+  }
 }
 
 async function ignoreNotFound<T>(work: Promise<T>): Promise<T | undefined> {

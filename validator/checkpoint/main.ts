@@ -9,7 +9,14 @@ import { openGovernanceKey } from "../../lib/keys/governance-key.ts";
 import { createKeyring } from "../../lib/keys/keyring.ts";
 import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
-import { runPruning, toFailedOutcome, catchStoreError, runBackup, runTrailArchival, runVerification } from "./backup-run.ts";
+import {
+  catchStoreError,
+  runBackup,
+  runPruning,
+  runTrailArchival,
+  runVerification,
+  toFailedOutcome,
+} from "./backup-run.ts";
 import { type CheckpointConfig, readConfig } from "./config.ts";
 import { openDestination } from "./destination.ts";
 import { type RestoreOptions, restoreChain } from "./restore.ts";
@@ -45,9 +52,7 @@ const commands: Readonly<Record<string, Command>> = {
   take: runBackup,
   verify: async (options) => {
     const { manifest, manifestDigest } = options.config;
-    return manifest === undefined
-      ? noManifestOutcome
-      : runVerification(options, manifest, manifestDigest);
+    return manifest === undefined ? noManifestOutcome : runVerification(options, manifest, manifestDigest);
   },
   prune: runPruning,
   trails: runTrailArchival,

@@ -1,7 +1,6 @@
 /** Sends the members of a restored chain their initial state, once the whole checkpoint has been verified. */
 
 import { join } from "node:path";
-import { withScratchVolume } from "./restore-rehearsal.ts";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { sleep } from "../../lib/async/sleep.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
@@ -9,6 +8,7 @@ import type { RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
 import { createRunDeadline, type RunOptions, toFailedOutcome } from "./backup-run.ts";
 import type { CheckpointConfig } from "./config.ts";
 import type { ObjectStore } from "./object-store.ts";
+import { withScratchVolume } from "./restore-rehearsal.ts";
 import type { RestoreTarget } from "./validator-source.ts";
 import { type OpenedManifest, openManifest, readChunk, verifyStoredCheckpoint } from "./verify.ts";
 
@@ -93,7 +93,10 @@ async function sendState(
   } catch (error) {
     if (error instanceof StoreError) return failed(error.reason, error.message);
     if (!(error instanceof ConnectError)) throw error;
-    return failed(error.code === Code.FailedPrecondition ? "Forged" : "NoSource", `${member.name}: ${error.rawMessage}`);
+    return failed(
+      error.code === Code.FailedPrecondition ? "Forged" : "NoSource",
+      `${member.name}: ${error.rawMessage}`,
+    );
   }
 }
 

@@ -112,7 +112,8 @@ describe("a restored chain's first state", () => {
     const chain = chainOf(await recoveryBy(governor));
     await withOpenVolume(folder(), async (volume) => {
       const receiver = createStateReceiver(chain, chain.genesis.restored!, volume);
-      const send = (index: number, kind: "state" | "end", content: Uint8Array) => receiver.receivePart({ index, kind, content });
+      const send = (index: number, kind: "state" | "end", content: Uint8Array) =>
+        receiver.receivePart({ index, kind, content });
       const state = recorded.parts.find(({ kind }) => kind === "state") as { content: Uint8Array };
       expect(await send(0, "state", state.content)).toEqual({ kind: "more" });
       expect(await send(2, "state", state.content)).toMatchObject({ kind: "refused" });

@@ -87,20 +87,19 @@ test("keeps the newest checkpoints, the last verified one and every referenced c
   const checkpoints = fc.array(fc.record({ verified: fc.boolean(), contents: chunks }), { minLength: 1, maxLength: 5 });
   await fc.assert(
     fc.asyncProperty(checkpoints, fc.integer({ min: 1, max: 4 }), async (made, keep) => {
-        const { store, add } = await createDestination();
-        const all: string[] = [];
-        for (const [i, { contents, verified }] of made.entries()) all.push(await add(8 * (i + 1), contents, verified));
-        const last = made.findLastIndex(({ verified }) => verified);
-        const wanted = all.filter((_, i) => i >= made.length - keep || i === last);
-        const pruned = await pruneCheckpoints(store, options(keep));
-        expect(pruned).toMatchObject({ kind: "pruned", manifests: all.length - wanted.length, kept: wanted.length });
-        expect(await keys(store, "manifests/")).toEqual(wanted);
-        const named = new Set<string>();
-        for await (const each of listCheckpoints(store, chainId))
-          if (each.kind === "checkpoint") for (const { digest } of chunksOf(each.manifest)) named.add(chunkKey(digest));
-        expect(await keys(store, "chunks/")).toEqual([...named].sort());
-      },
-    ),
+      const { store, add } = await createDestination();
+      const all: string[] = [];
+      for (const [i, { contents, verified }] of made.entries()) all.push(await add(8 * (i + 1), contents, verified));
+      const last = made.findLastIndex(({ verified }) => verified);
+      const wanted = all.filter((_, i) => i >= made.length - keep || i === last);
+      const pruned = await pruneCheckpoints(store, options(keep));
+      expect(pruned).toMatchObject({ kind: "pruned", manifests: all.length - wanted.length, kept: wanted.length });
+      expect(await keys(store, "manifests/")).toEqual(wanted);
+      const named = new Set<string>();
+      for await (const each of listCheckpoints(store, chainId))
+        if (each.kind === "checkpoint") for (const { digest } of chunksOf(each.manifest)) named.add(chunkKey(digest));
+      expect(await keys(store, "chunks/")).toEqual([...named].sort());
+    }),
     { numRuns: 20 },
   );
 });

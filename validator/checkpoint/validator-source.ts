@@ -7,7 +7,7 @@ import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import { decodeBlock } from "../../protocol/codec/block.ts";
 import { decodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
-import { type CheckpointHead, AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { AdminService, type CheckpointHead } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { waitsForState } from "../rpc/host.ts";
 
 export interface SourceHead {
@@ -154,10 +154,7 @@ export function createValidatorSource(
   };
 }
 
-function decodeHead(
-  head: CheckpointHead,
-  identity: string,
-): SourcePart {
+function decodeHead(head: CheckpointHead, identity: string): SourcePart {
   const block = head.proof && decodeBlock(head.proof);
   const finalization = decodeCertificate(head.finalization);
   const lastFinalization = decodeCertificate(head.lastFinalization);

@@ -15,10 +15,15 @@ import { openDirectoryStore } from "./directory-store.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { restoreChain } from "./restore.ts";
 import { rehearseRestore } from "./restore-rehearsal.ts";
-import { writeParts, type RecordedCheckpoint, recordCheckpoint, recordedSource } from "./testing/recorded-checkpoint.ts";
+import {
+  type RecordedCheckpoint,
+  recordCheckpoint,
+  recordedSource,
+  writeParts,
+} from "./testing/recorded-checkpoint.ts";
 import type { RestoreTarget, Source, SourcePart } from "./validator-source.ts";
 import { openManifest } from "./verify.ts";
-import { type WrittenCheckpoint } from "./write.ts";
+import type { WrittenCheckpoint } from "./write.ts";
 
 let recorded: RecordedCheckpoint;
 let root: string;

@@ -4,7 +4,6 @@
  * run can continue.
  */
 
-import { toHex } from "../../protocol/codec/bytes.ts";
 import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import {
   type Chunk,
@@ -16,6 +15,7 @@ import {
   sha256Hex,
 } from "../../protocol/checkpoint/manifest.ts";
 import { encodeBlock, encodeHeader } from "../../protocol/codec/block.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
 import { type CheckpointPart, importCheckpoint } from "../driver/catch-up/checkpoint-verification.ts";
@@ -113,7 +113,11 @@ export async function writeCheckpoint(options: WriteOptions): Promise<WrittenChe
       genesis: await chunks.write(head.genesis),
       handovers,
       ...content.written,
-      replay: { to: head.replayTo, blocks: above.written, certificate: toHex(encodeCertificate(head.lastFinalization)) },
+      replay: {
+        to: head.replayTo,
+        blocks: above.written,
+        certificate: toHex(encodeCertificate(head.lastFinalization)),
+      },
     };
     await chunks.flush();
     return await commitManifest(options, encodeManifest(manifest), chunks.written);
@@ -221,7 +225,8 @@ async function writeTailBlocks(
       batches.push(await chunks.write(part.content));
       continue;
     }
-    if (block && block.header.height <= head.replayTo && batches?.length !== block.body.batches.length) return failed("Forged", `${name} left out batches of block ${block.header.height}`);
+    if (block && block.header.height <= head.replayTo && batches?.length !== block.body.batches.length)
+      return failed("Forged", `${name} left out batches of block ${block.header.height}`);
     if (part?.kind !== "block") return { kind: "above", blocks, written, next: part };
     const { header, body } = encodeBlock(part.block);
     blocks.push(part.block);

@@ -14,8 +14,8 @@ import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import { bundle } from "../../protocol/ledger/testing/chain.ts";
 import type { SubmitResult } from "./services.ts";
 import type { MessageOptions } from "./testing/messages.ts";
-import { startSwarm, type Swarm } from "./testing/swarm.ts";
-import { awaitResult, allSettled, allMembers } from "./testing/swarm-helpers.ts";
+import { type Swarm, startSwarm } from "./testing/swarm.ts";
+import { allMembers, allSettled, awaitResult } from "./testing/swarm-helpers.ts";
 
 const seed = 91;
 

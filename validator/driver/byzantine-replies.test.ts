@@ -8,7 +8,7 @@ import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { assembleCertificate } from "../../protocol/crypto/certificates.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Store } from "../storage/types.ts";
-import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
+import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allMembers, expectSameRoots, submitUntilAccepted, tamperWithReplies } from "./testing/swarm-helpers.ts";
 
 const byzantine = 3;

@@ -20,9 +20,10 @@ import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import type { Reply } from "./ports.ts";
 import { keysPart } from "./queries/peer-requests.ts";
 import { startSwarm } from "./testing/swarm.ts";
-import { awaitResult,
+import {
   allMembers,
   allSettled,
+  awaitResult,
   expectSameRoots,
   submitAndAwait,
   submitUntilAccepted,
@@ -136,7 +137,8 @@ test("a payment is proven across epochs, from genesis and from a later epoch's s
   const kept = [...swarm.nodes[2]!.store!.handovers.entries()];
   expect(kept.map(([epoch]) => epoch)).toEqual(kept.map((_, i) => i + 1));
   expect(kept.length).toBeGreaterThanOrEqual(3);
-  const query = (from: number) => awaitResult(swarm, swarm.driver(2).services.proof(0, swarm.uetr("a", 4), from), 1_000);
+  const query = (from: number) =>
+    awaitResult(swarm, swarm.driver(2).services.proof(0, swarm.uetr("a", 4), from), 1_000);
   const second = decodeHandover(kept[1]![1])!;
   const { members } = parseHandoverSet(second)!;
   const configs = [swarm.genesisConfig, { ...swarm.genesisConfig, epoch: second.header.epoch, members }];
@@ -158,10 +160,7 @@ describe("crashes", () => {
     for (let i = 0; i < 20; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);
     await swarm.until(allSettled(swarm, 300, [0, 1, 2]), 20_000);
     await swarm.start(3);
-    await swarm.until(
-      () => swarm.status(3).executedHeight >= swarm.status(0).finalizedHeight - 1,
-      20_000,
-    );
+    await swarm.until(() => swarm.status(3).executedHeight >= swarm.status(0).finalizedHeight - 1, 20_000);
     await submitUntilSettled(swarm, 3, "back");
     await expectSameRoots(swarm);
   });

@@ -5,7 +5,8 @@ import { decodeGossip, encodeGossip } from "../../protocol/codec/gossip.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, PeerAddress } from "./ports.ts";
-import { startSwarm, createSwarm } from "./testing/swarm.ts";
+import { seatRotation } from "./testing/governance-transactions.ts";
+import { createSwarm, startSwarm } from "./testing/swarm.ts";
 import {
   allMembers,
   expectSameRoots,
@@ -13,7 +14,6 @@ import {
   submitUntilAccepted,
   submitUntilSettled,
 } from "./testing/swarm-helpers.ts";
-import { seatRotation } from "./testing/governance-transactions.ts";
 
 describe("epochs", () => {
   test("a governance transaction closes the epoch: the next begins on every validator, and one that slept follows", async () => {
@@ -36,7 +36,10 @@ describe("epochs", () => {
   });
 
   test("short epochs and checkpoints: restarts begin at the checkpoint", async () => {
-    const swarm = await startSwarm({ seed: 11, parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 } });
+    const swarm = await startSwarm({
+      seed: 11,
+      parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 },
+    });
     for (let i = 0; i < 30; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
     for (const i of allMembers) swarm.crash(i);
     await swarm.startAll();

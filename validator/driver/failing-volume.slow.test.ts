@@ -1,5 +1,5 @@
 import { test } from "vitest";
-import { startSwarm, type Swarm } from "./testing/swarm.ts";
+import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { expectSameRoots } from "./testing/swarm-helpers.ts";
 
 const victim = 3;

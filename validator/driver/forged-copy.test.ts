@@ -4,7 +4,7 @@ import { checkMessage, messageHash, messageKey } from "../../protocol/codec/paym
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { outcomesOf } from "../../protocol/ledger/bundle-entries.ts";
 import type { MessageState } from "./services.ts";
-import { startSwarm, type Swarm } from "./testing/swarm.ts";
+import { type Swarm, startSwarm } from "./testing/swarm.ts";
 
 /** Makes the last member send all peers a copy of the message with an invalid signature. */
 function forge(swarm: Swarm, original: Uint8Array, content: Uint8Array): void {

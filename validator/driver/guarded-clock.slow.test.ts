@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { createSimClock, createSimWorld } from "../simulator/ports/sim-clock.ts";
 import { createGuardedClock } from "./guarded-clock.ts";
-import { startSwarm, type Swarm } from "./testing/swarm.ts";
+import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allSettled, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 const minute = 60_000;

@@ -6,9 +6,9 @@ import { expect, test } from "vitest";
 import { decodeCheckpointPart, encodeCheckpointPart } from "../../protocol/codec/peer-requests.ts";
 import { extractHandovers } from "./catch-up/handover-transfer.ts";
 import type { Network } from "./ports.ts";
-import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
-import { submitUntilAccepted } from "./testing/swarm-helpers.ts";
 import { seatRotation } from "./testing/governance-transactions.ts";
+import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
+import { submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 const away = 3;
 

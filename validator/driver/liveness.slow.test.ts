@@ -7,9 +7,8 @@ import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { indexFilling } from "../simulator/strategies/index-filling.ts";
 import { regionErasing } from "../simulator/strategies/region-erasing.ts";
 import { createByzantineSwarm } from "./testing/byzantine.ts";
-import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
+import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
 import { refuseRequests, submitAndAwait, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
-
 
 test("invented batches delay payments only in their author's own views, and it is reported", async () => {
   // The author may be drawn several times in a row, with doubling timeouts, so only the others' views have a bound.

@@ -3,7 +3,7 @@ import { parseBatch } from "../../protocol/codec/batch.ts";
 import { minActivationDelayBlocks } from "../../protocol/ledger/governance-actions.ts";
 import { type RuleBook, ruleBook } from "../../protocol/ledger/rules.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
-import { startSwarm, type Swarm } from "./testing/swarm.ts";
+import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allSettled, expectSameRoots, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
 
 const parameters = { idleInterval: 50 };

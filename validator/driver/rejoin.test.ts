@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { decodeFetchBlocks, encodeBatchPush, encodeFetchBlocks } from "../../protocol/codec/peer-requests.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
+import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allMembers, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 test("a batch of an old block, sent to a member that forgot it in a restart, costs it a few turns and not all", async () => {

@@ -7,8 +7,14 @@ import { decodeBatches, decodeBatchPush, encodeBatches, encodeBatchPush } from "
 import { zeroDigest } from "../../protocol/consensus/types.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, StreamProtocol } from "./ports.ts";
-import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
-import { refuseRequests, allMembers, allSettled, expectSameRoots, submitUntilAccepted } from "./testing/swarm-helpers.ts";
+import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
+import {
+  allMembers,
+  allSettled,
+  expectSameRoots,
+  refuseRequests,
+  submitUntilAccepted,
+} from "./testing/swarm-helpers.ts";
 
 const before = [["EU"], ["EU"], ["EU"], []] as const;
 const message = { id: "a", zone: 1, private: "Erika Mustermann" };

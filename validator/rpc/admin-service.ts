@@ -135,11 +135,7 @@ async function* streamStatus(
         await change.sleep(minInterval);
         await change.next(due - performance.now());
         now = status();
-      } while (
-        !signal.aborted &&
-        performance.now() < due &&
-        !isSignificantChange(lastSent, now, request.heightStep)
-      );
+      } while (!signal.aborted && performance.now() < due && !isSignificantChange(lastSent, now, request.heightStep));
       lastSent = now;
     }
   } finally {

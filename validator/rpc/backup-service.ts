@@ -11,7 +11,7 @@ import type { BackupPart } from "../driver/services.ts";
 import { callerKey, mayOperate } from "./authorization.ts";
 import { streamKey } from "./concurrency-limit.ts";
 import { forbidden, invalid, retryLater } from "./errors.ts";
-import { requireServices, type Host } from "./host.ts";
+import { type Host, requireServices } from "./host.ts";
 import type { Middleware } from "./middleware.ts";
 import { createWatchers } from "./stream-limits.ts";
 

@@ -324,7 +324,8 @@ test("a subject is written as RFC 4514 does, so that no value can pass for two",
 test("a revoked certificate does not get in, and ends the connections that it opened", async () => {
   const own = await issueCertificate(authority, "CN=validator one");
   const [lost, kept] = [as(bankA), as(bankB)];
-  const states = () => Promise.all([lost, kept, as(bankA), as(bankB)].map((caller) => codeOf(caller.admin.getStatus({}))));
+  const states = () =>
+    Promise.all([lost, kept, as(bankA), as(bankB)].map((caller) => codeOf(caller.admin.getStatus({}))));
   expect(await states()).toEqual(["ok", "ok", "ok", "ok"]);
   const renew = (clientCa: string) => server.rpc.renew({ cert: own.cert, key: own.key, clientCa });
   renew(authority.cert + (await createCrl(authority, bankA)));

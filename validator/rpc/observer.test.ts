@@ -122,7 +122,6 @@ describe("counters", () => {
       at(i, { kind: "message-settled", payments: 1, milliseconds: i < 744 ? 5_000 : i - 743 });
     expect(observation.settlementLatency()).toEqual({ p50: 129, p99: 254 });
   });
-
 });
 
 describe("faults", () => {

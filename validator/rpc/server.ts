@@ -22,7 +22,7 @@ import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from "@connectrpc/connect-node";
 import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { createRevocationCheck, parseTrustStore } from "../../lib/net/revocation.ts";
-import { type ValidatorConfig, isLoopback } from "../config.ts";
+import { isLoopback, type ValidatorConfig } from "../config.ts";
 import { type Caller, callerKey, callerOf, certificateOf } from "./authorization.ts";
 import { streamKey } from "./concurrency-limit.ts";
 import { callerGone, invalid, retryLater } from "./errors.ts";

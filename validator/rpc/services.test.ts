@@ -41,86 +41,81 @@ async function inFlightBytes(metrics: Metrics): Promise<number> {
 }
 
 describe.each(["connect", "grpc"] as const)("over %s", (protocol) => {
-    test("a message and its private payload reach the validator byte for byte, and its acceptance comes back", async () => {
-      const { settlement, script, metrics } = await start({}, protocol);
-      const message = paymentMessage(0, 1_000);
-      const answer = await settlement.submit({        message,
-        private: Uint8Array.of(7, 8),
-      });
-      expect(answer.outcome).toBe(Outcome.ACCEPTED);
-      expect(Buffer.from(answer.message)).toEqual(Buffer.from(sha256(message.subarray(0, 224))));
-      expect(
-        script.submitted.map(({ message, privatePayload }) => [
-          Buffer.from(message),
-          Buffer.from(privatePayload ?? []),
-        ]),
-      ).toEqual([[Buffer.from(message), Buffer.of(7, 8)]]);
-      expect((await metrics.scrape()).text).toContain('ingress_messages_total{outcome="accepted",seat="one"} 1');
-    });
+  test("a message and its private payload reach the validator byte for byte, and its acceptance comes back", async () => {
+    const { settlement, script, metrics } = await start({}, protocol);
+    const message = paymentMessage(0, 1_000);
+    const answer = await settlement.submit({ message, private: Uint8Array.of(7, 8) });
+    expect(answer.outcome).toBe(Outcome.ACCEPTED);
+    expect(Buffer.from(answer.message)).toEqual(Buffer.from(sha256(message.subarray(0, 224))));
+    expect(
+      script.submitted.map(({ message, privatePayload }) => [Buffer.from(message), Buffer.from(privatePayload ?? [])]),
+    ).toEqual([[Buffer.from(message), Buffer.of(7, 8)]]);
+    expect((await metrics.scrape()).text).toContain('ingress_messages_total{outcome="accepted",seat="one"} 1');
+  });
 
-    test("no private payload is not an empty one", async () => {
-      const { settlement, script } = await start({}, protocol);
-      await settlement.submit({ message: paymentMessage(0) });
-      expect(script.submitted[0]?.privatePayload).toBeUndefined();
-    });
+  test("no private payload is not an empty one", async () => {
+    const { settlement, script } = await start({}, protocol);
+    await settlement.submit({ message: paymentMessage(0) });
+    expect(script.submitted[0]?.privatePayload).toBeUndefined();
+  });
 
-    test("a refusal is an answer with a reason code, not an error", async () => {
-      const { settlement, script } = await start({}, protocol);
-      script.answerSubmit = async () => ({ kind: "refused", code: "DU01", reason: "message id used before" });
-      const answer = await settlement.submit({ message: paymentMessage(0) });
-      expect(answer).toMatchObject({ outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "message id used before" });
-    });
+  test("a refusal is an answer with a reason code, not an error", async () => {
+    const { settlement, script } = await start({}, protocol);
+    script.answerSubmit = async () => ({ kind: "refused", code: "DU01", reason: "message id used before" });
+    const answer = await settlement.submit({ message: paymentMessage(0) });
+    expect(answer).toMatchObject({ outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "message id used before" });
+  });
 
-    test("a full queue is RESOURCE_EXHAUSTED with advice when to retry", async () => {
-      const { settlement, script } = await start({}, protocol);
-      script.answerSubmit = async () => ({ kind: "overloaded", retryAfterMs: 1_250 });
-      const error = await errorOf(settlement.submit({ message: paymentMessage(0) }));
-      expect(error.code).toBe(Code.ResourceExhausted);
-      expect(error.metadata.get("retry-after-ms")).toBe("1250");
-      expect(error.findDetails(RetryInfoSchema)[0]?.retryDelay).toMatchObject({ seconds: 1n, nanos: 250_000_000 });
-    });
+  test("a full queue is RESOURCE_EXHAUSTED with advice when to retry", async () => {
+    const { settlement, script } = await start({}, protocol);
+    script.answerSubmit = async () => ({ kind: "overloaded", retryAfterMs: 1_250 });
+    const error = await errorOf(settlement.submit({ message: paymentMessage(0) }));
+    expect(error.code).toBe(Code.ResourceExhausted);
+    expect(error.metadata.get("retry-after-ms")).toBe("1250");
+    expect(error.findDetails(RetryInfoSchema)[0]?.retryDelay).toMatchObject({ seconds: 1n, nanos: 250_000_000 });
+  });
 
-    test("a validator that cannot accept now is UNAVAILABLE and says why", async () => {
-      const { settlement, script } = await start({}, protocol);
-      script.answerSubmit = async () => ({ kind: "not-ready", reason: "quarantined" });
-      const error = await errorOf(settlement.submit({ message: paymentMessage(0) }));
-      expect([error.code, error.rawMessage]).toEqual([Code.Unavailable, "quarantined"]);
-      expect(error.metadata.get("retry-after-ms")).toBe("1000");
-    });
+  test("a validator that cannot accept now is UNAVAILABLE and says why", async () => {
+    const { settlement, script } = await start({}, protocol);
+    script.answerSubmit = async () => ({ kind: "not-ready", reason: "quarantined" });
+    const error = await errorOf(settlement.submit({ message: paymentMessage(0) }));
+    expect([error.code, error.rawMessage]).toEqual([Code.Unavailable, "quarantined"]);
+    expect(error.metadata.get("retry-after-ms")).toBe("1000");
+  });
 
-    test("a bug answers INTERNAL without its details, which go to the log", async () => {
-      const { settlement, script, lines } = await start({}, protocol);
-      script.answerSubmit = async () => {
-        throw new Error("table of secrets");
-      };
-      const error = await errorOf(settlement.submit({ message: paymentMessage(0) }));
-      expect([error.code, error.rawMessage]).toEqual([Code.Internal, "internal error"]);
-      expect(lines).toContainEqual(
-        expect.objectContaining({ event: "rpc-failed", method: "Submit", error: "table of secrets", level: "error" }),
+  test("a bug answers INTERNAL without its details, which go to the log", async () => {
+    const { settlement, script, lines } = await start({}, protocol);
+    script.answerSubmit = async () => {
+      throw new Error("table of secrets");
+    };
+    const error = await errorOf(settlement.submit({ message: paymentMessage(0) }));
+    expect([error.code, error.rawMessage]).toEqual([Code.Internal, "internal error"]);
+    expect(lines).toContainEqual(
+      expect.objectContaining({ event: "rpc-failed", method: "Submit", error: "table of secrets", level: "error" }),
+    );
+  });
+
+  test("settlements come from a height on, and the validator's cursor closes when the client leaves", async () => {
+    const { settlement, script } = await start({}, protocol);
+    script.blocks.push(settledBlock(2), settledBlock(3));
+    const leave = new AbortController();
+    const seen: bigint[] = [];
+    const watch = async (): Promise<void> => {
+      const blocks = settlement.watchSettlements(
+        { fromHeight: 2n, institution: allInstitutions },
+        { signal: leave.signal },
       );
-    });
-
-    test("settlements come from a height on, and the validator's cursor closes when the client leaves", async () => {
-      const { settlement, script } = await start({}, protocol);
-      script.blocks.push(settledBlock(2), settledBlock(3));
-      const leave = new AbortController();
-      const seen: bigint[] = [];
-      const watch = async (): Promise<void> => {
-        const blocks = settlement.watchSettlements(
-          { fromHeight: 2n, institution: allInstitutions },
-          { signal: leave.signal },
-        );
-for await (const block of blocks) {
-          seen.push(block.height);
-          expect(block.messages[0]).toMatchObject({ settled: 1, rejected: 1, creditors: [1] });
-          expect([...(block.messages[0]?.reasons ?? [])]).toEqual([0, 4]);
-          if (seen.length === 2) leave.abort();
-        }
-      };
-      expect((await errorOf(watch())).code).toBe(Code.Canceled);
-      expect(seen).toEqual([2n, 3n]);
-      await expect.poll(script.ended).toBe(1);
-    });
+      for await (const block of blocks) {
+        seen.push(block.height);
+        expect(block.messages[0]).toMatchObject({ settled: 1, rejected: 1, creditors: [1] });
+        expect([...(block.messages[0]?.reasons ?? [])]).toEqual([0, 4]);
+        if (seen.length === 2) leave.abort();
+      }
+    };
+    expect((await errorOf(watch())).code).toBe(Code.Canceled);
+    expect(seen).toEqual([2n, 3n]);
+    await expect.poll(script.ended).toBe(1);
+  });
 });
 
 test("an institution's stream has the messages it sent or receives, and empty blocks keep the order", async () => {
@@ -131,7 +126,7 @@ test("an institution's stream has the messages it sent or receives, and empty bl
       { fromHeight: 1n, institution },
       { signal: leave.signal },
     );
-for await (const block of blocks) {
+    for await (const block of blocks) {
       const messages = block.messages.length;
       leave.abort();
       return [Number(block.height), messages];
@@ -289,11 +284,7 @@ describe("bounds", () => {
 });
 
 describe("malformed requests", () => {
-  const fetchStatus = (
-    url: string,
-    headers: Record<string, string>,
-    body: Uint8Array,
-  ): Promise<number> =>
+  const fetchStatus = (url: string, headers: Record<string, string>, body: Uint8Array): Promise<number> =>
     new Promise((resolve, reject) => {
       const session = connect(url);
       session.on("error", reject);
@@ -311,31 +302,16 @@ describe("malformed requests", () => {
       stream.end(body);
     });
   const submit = "/validator.v1.SettlementService/Submit";
-  const protobuf = { ":path": submit, "content-type": "application/proto"};
+  const protobuf = { ":path": submit, "content-type": "application/proto" };
 
   test.each([
     // Connect itself answers bytes that are not the message.
     ["truncated protobuf", protobuf, Uint8Array.of(0x0a, 0xff), 500],
     ["an unknown content type", { ":path": submit, "content-type": "text/html" }, new Uint8Array(0), 415],
-    [
-      "compressed, which the server did not offer",
-      { ...protobuf, "content-encoding": "gzip" },
-      Uint8Array.of(1),
-      501,
-    ],
-    [
-      "an unknown method",
-      { ...protobuf, ":path": "/validator.v1.SettlementService/Steal" },
-      new Uint8Array(0),
-      404,
-    ],
+    ["compressed, which the server did not offer", { ...protobuf, "content-encoding": "gzip" }, Uint8Array.of(1), 501],
+    ["an unknown method", { ...protobuf, ":path": "/validator.v1.SettlementService/Steal" }, new Uint8Array(0), 404],
     // HTTP/2 itself resets the stream.
-    [
-      "a length that is not the body's",
-      { ...protobuf, "content-length": "9999999" },
-      new Uint8Array(0),
-      0,
-    ],
+    ["a length that is not the body's", { ...protobuf, "content-length": "9999999" }, new Uint8Array(0), 0],
     ["invalid JSON", { ":path": submit, "content-type": "application/json" }, Buffer.from("{"), 400],
     ["GET", { ":method": "GET", ":path": submit }, new Uint8Array(0), 405],
     ["an invalid host", { ":path": submit, ":authority": "a:b" }, new Uint8Array(0), 415],

@@ -84,10 +84,10 @@ function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
   };
   /** Returns a payment's state. Throws PERMISSION_DENIED if the caller may not read its message. */
   const readPayment = async (context: HandlerContext, institution: number, uetr: Uint8Array) => {
-      const state = await requireServices(host).payment(institution, uetr);
-      if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
-        throw forbidden("read this payment");
-      return state;
+    const state = await requireServices(host).payment(institution, uetr);
+    if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
+      throw forbidden("read this payment");
+    return state;
   };
   return { actsForAll, actsFor, maySubmit, isOperator, exists, mayRead, readBundle, readPayment };
 }
@@ -95,7 +95,8 @@ function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
 export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
   const { host, calls, metrics, telemetry } = options;
   const { unary, stream } = calls;
-  const { actsForAll, actsFor, maySubmit, isOperator, exists, mayRead, readBundle, readPayment } = createAccessChecks(options);
+  const { actsForAll, actsFor, maySubmit, isOperator, exists, mayRead, readBundle, readPayment } =
+    createAccessChecks(options);
 
   router.rpc(
     SettlementService.method.submit,

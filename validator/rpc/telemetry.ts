@@ -150,13 +150,7 @@ export async function startTelemetry(
   version: string,
 ): Promise<Telemetry> {
   if (!environment.OTEL_EXPORTER_OTLP_ENDPOINT) return noTelemetry;
-  const [
-    api,
-    sdk,
-    { OTLPTraceExporter },
-    { resourceFromAttributes },
-    names,
-  ] = await Promise.all([
+  const [api, sdk, { OTLPTraceExporter }, { resourceFromAttributes }, names] = await Promise.all([
     import("@opentelemetry/api"),
     import("@opentelemetry/sdk-trace-node"),
     import("@opentelemetry/exporter-trace-otlp-http"),

@@ -13,7 +13,11 @@ export type StrategyEnvironment = Omit<ByzantineMember, "broadcast" | "send" | "
 /** Time that a strategy's push may take, ms. */
 const pushMs = 1_000;
 
-export function createByzantineNetwork(port: SimNetworkPort, strategy: Strategy, environment: StrategyEnvironment): Network {
+export function createByzantineNetwork(
+  port: SimNetworkPort,
+  strategy: Strategy,
+  environment: StrategyEnvironment,
+): Network {
   const { names } = environment;
   const encoded = (message: Gossip | Uint8Array) => (message instanceof Uint8Array ? message : encodeGossip(message));
   const { onSend, onReceive, onRequest, refuse, onReply } = strategy.misbehave({

@@ -123,8 +123,7 @@ export function checkPayloadStored(swarm: Swarm, recorder: Recorder, node: numbe
   if (!store) return;
   const finalHeight = store.recovered.finalized?.block.header.height ?? 0;
   const voted = new Set<string>();
-  for (const fact of recorder.facts)
-    if (fact.kind === "sent-vote" && fact.node === node) voted.add(fact.ballot.block);
+  for (const fact of recorder.facts) if (fact.kind === "sent-vote" && fact.node === node) voted.add(fact.ballot.block);
   for (const [hash, { header, body }] of recorder.blocks) {
     if (!voted.has(hash) || header.height <= finalHeight) continue;
     for (const { digest: batch } of body.batches)

@@ -167,10 +167,8 @@ export function createRecorder(
         recordBlocksHeld(node, event.event.blocks);
       else if (event.kind === "consensus" && event.event.kind === "bad-vote")
         accuse(event.event.signer, `its ${event.event.voteKind} has a bad signature`);
-      else if (event.kind === "equivocation")
-        accuse(seatNamed(event.offender), event.evidence);
-      else if (event.kind === "peer-penalized")
-        accuse(seatOf(event.peer), event.reason);
+      else if (event.kind === "equivocation") accuse(seatNamed(event.offender), event.evidence);
+      else if (event.kind === "peer-penalized") accuse(seatOf(event.peer), event.reason);
       else if (event.kind === "epoch") {
         const { epoch, powers } = event;
         if (!electorates.has(epoch)) electorates.set(epoch, electorateOf(powers, faultModel));

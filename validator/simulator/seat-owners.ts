@@ -7,7 +7,7 @@ import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { type ActionDocument, buildSeatTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import type { ValidatorServices } from "../driver/services.ts";
-import { seatRotation, evidenceAgainst } from "../driver/testing/governance-transactions.ts";
+import { evidenceAgainst, seatRotation } from "../driver/testing/governance-transactions.ts";
 import { type HostileWorld, seatOwner } from "./world.ts";
 
 /** Returns a function that submits one owner's transaction at a running member. */

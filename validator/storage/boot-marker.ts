@@ -3,9 +3,10 @@
  * every opening, new segment and pruning. So the next start notices a log that was removed, lost a segment or was
  * restored from an old copy (internals/consensus.md: a record older than its boot marker never signs again).
  */
-import { readAt, replaceFile } from "./files.ts";
+
 import { crc32 } from "node:zlib";
 import type { Disk } from "./disk.ts";
+import { readAt, replaceFile } from "./files.ts";
 
 export interface BootMarker {
   readonly boot: number;
@@ -26,11 +27,11 @@ export type MarkerRead =
 
 export async function readBootMarker(disk: Disk, path: string): Promise<MarkerRead> {
   if (!(await disk.exists(path))) return { kind: "absent" };
-      const bytes = Buffer.from(await readAt(disk, path, 0, markerBytes + 1));
-    const whole = bytes.length === markerBytes && bytes.subarray(0, 8).equals(magic);
-    if (!whole || crc32(bytes.subarray(0, 40)) !== bytes.readUInt32LE(40)) return { kind: "corrupt" };
-    const number = (at: number) => Number(bytes.readBigUInt64LE(at));
-    return { kind: "ok", marker: { boot: number(8), lowest: number(16), newest: number(24), checkpoint: number(32) } };
+  const bytes = Buffer.from(await readAt(disk, path, 0, markerBytes + 1));
+  const whole = bytes.length === markerBytes && bytes.subarray(0, 8).equals(magic);
+  if (!whole || crc32(bytes.subarray(0, 40)) !== bytes.readUInt32LE(40)) return { kind: "corrupt" };
+  const number = (at: number) => Number(bytes.readBigUInt64LE(at));
+  return { kind: "ok", marker: { boot: number(8), lowest: number(16), newest: number(24), checkpoint: number(32) } };
 }
 
 export async function writeBootMarker(disk: Disk, path: string, marker: BootMarker): Promise<void> {

@@ -1,9 +1,9 @@
 /** Checkpoint files. Each holds one whole state and is written beside the log and replaced atomically. */
 import { crc32 } from "node:zlib";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
-import { type Height, digest, height } from "../../protocol/consensus/types.ts";
-import { withFile, replaceFile } from "./files.ts";
+import { digest, type Height, height } from "../../protocol/consensus/types.ts";
 import type { Disk, DiskFile } from "./disk.ts";
+import { replaceFile, withFile } from "./files.ts";
 import { readBlock, readCertificate, writeBlock } from "./record.ts";
 import type { Checkpoint } from "./types.ts";
 
@@ -94,16 +94,11 @@ export function readCheckpoint(disk: Disk, directory: string, at: Height): Promi
       parts,
     };
     return { kind: "ok", stored: { checkpoint, keys: keys!, offsets: offsets.slice(3) } };
-});
+  });
 }
 
 /** Reads the part of the state at this offset; undefined if it is damaged. */
-export function readPart(
-  disk: Disk,
-  directory: string,
-  at: Height,
-  offset: number,
-): Promise<Uint8Array | undefined> {
+export function readPart(disk: Disk, directory: string, at: Height, offset: number): Promise<Uint8Array | undefined> {
   return withFile(disk, checkpointPath(directory, at), async (file) => readSection(file, await file.size(), offset));
 }
 

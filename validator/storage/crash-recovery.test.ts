@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../../protocol/codec/block.ts";
 import { height, zeroDigest } from "../../protocol/consensus/types.ts";
-import { type SimDisk, createSimDisk } from "../simulator/ports/sim-disk.ts";
+import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
-import { finalEntry, bytesFrom, testBlock, testCertificate, unwrapStore } from "./testing.ts";
+import { bytesFrom, finalEntry, testBlock, testCertificate, unwrapStore } from "./testing.ts";
 
 const open = async (disk: SimDisk, seed: number) =>
   unwrapStore(await openStore(disk, "/v", { random: bytesFrom(createRandom(seed)) }));

@@ -9,7 +9,7 @@ import { createMutex } from "../../lib/async/mutex.ts";
 import { viewOf } from "../../protocol/codec/bytes.ts";
 import type { ExecutedKeys, KeyLocation } from "../../protocol/ledger/types.ts";
 import type { Disk, PartReader } from "./disk.ts";
-import { rethrowAsFault, asStorageFault, StorageFaultError } from "./fault.ts";
+import { asStorageFault, rethrowAsFault, StorageFaultError } from "./fault.ts";
 import { exportKeys } from "./key-export.ts";
 import { openKeyFiles } from "./key-files.ts";
 import { decodeManifest, encodeManifest } from "./key-manifest.ts";

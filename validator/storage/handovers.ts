@@ -4,9 +4,9 @@
  */
 import { parseHandoverSet, selectHandoverPath } from "../../protocol/ledger/handover.ts";
 import { decodeHandover } from "../../protocol/ledger/proof-codec.ts";
-import { readChecksummed, writeChecksummed } from "./files.ts";
 import type { Disk } from "./disk.ts";
 import { StorageFaultError } from "./fault.ts";
+import { readChecksummed, writeChecksummed } from "./files.ts";
 
 export interface Handovers {
   /** Canonical bytes by epoch, ascending. */

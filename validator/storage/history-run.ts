@@ -3,9 +3,10 @@
  * `up` runs grow towards newer blocks, as the log drops them; `down` runs towards older ones, as peers send them. Index
  * entries are written after their blocks were synced, so a valid entry names a block that exists.
  */
-import { readAt, withFile } from "./files.ts";
+
 import { crc32 } from "node:zlib";
 import type { Disk } from "./disk.ts";
+import { readAt, withFile } from "./files.ts";
 
 /** A final block with its finalization and outcome, each in its canonical bytes. */
 export interface ArchivedBlock {
@@ -158,7 +159,7 @@ export async function openRun(disk: Disk, directory: string, name: string): Prom
     }
     if (count === 0) return undefined;
     return { path, first: Number(digits), step: way === "up" ? 1 : -1, count, bytes: end + count * entryBytes };
-});
+  });
 }
 
 /** Returns undefined if the bytes are damaged. */

@@ -4,9 +4,10 @@
  * blocks go first; memory holds a few numbers a file. Neither voting nor catching up needs it, so damaged or lost data
  * counts as missing and never as a fault.
  */
-import { readChecksummed, writeChecksummed } from "./files.ts";
+
 import { type Disk, DiskError } from "./disk.ts";
-import { rethrowAsFault, asStorageFault } from "./fault.ts";
+import { asStorageFault, rethrowAsFault } from "./fault.ts";
+import { readChecksummed, writeChecksummed } from "./files.ts";
 import {
   type ArchivedBlock,
   beginRun,

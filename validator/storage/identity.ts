@@ -3,9 +3,9 @@
  * it. No other code opens these files.
  */
 import { randomBytes } from "node:crypto";
-import { readFile, replaceFile } from "./files.ts";
 import type { Disk } from "./disk.ts";
-import { type StorageFault, asStorageFault } from "./fault.ts";
+import { asStorageFault, type StorageFault } from "./fault.ts";
+import { readFile, replaceFile } from "./files.ts";
 import { loadSecret } from "./vault.ts";
 
 /** Both secrets may be handed only to `crypto/`. */

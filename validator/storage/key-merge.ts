@@ -1,7 +1,7 @@
 /** Merges sorted files of executed keys into one, a bounded piece at a time, by sorting ranges of the hash. */
 import type { Disk } from "./disk.ts";
 import type { KeyFiles } from "./key-files.ts";
-import { type KeySegment, createSegmentWriter, lowerPage, readEntries } from "./key-segment.ts";
+import { createSegmentWriter, type KeySegment, lowerPage, readEntries } from "./key-segment.ts";
 import { type HashSeed, slotWords, sortedSlots } from "./key-table.ts";
 
 export interface KeyMerge {

@@ -1,8 +1,9 @@
 /** Reads a log at start: checks that all segments exist and are undamaged, and finds where the next group goes. */
-import { readAt, replaceFile } from "./files.ts";
+
 import { type BootMarker, readBootMarker } from "./boot-marker.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import type { StorageFault } from "./fault.ts";
+import { readAt, replaceFile } from "./files.ts";
 import type { ScannedRecord, SegmentHeader } from "./framing.ts";
 import { decodeSegmentHeader, scanGroups, segmentHeaderBytes } from "./framing.ts";
 

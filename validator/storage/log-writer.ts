@@ -123,17 +123,17 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
   return { roll, write, check: () => checkInPlace(head), mark };
 }
 
-  function createHeader(state: ScannedLog, options: LogOptions, number: number): SegmentHeader {
-    const salt = Buffer.from(options.random(4)).readUInt32LE(0);
-    const previousLength = state.segments.get(state.newest)?.length ?? state.previousLength;
-    return { number, boot: state.boot, salt, sequence: state.sequence, previousLength };
-  }
+function createHeader(state: ScannedLog, options: LogOptions, number: number): SegmentHeader {
+  const salt = Buffer.from(options.random(4)).readUInt32LE(0);
+  const previousLength = state.segments.get(state.newest)?.length ?? state.previousLength;
+  return { number, boot: state.boot, salt, sequence: state.sequence, previousLength };
+}
 
-  function checkInPlace(head: OpenSegment | undefined): StorageFault | undefined {
-    if (head === undefined || head.file.inPlace()) return undefined;
-    const message = "the open log was removed or replaced";
-    return { kind: "missing", path: head.segment.path, offset: undefined, message };
-  }
+function checkInPlace(head: OpenSegment | undefined): StorageFault | undefined {
+  if (head === undefined || head.file.inPlace()) return undefined;
+  const message = "the open log was removed or replaced";
+  return { kind: "missing", path: head.segment.path, offset: undefined, message };
+}
 
 /** Creates a segment that nothing names yet. */
 async function prepareSegment(disk: Disk, directory: string, header: SegmentHeader): Promise<OpenSegment> {

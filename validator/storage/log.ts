@@ -4,7 +4,7 @@
  */
 import type { Disk } from "./disk.ts";
 import { asStorageFault, type StorageFault, type StorageFaultError } from "./fault.ts";
-import { type Record, type ScannedRecord, recordBytes } from "./framing.ts";
+import { type Record, recordBytes, type ScannedRecord } from "./framing.ts";
 import { closeSegment, readAll } from "./log-reads.ts";
 import { type ScannedLog, scanLog } from "./log-scan.ts";
 import { createLogWriter, type Location, type LogOptions } from "./log-writer.ts";
@@ -223,26 +223,26 @@ function createLog(
     check,
     close: async () => {
       if (closed) return;
-        closed = true;
-        // Buffered records become durable on a clean stop. A failing disk does not prevent the stop.
-        while (draining !== undefined) await draining;
-        if (queue.length > 0 && !failing) {
-          const records = queue.splice(0).flatMap((pending) => pending.records);
-          await write(records).catch((error: unknown) => asStorageFault(error, directory));
-        }
-        for (const segment of segments.values()) await closeSegment(segment);
+      closed = true;
+      // Buffered records become durable on a clean stop. A failing disk does not prevent the stop.
+      while (draining !== undefined) await draining;
+      if (queue.length > 0 && !failing) {
+        const records = queue.splice(0).flatMap((pending) => pending.records);
+        await write(records).catch((error: unknown) => asStorageFault(error, directory));
+      }
+      for (const segment of segments.values()) await closeSegment(segment);
     },
   };
 }
 
 async function writeProbe(disk: Disk, path: string): Promise<void> {
-        const file = await disk.open(path, { create: true });
-        try {
-          await file.append([new Uint8Array(1 << 16).fill(1)]);
-          await file.sync();
-        } finally {
-          await file.truncate(0);
-          await file.close();
-          await disk.remove(path);
-        }
+  const file = await disk.open(path, { create: true });
+  try {
+    await file.append([new Uint8Array(1 << 16).fill(1)]);
+    await file.sync();
+  } finally {
+    await file.truncate(0);
+    await file.close();
+    await disk.remove(path);
+  }
 }

@@ -2,7 +2,7 @@
 import fs from "node:fs";
 import path from "node:path";
 import { promisify } from "node:util";
-import { type Disk, type DiskErrorKind, type DiskFile, DiskError } from "./disk.ts";
+import { type Disk, DiskError, type DiskErrorKind, type DiskFile } from "./disk.ts";
 
 const fdatasync = promisify(fs.fdatasync);
 const ftruncate = promisify(fs.ftruncate);

@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../../protocol/codec/block.ts";
 import { type Block, type Digest, epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
-import { type SimDisk, createSimDisk } from "../simulator/ports/sim-disk.ts";
+import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { StorageFaultError } from "./fault.ts";
 import { openStore } from "./store.ts";
-import { finalEntry, bytesFrom, digestOf, testBlock, testCertificate, unwrapStore } from "./testing.ts";
+import { bytesFrom, digestOf, finalEntry, testBlock, testCertificate, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";
 
 const smallOptions = (seed: number) => ({
@@ -235,10 +235,7 @@ test("a flipped byte anywhere is reported, or changes nothing", async () => {
     const block = testBlock(at, [carried.digest]);
     await store.persist([carried, { kind: "block", block }, ballot(at)]);
     const finalization = testCertificate("finalize", at, block.hash);
-    await store.persist([
-      finalEntry(block),
-      { kind: "outcome", height: height(at), bytes: new Uint8Array(600) },
-    ]);
+    await store.persist([finalEntry(block), { kind: "outcome", height: height(at), bytes: new Uint8Array(600) }]);
     const key = new Uint8Array(16);
     for (let n = 0; n < 30; n++) {
       key[0] = at * 30 + n;
@@ -339,9 +336,7 @@ test("pruning bounds the disk, keeps what is needed, and survives a restart", as
       ballot(at),
       { kind: "private", message: digestOf(`p${at}`), content: carried.bytes },
     ]);
-    await store.persist([
-      finalEntry(block),
-    ]);
+    await store.persist([finalEntry(block)]);
     new DataView(key.buffer).setUint32(0, at);
     store.keys.add(1, 1, key, 0, at, 0);
     if (at % 10 === 0) {
@@ -381,10 +376,7 @@ test("the empty blocks behind an epoch's last one stay while it may be asked for
   const first = testBlock(1);
   const closing = closingBlock(2, first.hash);
   const carrier = closingBlock(3, closing.hash);
-  const finalOf = (block: Block, by = block): Entry[] => [
-    { kind: "block", block },
-    finalEntry(block, by),
-  ];
+  const finalOf = (block: Block, by = block): Entry[] => [{ kind: "block", block }, finalEntry(block, by)];
   const fill = async () => {
     for (let i = 0; i < 10; i++)
       await store.persist([{ kind: "outcome", height: height(1), bytes: new Uint8Array(1_000) }]);

@@ -1,18 +1,19 @@
 /** Opens and manages a validator's volume: log, contents in memory, checkpoints, executed keys, vault. */
-import { createMutex } from "../../lib/async/mutex.ts";
+
 import { randomBytes } from "node:crypto";
+import { createMutex } from "../../lib/async/mutex.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
 import type { Disk } from "./disk.ts";
 import { type DurableExecutedKeys, openExecutedKeys } from "./executed-keys.ts";
-import { type StorageFault, rethrowAsFault, asStorageFault, StorageFaultError } from "./fault.ts";
+import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./fault.ts";
 import { type Handovers, openHandovers } from "./handovers.ts";
 import { type History, openHistory } from "./history.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity.ts";
 import { type Log, openLog } from "./log.ts";
 import { archiveSettledBlocks, compactLog } from "./log-compaction.ts";
-import { type LogIndex, createLogIndex } from "./log-index.ts";
+import { createLogIndex, type LogIndex } from "./log-index.ts";
 import { segmentPath } from "./log-scan.ts";
 import { createPendingWrites } from "./pending-writes.ts";
 import {
@@ -32,7 +33,7 @@ import { stageKeys } from "./staged-keys.ts";
 import type { AuditTrail, TrailOptions } from "./trail.ts";
 import { openTrail } from "./trail-open.ts";
 import type { Store } from "./types.ts";
-import { type Vault, openVault } from "./vault.ts";
+import { openVault, type Vault } from "./vault.ts";
 
 export interface StoreOptions {
   /** Size at which a log segment is closed, bytes. Default 64 MiB. */

@@ -2,8 +2,8 @@
 import { parseCheckpointSize } from "../../protocol/audit/checkpoint.ts";
 import type { TrailFile } from "../../protocol/audit/trail.ts";
 import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tree.ts";
-import { readFile, replaceFile } from "./files.ts";
 import type { Disk } from "./disk.ts";
+import { readFile, replaceFile } from "./files.ts";
 import { fullPaths, listTrails } from "./trail-files.ts";
 
 /** What an archive has: all earlier trails, and the full bundles below `from` of the trail `trail`. */

@@ -25,8 +25,8 @@ import {
 import { tileWidth } from "../../protocol/audit/tree.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
 import { digest, type TrailHead } from "../../protocol/consensus/types.ts";
-import { replaceFile } from "./files.ts";
 import type { Disk } from "./disk.ts";
+import { replaceFile } from "./files.ts";
 import {
   type ArchiveCursor,
   type ExportedFile,

@@ -1,9 +1,10 @@
 /** Seals private payloads at rest with AES-256-GCM. The key is created on the volume and read only here. */
-import { readAt } from "./files.ts";
+
 import { createCipheriv, createDecipheriv, createSecretKey } from "node:crypto";
 import { crc32 } from "node:zlib";
 import type { Disk } from "./disk.ts";
 import type { StorageFault } from "./fault.ts";
+import { readAt } from "./files.ts";
 
 export interface Vault {
   /** Returns nonce (12 bytes), tag (16) and ciphertext, bound to the message hash (hexadecimal). */

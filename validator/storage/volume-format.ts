@@ -5,8 +5,9 @@
  * A release writes only formats that the release before it can read: a new format is read one release before it is
  * written.
  */
-import { readAt, replaceFile } from "./files.ts";
+
 import type { Disk } from "./disk.ts";
+import { readAt, replaceFile } from "./files.ts";
 
 /** This release reads the formats from `oldest` to `reads`. */
 export const volumeFormats = { oldest: 2, reads: 2, writes: 2 };
@@ -29,6 +30,6 @@ export async function checkVolumeFormat(disk: Disk, directory: string, formats =
 }
 
 async function readFormat(disk: Disk, path: string): Promise<number | undefined> {
-      const text = Buffer.from(await readAt(disk, path, 0, 16)).toString("utf8");
-    return /^[1-9][0-9]{0,5}\n$/.test(text) ? Number(text) : undefined;
+  const text = Buffer.from(await readAt(disk, path, 0, 16)).toString("utf8");
+  return /^[1-9][0-9]{0,5}\n$/.test(text) ? Number(text) : undefined;
 }

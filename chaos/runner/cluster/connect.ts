@@ -53,9 +53,9 @@ export async function openCluster(options: ClusterOptions): Promise<OpenTargetRe
   }
   const { subject } = opened;
   const close = async (failed: boolean) => {
-  const kept = await subject.close(failed);
-        removeDirectory();
-        return kept;
+    const kept = await subject.close(failed);
+    removeDirectory();
+    return kept;
   };
   return { kind: "open", subject: { ...subject, close } };
 }

@@ -6,7 +6,7 @@ import { isAlive } from "../../../devnet/process-identity.ts";
 import { textAt } from "../../../operator/kube/objects.ts";
 import { parseDuration } from "../duration.ts";
 import { runInProcess } from "./debugger.ts";
-import { type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault, commonFields } from "./fault.ts";
+import { commonFields, type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault } from "./fault.ts";
 import { processOf } from "./pod-faults.ts";
 
 const supportedFields = ["timeOffset", "clockIds", "containerNames", ...commonFields];

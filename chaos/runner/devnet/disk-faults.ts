@@ -10,7 +10,7 @@ import { isAlive } from "../../../devnet/process-identity.ts";
 import { numberAt, textAt } from "../../../operator/kube/objects.ts";
 import type { Fault } from "../steps.ts";
 import { runInProcess } from "./debugger.ts";
-import { type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault, commonFields } from "./fault.ts";
+import { commonFields, type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault } from "./fault.ts";
 import { processOf } from "./pod-faults.ts";
 
 const supportedFields = ["action", "errno", "percent", "methods", "volumePath", "containerNames", ...commonFields];

@@ -1,10 +1,11 @@
 /** Network faults: cuts, delays and limits on the links between validators (`devnet/links/`). */
+
+import { createMutex } from "../../../lib/async/mutex.ts";
 import { configMaps } from "../../../operator/kube/kinds.ts";
 import { apiVersionOf, isRecord, pathOf, textAt } from "../../../operator/kube/objects.ts";
 import { parseDuration } from "../duration.ts";
 import type { Fault } from "../steps.ts";
-import { type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault, commonFields } from "./fault.ts";
-import { createMutex } from "../../../lib/async/mutex.ts";
+import { commonFields, type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault } from "./fault.ts";
 
 const supportedFields = ["action", "direction", "target", "delay", "bandwidth", ...commonFields];
 const deadlineMs = 10_000;

@@ -5,7 +5,7 @@ import { pidFilePath, readPidFile } from "../../../devnet/pid-files.ts";
 import { isAlive, type ProcessIdentity } from "../../../devnet/process-identity.ts";
 import { pods as podKind } from "../../../operator/kube/kinds.ts";
 import { numberAt, pathOf, type StoredObject, textAt } from "../../../operator/kube/objects.ts";
-import { type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault, commonFields } from "./fault.ts";
+import { commonFields, type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault } from "./fault.ts";
 
 const supportedFields = ["action", "gracePeriod", "containerNames", ...commonFields];
 const { signal } = new AbortController();

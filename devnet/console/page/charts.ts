@@ -2,7 +2,7 @@
 import uPlot from "uplot";
 import type { ConsoleStats } from "../data-source.ts";
 import { byId, setText } from "./dom.ts";
-import { formatTime, formatMs, formatRate } from "./format.ts";
+import { formatMs, formatRate, formatTime } from "./format.ts";
 
 const maxPoints = 600;
 const heightPx = 200;

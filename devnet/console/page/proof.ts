@@ -65,6 +65,8 @@ async function fetchProof(uetr: string): Promise<ConsoleProof> {
 }
 
 function renderStep({ title, description, facts }: ConsoleProofStep): HTMLLIElement {
-  const rows = facts.map(({ label, value }) => html("div", {}, html("dt", {}, label), html("dd", {}, html("code", {}, value))));
+  const rows = facts.map(({ label, value }) =>
+    html("div", {}, html("dt", {}, label), html("dd", {}, html("code", {}, value))),
+  );
   return html("li", {}, html("h3", {}, title), html("p", {}, description), html("dl", {}, ...rows));
 }

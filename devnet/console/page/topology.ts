@@ -54,9 +54,7 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
       );
       if (labelled) {
         const y = at.y + (at.y > centre.y - 1 ? 35 : -26);
-        group.append(
-          svg("text", { class: "name", x: at.x, y }, shortName(swarm, seat.name)),
-        );
+        group.append(svg("text", { class: "name", x: at.x, y }, shortName(swarm, seat.name)));
       }
       return [seat.name, group];
     }),

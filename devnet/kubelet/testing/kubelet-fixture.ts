@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { findFreePort } from "../../../lib/testing/free-port.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { configMaps, persistentVolumeClaims, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
 import {
@@ -21,7 +22,6 @@ import { openPortAllocator, type PortAllocator } from "../../port-allocator.ts";
 import { sourcesImage } from "../images.ts";
 import { type Kubelet, startKubelet } from "../kubelet.ts";
 import { kubeletLayout } from "../layout.ts";
-import { findFreePort } from "../../../lib/testing/free-port.ts";
 import { isReady } from "../pod-status.ts";
 
 export interface KubeletFixture {
@@ -58,10 +58,10 @@ export interface MemberOptions {
 const program = join(import.meta.dirname, "fake-validator.ts");
 
 const pathOf = (kind: Kind, name: string): ObjectPath => ({
-    resource: `${kind.group}/${kind.version}/${kind.plural}`,
-    namespace: kind.namespaced ? "default" : undefined,
-    name,
-  });
+  resource: `${kind.group}/${kind.version}/${kind.plural}`,
+  namespace: kind.namespaced ? "default" : undefined,
+  name,
+});
 
 export async function createKubeletFixture(): Promise<KubeletFixture> {
   const fixture = await createFixture();
@@ -137,10 +137,10 @@ export async function createKubeletFixture(): Promise<KubeletFixture> {
       return port;
     },
     async startWithMember(this: KubeletFixture, name, options) {
-    const kubelet = await this.start();
-    await this.createMember(name, options);
-    await waitFor(pods, name, ready);
-    return kubelet;
+      const kubelet = await this.start();
+      await this.createMember(name, options);
+      await waitFor(pods, name, ready);
+      return kubelet;
     },
     async [Symbol.asyncDispose]() {
       for (const kubelet of kubelets) await kubelet.close(2_000);

@@ -1,15 +1,16 @@
 /** Real validator processes with the operator's report collector, for tests. */
-import { quickstart, startSwarm } from "../../rollouts/harness.ts";
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Devnet } from "../../../devnet/devnet.ts";
+import type { Devnet } from "../../../devnet/devnet.ts";
 import { createProcessRuntime } from "../../../devnet/process-runtime.ts";
 import { createGovernanceClient, type GovernanceClient } from "../../../operator/observe/governance-client.ts";
 import type { ReportTarget } from "../../../operator/observe/reports/connection.ts";
 import { createReportCollector, type ReportCollector } from "../../../operator/observe/reports/report-collector.ts";
 import type { Report } from "../../../operator/plan/snapshot.ts";
 import type { PublicKeys } from "../../../operator/plan/transactions.ts";
+import { quickstart, startSwarm } from "../../rollouts/harness.ts";
 
 export interface ReportedFleet {
   readonly fleet: Devnet;

@@ -65,12 +65,38 @@ const swarm: Kind = {
     column("Desired", "integer", ".spec.replicas", "Seats that the spec asks for."),
     column("Power", "integer", ".status.power.available", "Voting power that is seen voting."),
     column("Total", "integer", ".status.power.total", "Total voting power."),
-    column("May-Fail", "integer", ".status.power.faultBudgetLeft", "Voting power that may still fail without stopping the swarm."),
+    column(
+      "May-Fail",
+      "integer",
+      ".status.power.faultBudgetLeft",
+      "Voting power that may still fail without stopping the swarm.",
+    ),
     column("Epoch", "integer", ".status.epoch", "Current epoch."),
     age,
-    wide(column("Quorum", "string", condition("QuorumAvailable", "status"), "Whether enough power votes to form a quorum.")),
-    wide(column("Placement", "string", condition("PlacementSatisfied", "status"), "Whether the current validator set satisfies `placement`.")),
-    wide(column("Checkpoint", "date", ".status.lastCheckpoint.completedAt", "When the newest checkpoint outside the volumes was written.")),
+    wide(
+      column(
+        "Quorum",
+        "string",
+        condition("QuorumAvailable", "status"),
+        "Whether enough power votes to form a quorum.",
+      ),
+    ),
+    wide(
+      column(
+        "Placement",
+        "string",
+        condition("PlacementSatisfied", "status"),
+        "Whether the current validator set satisfies `placement`.",
+      ),
+    ),
+    wide(
+      column(
+        "Checkpoint",
+        "date",
+        ".status.lastCheckpoint.completedAt",
+        "When the newest checkpoint outside the volumes was written.",
+      ),
+    ),
     wide(column("Message", "string", condition("Ready", "message"), "Why the swarm is ready or not.")),
   ],
   subresources: {

@@ -7,7 +7,12 @@ import { placementRules } from "./placement-rules.ts";
 import { compareQuantities } from "./quantities.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
 import { isSeatName, seatPrefix } from "./seat-names.ts";
-import { findOrphanedAccounts, isCheckedAtAdmission, settingRules, unknownInstitutionMessage } from "./setting-rules.ts";
+import {
+  findOrphanedAccounts,
+  isCheckedAtAdmission,
+  settingRules,
+  unknownInstitutionMessage,
+} from "./setting-rules.ts";
 
 type Spec = ValidatorSwarmSpec;
 

@@ -1,6 +1,18 @@
 /** Access to the swarm: seats' addresses, gateways, monitoring, certificates. */
 import { z } from "zod";
-import { integer, annotations, anyText, bic, listMap, multiaddress, objectName, residencyZone, setOf, text, volumeSize } from "./fields.ts";
+import {
+  annotations,
+  anyText,
+  bic,
+  integer,
+  listMap,
+  multiaddress,
+  objectName,
+  residencyZone,
+  setOf,
+  text,
+  volumeSize,
+} from "./fields.ts";
 import { resources } from "./pods.ts";
 import { scheduling, topologySpreadConstraints } from "./scheduling.ts";
 
@@ -23,9 +35,7 @@ export const exposure = z
       description:
         "Type of the Service that each seat gets for `members` outside the cluster. ClusterIP: no such Service, because members in the cluster need none.",
     }),
-    port: integer(1_024, 65_535)
-      .default(7_100)
-      .meta({ description: "Port on which members connect to each other." }),
+    port: integer(1_024, 65_535).default(7_100).meta({ description: "Port on which members connect to each other." }),
     annotations: serviceAnnotations(),
     announce: listMap(announcement, ["seat"], 100)
       .default([])
@@ -135,9 +145,7 @@ export const monitoring = z
           description:
             "Secret whose `headers` are sent to the endpoint with each request, such as `authorization=Bearer …`.",
         }),
-        samplePercent: integer(0, 100)
-          .default(1)
-          .meta({ description: "Share of payments that are traced, percent." }),
+        samplePercent: integer(0, 100).default(1).meta({ description: "Share of payments that are traced, percent." }),
       })
       .prefault({})
       .meta({ description: "Traces of payments." }),

@@ -1,6 +1,6 @@
 /** Seats that other institutions run; the operator counts them but never manages them. */
 import { z } from "zod";
-import { integer, hex, listMap, multiaddress, residencyZone, setOf, shortName, text } from "./fields.ts";
+import { hex, integer, listMap, multiaddress, residencyZone, setOf, shortName, text } from "./fields.ts";
 
 /** An entry of `spec.members`. */
 export const member = z.strictObject({

@@ -1,6 +1,16 @@
 /** Additions to validators' pods. None of them gives a person who edits a swarm access to a key (docs/operations/trust.md). */
 import { z } from "zod";
-import { integer, annotations, anyText, labels, listMap, objectName, quantityOrNumber, type TextRule, text } from "./fields.ts";
+import {
+  annotations,
+  anyText,
+  integer,
+  labels,
+  listMap,
+  objectName,
+  quantityOrNumber,
+  type TextRule,
+  text,
+} from "./fields.ts";
 import { image, resources } from "./pods.ts";
 import { topologySpreadConstraints } from "./scheduling.ts";
 

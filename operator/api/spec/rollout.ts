@@ -1,7 +1,7 @@
 /** How a new image or configuration reaches the seats, and what stops it. */
 import { z } from "zod";
 import { timeoutPolicy } from "./consensus.ts";
-import { integer, anyText, listMap } from "./fields.ts";
+import { anyText, integer, listMap } from "./fields.ts";
 import { image } from "./pods.ts";
 
 /** Metrics that can be compared. */
@@ -16,11 +16,9 @@ const analysisSchema = z.strictObject({
     description:
       "How much worse than the others the changed seats may be, percent, with 95 % confidence. A proportion may always be one percentage point higher, and a lag one block.",
   }),
-  minSamples: integer(30, 1_000_000)
-    .default(300)
-    .meta({
-      description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success.",
-    }),
+  minSamples: integer(30, 1_000_000).default(300).meta({
+    description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success.",
+  }),
 });
 const analyses = () => listMap(analysisSchema, ["metric"], 5);
 /** Metrics that a canary compares by default. */
@@ -50,11 +48,9 @@ export const rollout = z
         auto: z.boolean().default(true).meta({
           description: "Promote the green fleet automatically. If false, promotion waits for `swarm promote`.",
         }),
-        stepPower: integer(1, 64_000_000)
-          .optional()
-          .meta({
-            description: "Maximum voting power that moves to the green fleet in one step, at most F. Default: F.",
-          }),
+        stepPower: integer(1, 64_000_000).optional().meta({
+          description: "Maximum voting power that moves to the green fleet in one step, at most F. Default: F.",
+        }),
         analysis: analyses().default([]).meta({
           description: "Metrics that are checked after every step. If one fails, the rollout is rolled back.",
         }),
@@ -73,8 +69,9 @@ export const rollout = z
 
 /** `spec.canary`. */
 export const canary = z.strictObject({
-  seats: integer(1, 33)
-    .meta({ description: "Number of seats that run with the overrides. Together they may hold at most F power." }),
+  seats: integer(1, 33).meta({
+    description: "Number of seats that run with the overrides. Together they may hold at most F power.",
+  }),
   overrides: z
     .strictObject({
       image: image().optional().meta({ description: "Image override for these seats." }),

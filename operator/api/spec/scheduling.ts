@@ -1,6 +1,6 @@
 /** Placement of pods other than the validators': fields of a Kubernetes pod, under their Kubernetes names. */
 import { z } from "zod";
-import { integer, embedded, labelKey, listMap } from "./fields.ts";
+import { embedded, integer, labelKey, listMap } from "./fields.ts";
 import { nodeSelector, tolerations } from "./regions.ts";
 
 /** Fields that select the nodes on which pods may run. */

@@ -4,6 +4,7 @@ import { audit, exposure, gateway, monitoring, tls } from "./access.ts";
 import { authority } from "./authority.ts";
 import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
+import { integer } from "./fields.ts";
 import { genesis } from "./genesis.ts";
 import { members } from "./members.ts";
 import { podTemplate } from "./pod-template.ts";
@@ -11,7 +12,6 @@ import { image, imagePullSecrets, resources, security } from "./pods.ts";
 import { placement, regions } from "./regions.ts";
 import { canary, rollout } from "./rollout.ts";
 import { checkpoints, restoreFrom, storage } from "./storage.ts";
-import { integer } from "./fields.ts";
 
 /** The schema of the spec; rules about several fields are in `rules/`. */
 export const spec = z.strictObject({
@@ -27,8 +27,7 @@ export const spec = z.strictObject({
     description:
       "How members may fail. Byzantine: in any way, even by sending false data; F = ⌊(W−1)/3⌋ of the total power W. Crash: only by stopping; F = ⌊(W−1)/2⌋.",
   }),
-  replicas: integer(1, 100)
-    .meta({ description: "Number of seats that the operator runs, spread over the regions." }),
+  replicas: integer(1, 100).meta({ description: "Number of seats that the operator runs, spread over the regions." }),
   regions: regions.meta({
     description: "Regions of the seats. Seats are assigned to them round robin, in this order.",
   }),

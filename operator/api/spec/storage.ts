@@ -1,6 +1,6 @@
 /** Volumes of identities, and checkpoints kept outside them. */
 import { z } from "zod";
-import { integer, anyText, objectName, type TextRule, text, volumeSize } from "./fields.ts";
+import { anyText, integer, objectName, type TextRule, text, volumeSize } from "./fields.ts";
 import { scheduling } from "./scheduling.ts";
 
 /** `spec.storage`. */
@@ -48,8 +48,7 @@ const bucketDestination = z.strictObject({
   objectLock: z
     .strictObject({
       mode: z.enum(["Governance", "Compliance"]).default("Compliance").meta({ description: "Object Lock mode." }),
-      days: integer(1, 36_500)
-        .meta({ description: "How long a written object is protected from deletion, days." }),
+      days: integer(1, 36_500).meta({ description: "How long a written object is protected from deletion, days." }),
     })
     .optional()
     .meta({ description: "Object Lock of the written objects. Default: none." }),

@@ -3,10 +3,10 @@
  * does not check types and bounds.
  */
 import { Environment } from "@marcbachmann/cel-js";
+import { isObject } from "../common.ts";
 import type { StructuralSchema, Validation } from "../crd/structural-schema.ts";
 import { compareQuantities, toMillionths } from "../rules/quantities.ts";
 import type { Problem } from "../validation-errors.ts";
-import { isObject } from "../common.ts";
 
 /** The type `Quantity` of the Kubernetes CEL library. */
 class Quantity {

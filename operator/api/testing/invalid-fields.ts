@@ -17,7 +17,8 @@ const unknownField = "Unknown field. Remove it or correct its spelling.";
 const unknownCurrency = "Must be a currency of ISO 4217 such as EUR.";
 const noSeatInZone = (zone: string, bic: string) =>
   `No seat may hold private data of ${zone}, the residency zone of ${bic}. Add the zone to a region or a member, or correct it.`;
-const invalidSchedule = "Must be a schedule of five fields in UTC: minute, hour, day of month, month, day of week, such as 0 */6 * * *.";
+const invalidSchedule =
+  "Must be a schedule of five fields in UTC: minute, hour, day of month, month, day of week, such as 0 */6 * * *.";
 const secretEnv = [{ name: "A", valueFrom: { secretKeyRef: { name: "production-operator", key: "key" } } }];
 const noCoverage = { "spec.consensus.coverage": undefined };
 
@@ -199,22 +200,19 @@ export const invalidFields: readonly InvalidSpec[] = [
     name: "a schedule in words",
     set: { "spec.checkpoints": { schedule: "hourly", destination: { pvc: {} } } },
     field: "spec.checkpoints.schedule",
-    message:
-      invalidSchedule,
+    message: invalidSchedule,
   },
   {
     name: "a schedule at no hour",
     set: { "spec.checkpoints": { schedule: "0 24 * * *", destination: { pvc: {} } } },
     field: "spec.checkpoints.schedule",
-    message:
-      invalidSchedule,
+    message: invalidSchedule,
   },
   {
     name: "a schedule from late to early",
     set: { "spec.checkpoints": { schedule: "0 22-3 * * *", destination: { pvc: {} } } },
     field: "spec.checkpoints.schedule",
-    message:
-      invalidSchedule,
+    message: invalidSchedule,
   },
   {
     name: "a volume of size zero",
@@ -275,21 +273,14 @@ export const invalidFields: readonly InvalidSpec[] = [
   },
   {
     name: "a variable from a Secret",
-    set: { "spec.podTemplate.env": secretEnv,
-    },
+    set: { "spec.podTemplate.env": secretEnv },
     field: "spec.podTemplate.env.0.valueFrom.secretKeyRef",
     message: unknownField,
     server: 'unknown field "spec.podTemplate.env[0].valueFrom.secretKeyRef"',
   },
   {
     name: "a sidecar's variable from a Secret",
-    set: { "spec.podTemplate.sidecars": [
-        { name: "agent",
-          image: "agent:1",
-          env: secretEnv,
-        },
-      ],
-    },
+    set: { "spec.podTemplate.sidecars": [{ name: "agent", image: "agent:1", env: secretEnv }] },
     field: "spec.podTemplate.sidecars.0.env.0.valueFrom.secretKeyRef",
     message: unknownField,
     server: 'unknown field "spec.podTemplate.sidecars[0].env[0].valueFrom.secretKeyRef"',

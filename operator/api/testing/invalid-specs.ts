@@ -7,7 +7,9 @@ import { invalidFields } from "./invalid-fields.ts";
 import { invalidRules } from "./invalid-rules.ts";
 import type { Edits, InvalidSpec } from "./types.ts";
 
-export const invalidSpecs: readonly InvalidSpec[] = [...invalidFields, ...invalidRules, ...invalidChanges].map((each) => ({ layer: "schema", ...each }));
+export const invalidSpecs: readonly InvalidSpec[] = [...invalidFields, ...invalidRules, ...invalidChanges].map(
+  (each) => ({ layer: "schema", ...each }),
+);
 
 /** Returns a copy of a manifest with some edits. */
 export function withEdits(manifest: unknown, edits: Edits): unknown {

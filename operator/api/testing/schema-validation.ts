@@ -2,8 +2,9 @@
  * Checks values as an API server does before it evaluates rules: types, bounds, required and unknown fields, duplicates
  * in lists.
  */
-import type { StructuralSchema } from "../crd/structural-schema.ts";
+
 import { isObject } from "../common.ts";
+import type { StructuralSchema } from "../crd/structural-schema.ts";
 
 /** Paths at which a value does not match the schema. Its defaults must be filled in. */
 export function findSchemaViolations(schema: StructuralSchema, value: unknown, path: string): readonly string[] {

@@ -1,14 +1,14 @@
 /** A swarm from manifests/ over a real HTTP API, with objects read directly from the server's store. */
 import { randomUUID } from "node:crypto";
-import { createExpectations } from "../expectations.ts";
-import { clusterPlatform } from "../../cluster/platform.ts";
-import type { ApplyContext } from "../context.ts";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseValidatorSwarm } from "../../api/validator-swarm.ts";
+import { clusterPlatform } from "../../cluster/platform.ts";
 import { type Kind, readObject } from "../../kube/objects.ts";
 import { createFixture } from "../../kube/testing/fixture.ts";
 import { createWriter } from "../../kube/writer.ts";
+import type { ApplyContext } from "../context.ts";
+import { createExpectations } from "../expectations.ts";
 
 const namespace = "bank";
 

@@ -3,11 +3,12 @@
  * bookmarks and compaction, server-side apply with field managers, status, finalizers and preconditions. Its contract
  * is that of the real server; test suites that run against both keep it correct.
  */
-import { readBounded } from "../response-reader.ts";
+
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { KubeConfig } from "../kube-config.ts";
+import { readBounded } from "../response-reader.ts";
 import { type Fault, linesBefore, type Verb } from "./faults.ts";
 import { isObject, type Json, type JsonObject } from "./field-ownership.ts";
 import {

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer } from "node:http2";
-import { createServer as createTcpServer, type Socket, type AddressInfo } from "node:net";
+import { type AddressInfo, createServer as createTcpServer, type Socket } from "node:net";
 import { afterEach, beforeAll, expect, test } from "vitest";
 import {
   type Behaviour,

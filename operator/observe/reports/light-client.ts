@@ -3,7 +3,6 @@
  * genesis. Data from any validator is accepted only with a proof, so its source does not matter.
  */
 
-import { tryParseJson } from "../../kube/objects.ts";
 import { createCache } from "../../../lib/cache.ts";
 import { blockHash } from "../../../protocol/codec/block.ts";
 import type { CoverageState, Digest, EpochConfig, Header } from "../../../protocol/consensus/types.ts";
@@ -22,6 +21,7 @@ import {
   type TrustedSet,
 } from "../../../protocol/ledger/proof-report.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import { tryParseJson } from "../../kube/objects.ts";
 import type { Claim, Shadow, TransactionOutcome } from "../../plan/snapshot.ts";
 import { hex, sanitizeText } from "./claimed-status.ts";
 import { readShadow } from "./shadow-execution.ts";

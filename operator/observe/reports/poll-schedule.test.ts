@@ -65,7 +65,11 @@ describe("a pod is asked for a chain report", () => {
   test("rarely after an invalid report, and a valid one halves the penalty", () => {
     const once = afterPolls([0, statusAt(5), refused]);
     expect(backoffUntil(once)).toBe(10_000);
-    const thrice = afterPolls([0, statusAt(5), refused], [10_000, statusAt(5), refused], [30_000, statusAt(5), refused]);
+    const thrice = afterPolls(
+      [0, statusAt(5), refused],
+      [10_000, statusAt(5), refused],
+      [30_000, statusAt(5), refused],
+    );
     expect(backoffUntil(thrice)).toBe(70_000);
     const forgiven = afterReport({ ...thrice, polledAt: 70_000 }, statusAt(5), proven(5), 0);
     expect(backoffUntil(forgiven)).toBe(80_000);

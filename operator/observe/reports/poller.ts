@@ -131,4 +131,5 @@ function storeReport(pod: Pod, result: ReportVerification): boolean {
   return true;
 }
 
-const isSame = (a: TrackedTransaction, b?: TrackedTransaction) => a.id === b?.id && Buffer.compare(a.hash, b.hash) === 0;
+const isSame = (a: TrackedTransaction, b?: TrackedTransaction) =>
+  a.id === b?.id && Buffer.compare(a.hash, b.hash) === 0;

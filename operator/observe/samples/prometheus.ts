@@ -2,8 +2,9 @@
  * Reads samples from a Prometheus that scrapes the validators: one instant query returns the raw series of all of them,
  * which are then compared like those of their own endpoints. Series carry `namespace` and `pod`, as a PodMonitor's do.
  */
-import { tryParseJson } from "../../kube/objects.ts";
+
 import { z } from "zod";
+import { tryParseJson } from "../../kube/objects.ts";
 import { parseFiniteNumber, type Sample } from "./exposition.ts";
 import { readingOf, scrapedMetrics } from "./metrics-reading.ts";
 import { fetchText, type SampleSource, type SampleTarget, type ScrapeResult } from "./source.ts";

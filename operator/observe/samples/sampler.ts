@@ -70,8 +70,7 @@ export function createSampler(clock: Clock, onWindow: () => void): Sampler {
   return {
     measure(config) {
       const same =
-        running?.current.config.every === config?.every &&
-        running?.current.config.sourceName === config?.sourceName;
+        running?.current.config.every === config?.every && running?.current.config.sourceName === config?.sourceName;
       if (running && config && same) {
         running.current.config = config;
         return;

@@ -17,21 +17,13 @@ const serializeFailure = (failure: Failure): WrittenFailure => ({
   at: formatTime(failure.at),
 });
 
-export const deserializeFailedRollout = ({
-  revision,
-  endedAt,
-  ...failure
-}: WrittenFailedRollout): FailedRollout => ({
+export const deserializeFailedRollout = ({ revision, endedAt, ...failure }: WrittenFailedRollout): FailedRollout => ({
   ...deserializeFailure(failure),
   revision,
   endedAt: parseTime(endedAt),
 });
 
-export const serializeFailedRollout = ({
-  revision,
-  endedAt,
-  ...failure
-}: FailedRollout): WrittenFailedRollout => ({
+export const serializeFailedRollout = ({ revision, endedAt, ...failure }: FailedRollout): WrittenFailedRollout => ({
   ...serializeFailure(failure),
   revision,
   endedAt: formatTime(endedAt),

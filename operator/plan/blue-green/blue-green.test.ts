@@ -9,9 +9,9 @@ import { findScenario } from "../model-checker/scenarios.ts";
 import { copyWorld, editRegion, now, tick, type World } from "../model-checker/world.ts";
 import { type Plan, plan } from "../plan.ts";
 import type { Gateways } from "../snapshot.ts";
+import { conditionIn, traceFrom, traceOf, withoutProcess } from "../testing/model.ts";
 import { excludedPerMillion } from "./green-health.ts";
 import type { GreenRollout } from "./rollout-state.ts";
-import { traceFrom, traceOf, withoutProcess, conditionIn } from "../testing/model.ts";
 
 const stageOf = ({ memory }: World) => memory?.rollout?.stage ?? memory?.failedRollout?.reason ?? "-";
 const stages = (worlds: readonly World[]) => worlds.map(stageOf).filter((stage, i, all) => stage !== all[i - 1]);

@@ -3,7 +3,14 @@ import type { Chain } from "../chain-state.ts";
 import { type Facts, type Identity, isGivenUp, type Seat } from "../derived-facts.ts";
 import { heightOf } from "../membership.ts";
 import type { LossReason, Pod, Shadow } from "../snapshot.ts";
-import { type BlueGreenPair, blueName, type GreenRollout, greenName, type ShadowEvidence, type UnhealthyGreen } from "./rollout-state.ts";
+import {
+  type BlueGreenPair,
+  blueName,
+  type GreenRollout,
+  greenName,
+  type ShadowEvidence,
+  type UnhealthyGreen,
+} from "./rollout-state.ts";
 
 /** A seat of the rollout with its two identities, as far as they exist. */
 export interface GreenSeat {

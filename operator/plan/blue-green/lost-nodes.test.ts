@@ -12,10 +12,7 @@ function first(worlds: readonly World[], isWanted: (world: World) => boolean): W
 }
 
 const scenario = findScenario("blue-green");
-const promoted = first(
-  traceOf(scenario),
-  ({ memory }) => memory?.rollout?.stage === "Promoted",
-);
+const promoted = first(traceOf(scenario), ({ memory }) => memory?.rollout?.stage === "Promoted");
 
 test("in a rollback, a blue whose volume no node can mount gets the usual timeout", () => {
   const back = first(traceFrom(promoted, scenario, 0), ({ memory }) => memory?.rollout?.stage === "RollingBack");

@@ -45,7 +45,7 @@ function admitGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonl
   const keyless = seats.filter(({ green }) => !green?.keys);
   if (keyless.length > 0) {
     const message = `The green fleet joins the chain once the green pods of ${keyless.map(({ pair }) => pair.seat).join(", ")} report their keys.`;
-    return [wait( "BlueGreen", "GreensStarting", message)];
+    return [wait("BlueGreen", "GreensStarting", message)];
   }
   const greens = seats.flatMap(({ green }) => green ?? []);
   const admitted = claimAdmission(facts, chain, greens, "BlueGreen");
@@ -118,7 +118,7 @@ function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
   const silent = moved.filter(({ seat }) => chain.voting.get(seat.id) !== "yes");
   if (silent.length > 0) {
     const message = `${silent.map(({ green }) => green?.name).join(", ")} has taken over a seat, and must vote before the next seat moves.`;
-    return [wait( "BlueGreen", "StepObserved", message)];
+    return [wait("BlueGreen", "StepObserved", message)];
   }
   if (!next) {
     const gateways = describeGatewayWait(facts, rollout);
@@ -126,14 +126,14 @@ function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
   }
   if (isPaused(facts, rollout)) {
     const message = `${moved.length} of ${seats.length} seats have moved. The rollout is paused; continue it with swarm resume.`;
-    return [wait( "BlueGreen", "Paused", message)];
+    return [wait("BlueGreen", "Paused", message)];
   }
   const step = moved.length > 0 ? stepPassed(facts, rollout) : { passed: true, message: "" };
   if (!step.passed) return [wait("BlueGreen", "StepAnalysed", step.message)];
   const { stepPower = chain.fault } = facts.desired.rollout;
   if (next.power > Math.min(stepPower, chain.fault)) {
     const message = `${next.pair.seat} holds ${next.power} power, but one step may only move ${Math.min(stepPower, chain.fault)}. Raise rollout.promotion.stepPower, at most to F = ${chain.fault}, or give its region more seats.`;
-    return [wait( "BlueGreen", "StepTooSmall", message)];
+    return [wait("BlueGreen", "StepTooSmall", message)];
   }
   const { green, seat } = next;
   if (!green) return [];

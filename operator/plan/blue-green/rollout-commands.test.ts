@@ -7,7 +7,7 @@ import { runningWorld, specOf } from "../model-checker/scenarios.ts";
 import { now, type World } from "../model-checker/world.ts";
 import { plan } from "../plan.ts";
 import type { PlannerState } from "../snapshot.ts";
-import { scenarioOf, runRounds } from "../testing/model.ts";
+import { runRounds, scenarioOf } from "../testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
 const blueGreen = (podRevision: string, more: Partial<DesiredRollout> = {}) => ({
@@ -18,15 +18,15 @@ const blueGreen = (podRevision: string, more: Partial<DesiredRollout> = {}) => (
 const command = (verb: RolloutCommand["word"], at: string) =>
   blueGreen("b", { auto: false, order: { word: verb, revision: "b", at } });
 const scenario = scenarioOf(
-    blueGreen("a"),
-    blueGreen("b", { auto: false }),
-    command("pause", "1"),
-    command("resume", "2"),
-    command("pause", "3"),
-    command("promote", "4"),
-    command("rollback", "5"),
-    command("rollback", "6"),
-  );
+  blueGreen("a"),
+  blueGreen("b", { auto: false }),
+  command("pause", "1"),
+  command("resume", "2"),
+  command("pause", "3"),
+  command("promote", "4"),
+  command("rollback", "5"),
+  command("rollback", "6"),
+);
 const [former, green, pausedOnce, resumed, pausedAgain, promoted, rolledBack, rolledBackAgain] = scenario.specs.keys();
 
 /** The world after this many rounds of operator and model, with the given spec. */

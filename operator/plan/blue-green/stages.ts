@@ -10,8 +10,27 @@ import { describeWindowWait } from "../maintenance-windows.ts";
 import { waitForCatchUp } from "../membership.ts";
 import type { PlannerState, SeatMemory } from "../snapshot.ts";
 import { areAllSeatsUpdated, describeGatewayWait, gatewayFault } from "./gateways.ts";
-import { type Fault, findQuorumLossFault, findReleaseFault, findUnhealthyGreens, type GreenSeat, greenSeats, minShadowEvidence } from "./green-health.ts";
-import { type BlueGreenPair, type FailedRollout, type Failure, type GreenRollout, greenName, isRollingBack, isSuccessor, prePromotionCheckpointName, type RolloutStage, type StepTrial } from "./rollout-state.ts";
+import {
+  type Fault,
+  findQuorumLossFault,
+  findReleaseFault,
+  findUnhealthyGreens,
+  type GreenSeat,
+  greenSeats,
+  minShadowEvidence,
+} from "./green-health.ts";
+import {
+  type BlueGreenPair,
+  type FailedRollout,
+  type Failure,
+  type GreenRollout,
+  greenName,
+  isRollingBack,
+  isSuccessor,
+  prePromotionCheckpointName,
+  type RolloutStage,
+  type StepTrial,
+} from "./rollout-state.ts";
 import { revisionInForce } from "./target-revision.ts";
 
 /** How long the analysis of a step may stay inconclusive before the rollout fails, ms. */

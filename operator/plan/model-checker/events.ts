@@ -4,7 +4,19 @@ import type { CanaryTrial } from "../snapshot.ts";
 import { mayEvict } from "./disruption-budgets.ts";
 import { execute, isForbidden, keysAfter } from "./perform.ts";
 import { externalVoters, votingPower } from "./voting.ts";
-import { copyWorld, editRegion, keysFor, type ModelRegion, type ModelVolume, nodeOf, now, quorumOf, type Scenario, tick, type World } from "./world.ts";
+import {
+  copyWorld,
+  editRegion,
+  keysFor,
+  type ModelRegion,
+  type ModelVolume,
+  nodeOf,
+  now,
+  quorumOf,
+  type Scenario,
+  tick,
+  type World,
+} from "./world.ts";
 
 export interface Event {
   readonly label: string;
@@ -218,9 +230,12 @@ export function healEvents(world: World): readonly Event[] {
     for (const [i, pod] of region.pods.entries()) {
       const isUnready = pod.state === "running" && (!pod.healthy || pod.wedged) && !pod.crashed;
       if (isUnready && region.processes.some(({ podUid }) => podUid === pod.uid))
-        add(`${pod.name} is ready again`, (next) => Object.assign(editRegion(next, r).pods[i] ?? {}, { healthy: true, wedged: false }));
+        add(`${pod.name} is ready again`, (next) =>
+          Object.assign(editRegion(next, r).pods[i] ?? {}, { healthy: true, wedged: false }),
+        );
     }
-    if (region.mute.length > 0) add(`${region.name} reports again`, (next) => Object.assign(editRegion(next, r), { mute: [] }));
+    if (region.mute.length > 0)
+      add(`${region.name} reports again`, (next) => Object.assign(editRegion(next, r), { mute: [] }));
   }
   if (world.silent.length > 0) add("all institutions vote again", (next) => Object.assign(next, { silent: [] }));
   return found;
@@ -335,8 +350,7 @@ function faultEvents(world: World): readonly Event[] {
       next.chain?.mempool.shift();
       if (transaction.epoch === chain?.current.epoch) next.chain?.refused.push(transaction.id);
     });
-    if (!chain?.pending)
-      add("the epoch ends without it", closeEpoch);
+    if (!chain?.pending) add("the epoch ends without it", closeEpoch);
   }
   return found;
 }

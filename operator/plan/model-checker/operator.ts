@@ -54,11 +54,7 @@ export function performPrefix(
     if (after < before && after < quorum && !isExcused())
       breach ??= `${action.kind} left ${after} of the ${quorum} power that a quorum needs`;
     const uncovered = covered.filter((region) => !coveredRegions(next).includes(region));
-    if (
-      uncovered.length > 0 &&
-      spec?.allowSettlementPause === false &&
-      !isExcused()
-    )
+    if (uncovered.length > 0 && spec?.allowSettlementPause === false && !isExcused())
       breach ??= `${action.kind} left required region ${uncovered[0]} without the power that settlement asks of it`;
     breach ??= checkCanaryBounds(next, action, scenario) ?? checkRotation(next, action, scenario);
     if (action.kind === "submit-governance" && !again)

@@ -2,12 +2,12 @@
  * Runs one part of an exploration: a scenario within its bounds, up to the state limit, then random walks beyond them.
  */
 import type { UncoveredRanges } from "./coverage.ts";
-import { type Result, explore, type Violation } from "./explore.ts";
+import type { Bounds } from "./events.ts";
+import { explore, type Result, type Violation } from "./explore.ts";
 import { runRandomWalk } from "./random-walks.ts";
 import { findScenario, runningWorld } from "./scenarios.ts";
 import { emptyWorld } from "./world.ts";
 import { createWorldCache } from "./world-cache.ts";
-import type { Bounds } from "./events.ts";
 
 export interface Part extends Bounds {
   readonly scenario: string;

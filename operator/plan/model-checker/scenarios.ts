@@ -69,8 +69,11 @@ export function scenariosOf(seats: number): readonly Scenario[] {
       { ...base, replaced: ["s-r1-0-g1"] },
     ]),
     createScenario("rollout", [base, { ...base, podRevision: "b" }]),
-    createScenario("an image that does not exist", [base, { ...base, podRevision: "b" }, { ...base, podRevision: "c" }], { releases: { b: "never starts" },
-    }),
+    createScenario(
+      "an image that does not exist",
+      [base, { ...base, podRevision: "b" }, { ...base, podRevision: "c" }],
+      { releases: { b: "never starts" } },
+    ),
     createScenario("restart", [base, { ...base, restart: "once" }, { ...base, restart: "again" }]),
     createScenario("scale", [base, { ...base, replicas: seats + 1 }]),
     createScenario(
@@ -87,7 +90,11 @@ export function scenariosOf(seats: number): readonly Scenario[] {
       { deletes: true },
     ),
     createScenario("one namespace", [base, { ...base, podRevision: "b" }], { namespaced: true }),
-    createScenario("consortium", [three, { ...three, podRevision: "b" }, { ...three, members: [{ ...bank, power: 1 }] }]),
+    createScenario("consortium", [
+      three,
+      { ...three, podRevision: "b" },
+      { ...three, members: [{ ...bank, power: 1 }] },
+    ]),
     createScenario("weights and regions", [
       specOf(equal(4, 4), seats),
       specOf([5, 4, 4, 4], seats, { requiredRegions: { r0: 4, r1: 1 } }),
@@ -117,7 +124,8 @@ function releaseScenarios(base: Desired): readonly Scenario[] {
   const trial = (name: string, podRevision: string, duration = tick) => ({
     ...base,
     podRevision,
-    canary: { trial: name,
+    canary: {
+      trial: name,
       terms: "",
       seats: 1,
       revision: `${podRevision} watched`,
@@ -136,23 +144,20 @@ function releaseScenarios(base: Desired): readonly Scenario[] {
   const withCanary = { ...trial("one", "a"), rollout: blueGreen("a").rollout };
   return [
     // The canary is promoted, written into the spec, and replaced by another trial.
-    createScenario("canary", [base, trial("one", "a"), trial("one", "b"), trial("two", "c")], { measured: "as good",
-    }),
-    createScenario("canary that is worse", [base, trial("one", "a", 2 * tick), trial("two", "c", 2 * tick)], { measured: "worse",
+    createScenario("canary", [base, trial("one", "a"), trial("one", "b"), trial("two", "c")], { measured: "as good" }),
+    createScenario("canary that is worse", [base, trial("one", "a", 2 * tick), trial("two", "c", 2 * tick)], {
+      measured: "worse",
     }),
     createScenario("canary without samples", [base, trial("one", "a"), trial("two", "a")]),
     // The rollout is taken back, or replaced by another before it has ended.
     createScenario("blue-green", [blueGreen("a"), blueGreen("b"), blueGreen("c")], { checkpoints: true }),
-    createScenario("blue-green that computes another state", upgrade, { releases: { b: "differs" },
-    }),
+    createScenario("blue-green that computes another state", upgrade, { releases: { b: "differs" } }),
     createScenario("blue-green that crashes", upgrade, { releases: { b: "crashes" } }),
     createScenario("blue-green that stalls", upgrade, { releases: { b: "stalls" } }),
     createScenario("blue-green that dies of a seat", upgrade, { releases: { b: "dies" } }),
     createScenario("blue-green that dies at last", upgrade, { releases: { b: "dies late" } }),
-    createScenario("blue-green in steps that are analysed", analysed, { measured: "as good",
-    }),
-    createScenario("blue-green that is measured to be worse", analysed, { measured: "worse",
-    }),
+    createScenario("blue-green in steps that are analysed", analysed, { measured: "as good" }),
+    createScenario("blue-green that is measured to be worse", analysed, { measured: "worse" }),
     createScenario("blue-green with manual commands", [
       blueGreen("a"),
       blueGreen("b", { auto: false }),
@@ -160,12 +165,7 @@ function releaseScenarios(base: Desired): readonly Scenario[] {
       blueGreen("b", { order: { word: "pause", revision: "b", at: "" } }),
       blueGreen("b", { order: { word: "rollback", revision: "b", at: "" } }),
     ]),
-    createScenario(
-      "blue-green beside a canary",
-      [blueGreen("a"), withCanary, blueGreen("b")],
-      { measured: "as good",
-      },
-    ),
+    createScenario("blue-green beside a canary", [blueGreen("a"), withCanary, blueGreen("b")], { measured: "as good" }),
     createScenario("blue-green and scale", [...upgrade, { ...blueGreen("b"), replicas: base.replicas + 1 }]),
   ];
 }

@@ -1,5 +1,5 @@
 /** Generates arbitrary values of every structure that the codecs know, for properties and fuzzing. */
-import { unwrap } from "./unwrap.ts";
+
 import fc from "fast-check";
 import type {
   BatchReference,
@@ -31,6 +31,7 @@ import {
   writeRecord,
 } from "../payment-message.ts";
 import type { PrivateItem } from "../private-payload.ts";
+import { unwrap } from "./unwrap.ts";
 
 export const bytesOf = (length: number): fc.Arbitrary<Uint8Array> =>
   fc.uint8Array({ minLength: length, maxLength: length });

@@ -1,5 +1,5 @@
 /** One fixed value of every structure that is signed or hashed, for the golden vectors. */
-import { unwrap } from "./unwrap.ts";
+
 import type {
   Ballot,
   Block,
@@ -27,6 +27,7 @@ import {
   writeRecord,
 } from "../payment-message.ts";
 import { commitment, type PrivateItem, privateRoot } from "../private-payload.ts";
+import { unwrap } from "./unwrap.ts";
 
 /** Returns `count` bytes that count up from `start`. */
 export function sequentialBytes(start: number, count: number): Uint8Array {
@@ -134,7 +135,13 @@ export const samplePayments: PaymentMessage = sampleMessage("MSG-1", sampleRecor
 const sampleEntries = sampleRecords.map((record, i) => {
   return writeEntry({ record, messageKey: messageKey(`ROW-${i}`), institution: i, expiry: 1_767_312_000_000 + i });
 });
-const bundleFields = { chainId: sampleChain, zone: 1, delegate: sequentialBytes(0x20, 32), signedAt: 1_767_308_400_000, privateRoot: privateRoot(samplePrivate) };
+const bundleFields = {
+  chainId: sampleChain,
+  zone: 1,
+  delegate: sequentialBytes(0x20, 32),
+  signedAt: 1_767_308_400_000,
+  privateRoot: privateRoot(samplePrivate),
+};
 const bundleBytes = buildBundle(bundleFields, concat(...sampleEntries), () => sequentialBytes(0x80, 64));
 export const sampleBundle: PaymentMessage = unwrap(checkMessage(bundleBytes));
 

@@ -1,6 +1,5 @@
 /** A small chain for tests and benchmarks: institutions with keys, accounts, blocks of payment messages. */
-import { unwrap } from "../../codec/testing/unwrap.ts";
-import { type ActionDocument, buildTransaction } from "../governance-transaction.ts";
+
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { type Batch, buildBatch } from "../../codec/batch.ts";
@@ -17,10 +16,12 @@ import {
   recordLength,
   writeRecord,
 } from "../../codec/payment-message.ts";
+import { unwrap } from "../../codec/testing/unwrap.ts";
 import { type Block, type Body, type Digest, epoch, height, seatIndex, view } from "../../consensus/types.ts";
 import { createLedger, type SettlementLedger } from "../execute.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
 import type { LedgerCrypto } from "../governance-execution.ts";
+import { type ActionDocument, buildTransaction } from "../governance-transaction.ts";
 import { createMemoryKeys } from "../memory-keys.ts";
 import { type RuleBook, ruleBook } from "../rules.ts";
 import { transferAll } from "../transfers.ts";

@@ -91,7 +91,11 @@ export function recordedSource(parts: readonly SourcePart[]): Source {
 }
 
 /** Writes the checkpoint that consists of these parts, checking it on a volume in the folder `scratch`. */
-export function writeParts(parts: readonly SourcePart[], scratch: string, target: Pick<WriteOptions, "store" | "chainId" | "notBelow">) {
+export function writeParts(
+  parts: readonly SourcePart[],
+  scratch: string,
+  target: Pick<WriteOptions, "store" | "chainId" | "notBelow">,
+) {
   const options = { ...target, height: 0, replay: 1, onProgress: () => {}, signal: new AbortController().signal };
   return withOpenVolume(scratch, (volume) => writeCheckpoint({ ...options, source: recordedSource(parts), volume }));
 }

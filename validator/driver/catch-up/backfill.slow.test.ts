@@ -8,7 +8,7 @@ import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/outcome.t
 import { verifyProof } from "../../../protocol/ledger/proof.ts";
 import type { PaymentState, ProofResult } from "../services.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../testing/swarm.ts";
-import { awaitResult, allMembers, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
+import { allMembers, awaitResult, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
 import { anchorOf } from "../testing/trust-anchor.ts";
 
 const awaitQuery = <T>(swarm: Swarm, query: Promise<T>) => awaitResult(swarm, query, 1_000);

@@ -18,6 +18,7 @@ import { decidedMessages, decodeOutcome } from "../../../protocol/ledger/outcome
 import { StorageFaultError } from "../../storage/fault.ts";
 import type { BackfilledBlock } from "../../storage/types.ts";
 import { readHistoryLeaf } from "../execution/history-eras.ts";
+import { baseHeight } from "../execution/open-ledger.ts";
 import { lowestQueryableHeight } from "../execution/settlement.ts";
 import { matchPrivatePayloads } from "../mempool/batch-receiver.ts";
 import type { DriverContext } from "../options.ts";
@@ -26,7 +27,6 @@ import type { PeerName } from "../ports.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
 import { verifyOutcome } from "./outcome-verification.ts";
 import { beginTransfer, type Transfer } from "./transfer.ts";
-import { baseHeight } from "../execution/open-ledger.ts";
 
 export interface BackfillOptions extends DriverContext {
   readonly guard: Pick<DiskGuard, "healthy" | "report">;

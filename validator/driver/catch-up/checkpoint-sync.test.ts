@@ -53,10 +53,7 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
   });
   const swarm = createSwarm({ ...swarmOptions, seed: 53, port: endless });
   for (const i of allMembers) await swarm.start(i);
-  await swarm.until(
-    () => allMembers.every((i) => swarm.status(i).executedHeight > lowest + 14),
-    2_000_000,
-  );
+  await swarm.until(() => allMembers.every((i) => swarm.status(i).executedHeight > lowest + 14), 2_000_000);
   await swarm.start(4);
   await swarm.until(() => swarm.status(4).executedHeight > 0, 25_000);
   expect(new Set(asked).size).toBe(2);
@@ -81,10 +78,7 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
     }),
   });
   for (const i of allMembers) await swarm.start(i);
-  await swarm.until(
-    () => allMembers.every((i) => swarm.status(i).executedHeight > lowest + 14),
-    2_000_000,
-  );
+  await swarm.until(() => allMembers.every((i) => swarm.status(i).executedHeight > lowest + 14), 2_000_000);
   const { disk, events } = swarm.nodes[4]!;
   disk.capacity = 8 << 20;
   await swarm.start(4);

@@ -6,9 +6,11 @@ import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import type { StagedKeys } from "../../storage/staged-keys.ts";
+import type { Execution } from "../execution/execution.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
 import type { PeerName } from "../ports.ts";
+import type { Signing } from "../signing/signing.ts";
 import {
   type CheckpointFetch,
   type FetchedCheckpoint,
@@ -16,10 +18,8 @@ import {
   type TransferBudget,
   type TransferOptions,
 } from "./checkpoint-transfer.ts";
-import { fastForwardCore, isExecutedOrExpired } from "./crash-recovery.ts";
-import type { Execution } from "../execution/execution.ts";
-import type { Signing } from "../signing/signing.ts";
 import { none } from "./checkpoint-verification.ts";
+import { fastForwardCore, isExecutedOrExpired } from "./crash-recovery.ts";
 
 export interface CheckpointSyncOptions
   extends TransferOptions,

@@ -13,18 +13,18 @@ import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
 import type { Network, PeerName } from "../ports.ts";
 import { keysPart, statePart } from "../queries/peer-requests.ts";
+import { isChain } from "./block-sync.ts";
 import {
   byzantine,
   type CheckpointCheck,
-  none,
-  type VerifiedCheckpoint,
   type CheckpointPart,
   type CheckpointTrust,
+  none,
+  type VerifiedCheckpoint,
   verifyCheckpointClaim,
 } from "./checkpoint-verification.ts";
 import { extractHandovers } from "./handover-transfer.ts";
 import { beginTransfer } from "./transfer.ts";
-import { isChain } from "./block-sync.ts";
 
 export interface FetchedCheckpoint extends VerifiedCheckpoint {
   /**

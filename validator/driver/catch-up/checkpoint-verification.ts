@@ -16,13 +16,7 @@ import { followHandovers, type StoredHandover } from "./handover-transfer.ts";
  * The fault of a checkpoint, in order: its shape, the handovers to its epoch, its certificate, the state, the executed
  * keys, the blocks above it.
  */
-type CheckpointFault =
-  | "malformed"
-  | "no-handover-path"
-  | "not-certified"
-  | "wrong-state"
-  | "wrong-keys"
-  | "no-chain";
+type CheckpointFault = "malformed" | "no-handover-path" | "not-certified" | "wrong-state" | "wrong-keys" | "no-chain";
 
 /** A part of the checkpoint's content, or the reason why there is none. After a reason nothing follows. */
 export type CheckpointPart =

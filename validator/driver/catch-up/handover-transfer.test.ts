@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
 import { createProofs, type ProofsOptions } from "../queries/settlement-proofs.ts";
-import { startSwarm, createSwarm } from "../testing/swarm.ts";
+import { createSwarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, submitUntilAccepted } from "../testing/swarm-helpers.ts";
 import { encodeHandovers, followHandovers } from "./handover-transfer.ts";
 

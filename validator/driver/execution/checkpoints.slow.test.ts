@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { startSwarm, createSwarm } from "../testing/swarm.ts";
+import { createSwarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, expectSameRoots } from "../testing/swarm-helpers.ts";
 
 test("more payments than the volumes hold settle between two regular checkpoints", async () => {

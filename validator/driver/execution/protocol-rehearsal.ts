@@ -12,8 +12,8 @@ import { decodeSnapshot } from "../../../protocol/ledger/snapshot.ts";
 import type { ExecutedKeys, Ledger } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
-import { type Chain, openFork } from "./open-ledger.ts";
 import type { Membership } from "../membership.ts";
+import { type Chain, openFork } from "./open-ledger.ts";
 
 /** Result of one fork. */
 export interface RehearsalResult {

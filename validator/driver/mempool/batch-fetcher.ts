@@ -2,19 +2,19 @@
 import { type BatchPush, decodeBatches, encodeFetchBatches } from "../../../protocol/codec/peer-requests.ts";
 import { certifiedBatches } from "../../../protocol/consensus/batch-index.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
-import { type BatchReference, type Digest, type SeatIndex, height } from "../../../protocol/consensus/types.ts";
+import { type BatchReference, type Digest, height, type SeatIndex } from "../../../protocol/consensus/types.ts";
 import { coversResidency, powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { MemberDiscovery } from "../catch-up/member-discovery.ts";
 import type { ChainView } from "../chain-view.ts";
 import type { Limits } from "../limits.ts";
 import type { Membership } from "../membership.ts";
+import type { DriverContext } from "../options.ts";
 import { awaitUnlessSlow, createPeerRanking } from "../peer-ranking.ts";
 import type { Network, PeerName, Reply } from "../ports.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
 import type { BatchReceiver, FetchCauses } from "./batch-receiver.ts";
 import { type BatchStore, referenceOf } from "./batch-store.ts";
 import type { Quotas } from "./quotas.ts";
-import type { DriverContext } from "../options.ts";
 
 export interface BatchFetcher {
   /**
@@ -37,7 +37,8 @@ export interface BatchFetcher {
   stop(): void;
 }
 
-export interface BatchFetcherOptions extends Pick<DriverContext, "clock" | "membership" | "feed" | "onFatal" | "penalizePeer"> {
+export interface BatchFetcherOptions
+  extends Pick<DriverContext, "clock" | "membership" | "feed" | "onFatal" | "penalizePeer"> {
   readonly network: Pick<Network, "request">;
   readonly batches: BatchStore;
   /** Knows the newest members, perhaps of a later epoch. */

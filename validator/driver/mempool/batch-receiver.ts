@@ -13,13 +13,13 @@ import type { State } from "../../../protocol/consensus/state.ts";
 import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { ChainView } from "../chain-view.ts";
+import type { DriverContext } from "../options.ts";
 import type { PeerName } from "../ports.ts";
 import { measureSteps } from "../signing/stage-timing.ts";
 import type { StoredBatch } from "./batch-cache.ts";
 import { type BatchStore, type PrivatePart, referenceOf } from "./batch-store.ts";
 import { isAuthentic } from "./message-signatures.ts";
 import type { Quotas } from "./quotas.ts";
-import type { DriverContext } from "../options.ts";
 
 type ReceiveResult =
   | { readonly kind: "held" }
@@ -47,7 +47,8 @@ export interface BatchReceiver {
   isProcessing(digest: Digest): boolean;
 }
 
-export interface BatchReceiverOptions extends Pick<DriverContext, "clock" | "runCooperatively" | "membership" | "feed" | "observe"> {
+export interface BatchReceiverOptions
+  extends Pick<DriverContext, "clock" | "runCooperatively" | "membership" | "feed" | "observe"> {
   readonly batches: BatchStore;
   readonly chain: () => ChainView;
   readonly quotas: Pick<Quotas, "hasCapacity" | "charge" | "chargeLeader">;

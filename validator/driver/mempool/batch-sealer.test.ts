@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
+import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
 import { defaultNetworkLimits } from "../../network/limits.ts";
 import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
 import { defaultLimits } from "../limits.ts";
 import { createSealer, type SealedBatch } from "./batch-sealer.ts";
 import type { PendingSubmission } from "./submission-queue.ts";
-import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
 
 const world = createSimWorld(1);
 const clock = createSimClock(world);

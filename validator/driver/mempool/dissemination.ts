@@ -11,11 +11,11 @@ import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { Limits } from "../limits.ts";
 import type { Membership } from "../membership.ts";
+import type { DriverContext } from "../options.ts";
 import type { Network, PeerName } from "../ports.ts";
 import { measureStage } from "../signing/stage-timing.ts";
 import type { SealedBatch } from "./batch-sealer.ts";
 import { type BatchStore, referenceOf } from "./batch-store.ts";
-import type { DriverContext } from "../options.ts";
 
 export interface Dissemination {
   /** Resolves when the batch is accepted; never rejects. */
@@ -32,7 +32,8 @@ export interface Dissemination {
   epochChanged(): void;
 }
 
-export interface DisseminationOptions extends Pick<DriverContext, "clock" | "membership" | "feed" | "observe" | "onFatal"> {
+export interface DisseminationOptions
+  extends Pick<DriverContext, "clock" | "membership" | "feed" | "observe" | "onFatal"> {
   readonly network: Pick<Network, "request" | "broadcast">;
   readonly batches: BatchStore;
   readonly limits: Pick<Limits, "requestTimeoutMs">;

@@ -6,7 +6,7 @@ import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
 import { digest, type Member } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld, type SimWorld } from "../../simulator/ports/sim-clock.ts";
 import { createBatchInjector, storedBytes } from "../testing/batch-injector.ts";
-import { startSwarm, createSwarm, type Swarm } from "../testing/swarm.ts";
+import { createSwarm, type Swarm, startSwarm } from "../testing/swarm.ts";
 import { submitAndAwait } from "../testing/swarm-helpers.ts";
 import { type BatchUsage, createQuotas } from "./quotas.ts";
 

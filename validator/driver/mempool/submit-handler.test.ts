@@ -4,7 +4,7 @@ import { messageHash, messageKey } from "../../../protocol/codec/payment-message
 import type { PrivateResult, SubmitResult } from "../services.ts";
 import { createBatchInjector } from "../testing/batch-injector.ts";
 import type { MessageOptions } from "../testing/messages.ts";
-import { startSwarm, createSwarm, type Swarm } from "../testing/swarm.ts";
+import { createSwarm, type Swarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, awaitResult } from "../testing/swarm-helpers.ts";
 
 async function resultOf(swarm: Swarm, sent: ReturnType<Swarm["submit"]>, limitMs: number): Promise<SubmitResult> {

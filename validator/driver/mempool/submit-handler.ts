@@ -7,6 +7,7 @@ import type { Digest, Height } from "../../../protocol/consensus/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { ChainView } from "../chain-view.ts";
 import { maxBatchesPerMember } from "../limits.ts";
+import type { DriverContext } from "../options.ts";
 import type { SubmitResult, ValidatorServices } from "../services.ts";
 import { measureSteps } from "../signing/stage-timing.ts";
 import { createAdmission } from "./admission.ts";
@@ -16,14 +17,14 @@ import type { MessageIndex } from "./message-index.ts";
 import { isSignedBy } from "./message-signatures.ts";
 import type { PendingSubmission, SubmissionQueue } from "./submission-queue.ts";
 import { type IngressContext, type Submission, validateSubmission } from "./submission-validation.ts";
-import type { DriverContext } from "../options.ts";
 
 export interface SubmitHandler extends Pick<ValidatorServices, "submit" | "shed"> {
   /** Called with the batches of each final block, which may free capacity. */
   ordered(batches: readonly Digest[]): void;
 }
 
-export interface SubmitHandlerOptions extends Pick<DriverContext, "clock" | "observe" | "runCooperatively" | "membership" | "limits"> {
+export interface SubmitHandlerOptions
+  extends Pick<DriverContext, "clock" | "observe" | "runCooperatively" | "membership" | "limits"> {
   readonly chain: () => ChainView;
   readonly submissions: SubmissionQueue;
   readonly index: MessageIndex;

@@ -84,7 +84,8 @@ export function createBackups(options: BackupsOptions) {
     try {
       const handovers = proofs.handoversFromGenesis(held.checkpoint.proof.block.header.epoch);
       const tail = handovers ? await collectTail(held, Math.max(1, replay), signal) : undefined;
-      if (handovers && tail?.kind === "tail") return { kind: "parts", parts: streamParts(options, held, tail, handovers) };
+      if (handovers && tail?.kind === "tail")
+        return { kind: "parts", parts: streamParts(options, held, tail, handovers) };
       held.release();
       return tail?.kind === "none" ? tail : none("the way from genesis to its checkpoint's epoch is not kept here");
     } catch (error) {

@@ -11,9 +11,9 @@ import type { Store } from "../../storage/types.ts";
 import type { DivergenceDetector } from "../execution/divergence-detector.ts";
 import { readEraLeaves } from "../execution/history-eras.ts";
 import type { Rehearsal } from "../execution/protocol-rehearsal.ts";
+import type { DriverContext } from "../options.ts";
 import type { ChainReport, GovernanceOutcome } from "../services.ts";
 import type { Proofs } from "./settlement-proofs.ts";
-import type { DriverContext } from "../options.ts";
 
 /** Number of governance transactions whose outcome is remembered. */
 const maxCachedOutcomes = 256;

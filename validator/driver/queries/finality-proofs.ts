@@ -12,7 +12,10 @@ import type { Proofs } from "./settlement-proofs.ts";
 const maxHeaders = 128;
 
 /** `height` 0 stands for the newest block that can be proven final. */
-export function createFinalityProver(store: Pick<Store, "finalBlock">, proofs: Pick<Proofs, "newest" | "handoversFromGenesis">) {
+export function createFinalityProver(
+  store: Pick<Store, "finalBlock">,
+  proofs: Pick<Proofs, "newest" | "handoversFromGenesis">,
+) {
   async function proveHeight(height: number): Promise<FinalityProof | undefined> {
     // Only the preceding block distinguishes a closing block from the carriers after it.
     const closing = (await store.finalBlock(toHeight(height)))?.block.header.closing;

@@ -10,7 +10,7 @@ import type { Statement, VoteKind } from "../../../protocol/consensus/types.ts";
 import { digest, epoch, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
 import { createMemoryKeys } from "../../../protocol/ledger/memory-keys.ts";
-import { sendVote, alterProposal, type Strategy } from "../../simulator/strategies/strategy.ts";
+import { alterProposal, type Strategy, sendVote } from "../../simulator/strategies/strategy.ts";
 import { ledgerFromGenesis } from "../execution/open-ledger.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
 import { seeded } from "../testing/messages.ts";

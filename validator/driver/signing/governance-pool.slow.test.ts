@@ -5,9 +5,9 @@ import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { buildInstitutionTransaction, buildSeatTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import { epochEnding } from "../../simulator/strategies/epoch-ending.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
-import { seatRotation, buildKeyRotation, evidenceAgainst } from "../testing/governance-transactions.ts";
+import { buildKeyRotation, evidenceAgainst, seatRotation } from "../testing/governance-transactions.ts";
 import { seeded } from "../testing/messages.ts";
-import { startSwarm, type Swarm } from "../testing/swarm.ts";
+import { type Swarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, submitUntilAccepted, submitUntilSettled } from "../testing/swarm-helpers.ts";
 
 const parameters = { idleInterval: 50 };

@@ -255,10 +255,7 @@ export function scriptedServices(): Script {
           ? { kind: "found", content: Uint8Array.of(9), signed: Uint8Array.of(8), institution: 0, creditors: [1] }
           : { kind: "none", reason: "no private payload of this message for this caller" },
       directory: () => directory,
-      accounts: (institution) => ({ height: 5,
-        time: 1_000,
-        accounts: institution === 0 ? [account] : [],
-      }),
+      accounts: (institution) => ({ height: 5, time: 1_000, accounts: institution === 0 ? [account] : [] }),
       status: () => script.status,
       watchStatus: (changed) => {
         listeners.add(changed);
@@ -373,6 +370,9 @@ export async function startTestServer(
 /** Returns clients of both services over one connection. */
 export function createClients(url: string, nodeOptions: object = {}, protocol: "connect" | "grpc" = "connect") {
   const options = { baseUrl: url, nodeOptions, acceptCompression: [] };
-  const transport = protocol === "grpc" ? createGrpcTransport(options) : createConnectTransport({ ...options, httpVersion: "2", useBinaryFormat: true });
+  const transport =
+    protocol === "grpc"
+      ? createGrpcTransport(options)
+      : createConnectTransport({ ...options, httpVersion: "2", useBinaryFormat: true });
   return { settlement: createClient(SettlementService, transport), admin: createClient(AdminService, transport) };
 }

@@ -25,8 +25,7 @@ export function checkPayments({ facts, submitted }: History): readonly Violation
       if (!sent || !codes.includes(0)) continue;
       const first = used.get(sent.id) ?? hash;
       used.set(sent.id, first);
-      if (first !== hash)
-        report(`messages ${shortHash(first)} and ${shortHash(hash)} settled under one id`);
+      if (first !== hash) report(`messages ${shortHash(first)} and ${shortHash(hash)} settled under one id`);
     }
   }
   for (const fact of facts) {

@@ -36,31 +36,31 @@ export async function runMutants(only: string | undefined): Promise<boolean> {
     console.log(`${passed ? "ok  " : "FAIL"}  ${name.padEnd(40)}  ${text}`);
     if (!passed) failures.push(name);
   };
-    const control = copySource(temporary.path, "control");
-    const jobs: Job[] = (only === undefined ? controls() : []).map((each) => ({
-      ...each,
-      title: `control ${each.scenario} ${each.faults} ${each.changes}`,
-      folder: control,
-      mutant: undefined,
-    }));
-    for (const mutant of mutants.filter(({ name }) => only === undefined || name === only)) {
-      const patched = patch(mutant.edits, (file) => readFileSync(join(control, file), "utf8"));
-      if (patched.kind === "stale") {
-        row(false, mutant.name, `no longer applies: ${patched.reason}`);
-        continue;
-      }
-      const copy = copySource(temporary.path, mutant.name.replaceAll(" ", "-"));
-      for (const [file, content] of patched.files) writeFileSync(join(copy, file), content);
-      jobs.push({ ...mutant, title: mutant.name, folder: copy, mutant });
+  const control = copySource(temporary.path, "control");
+  const jobs: Job[] = (only === undefined ? controls() : []).map((each) => ({
+    ...each,
+    title: `control ${each.scenario} ${each.faults} ${each.changes}`,
+    folder: control,
+    mutant: undefined,
+  }));
+  for (const mutant of mutants.filter(({ name }) => only === undefined || name === only)) {
+    const patched = patch(mutant.edits, (file) => readFileSync(join(control, file), "utf8"));
+    if (patched.kind === "stale") {
+      row(false, mutant.name, `no longer applies: ${patched.reason}`);
+      continue;
     }
-    await runOnAllCores(jobs, async (job) => {
-      const { title, mutant } = job;
-      const result = await runChild(job.folder, partOf(job));
-      const expected = mutant
-        ? result.kind === "violated" && mutant.violates.includes(result.finding?.rule ?? "")
-        : result.kind === "held";
-      row(expected, title, describeResult(result));
-    });
+    const copy = copySource(temporary.path, mutant.name.replaceAll(" ", "-"));
+    for (const [file, content] of patched.files) writeFileSync(join(copy, file), content);
+    jobs.push({ ...mutant, title: mutant.name, folder: copy, mutant });
+  }
+  await runOnAllCores(jobs, async (job) => {
+    const { title, mutant } = job;
+    const result = await runChild(job.folder, partOf(job));
+    const expected = mutant
+      ? result.kind === "violated" && mutant.violates.includes(result.finding?.rule ?? "")
+      : result.kind === "held";
+    row(expected, title, describeResult(result));
+  });
   console.log(`${count - failures.length} passed, ${failures.length} failed`);
   return count > 0 && failures.length === 0;
 }

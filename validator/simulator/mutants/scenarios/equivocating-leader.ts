@@ -1,6 +1,6 @@
 /** A faulty leader proposes two blocks in each of its views, and sends them to each half in a different order. */
 import type { Block } from "../../../../protocol/consensus/types.ts";
-import { payInTurn, createHarness } from "../harness.ts";
+import { createHarness, payInTurn } from "../harness.ts";
 import { createScriptedMember } from "../scripted-member.ts";
 import type { Scenario } from "../violation.ts";
 

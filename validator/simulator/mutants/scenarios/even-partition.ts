@@ -1,5 +1,5 @@
 /** The swarm splits into two halves, both under load. Neither may commit, and once reunited they must continue. */
-import { payInTurn, createHarness } from "../harness.ts";
+import { createHarness, payInTurn } from "../harness.ts";
 import type { Scenario } from "../violation.ts";
 
 export const evenPartition: Scenario = {

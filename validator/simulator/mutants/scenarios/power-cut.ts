@@ -6,7 +6,7 @@
 import type { Gossip } from "../../../../protocol/codec/gossip.ts";
 import { type SeatIndex, seatIndex, type Vote } from "../../../../protocol/consensus/types.ts";
 import { openStore } from "../../../storage/store.ts";
-import { payInTurn, createHarness, type Harness, type HarnessOptions } from "../harness.ts";
+import { createHarness, type Harness, type HarnessOptions, payInTurn } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 /** Number of volumes opened in one world. */

@@ -1,7 +1,7 @@
 /** A faulty member sends finalizations without one region's signature first. The region must stay required. */
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
 import { regionErasing } from "../../strategies/region-erasing.ts";
-import { payInTurn, createHarness, type Harness } from "../harness.ts";
+import { createHarness, type Harness, payInTurn } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const regionCensorship: Scenario = {

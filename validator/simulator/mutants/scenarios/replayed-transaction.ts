@@ -1,7 +1,7 @@
 /** A faulty leader repeats a transaction that ended an epoch. Each repetition would end another one for nothing. */
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
 import { epochEnding } from "../../strategies/epoch-ending.ts";
-import { payInTurn, createHarness, type Harness } from "../harness.ts";
+import { createHarness, type Harness, payInTurn } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const replayedTransaction: Scenario = {

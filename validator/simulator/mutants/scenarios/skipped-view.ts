@@ -2,7 +2,7 @@
  * A faulty leader builds on the parent of the last block, as if that block's view had been nullified. A vote for this
  * would contradict a block that may be final (rule 4).
  */
-import { payInTurn, createHarness } from "../harness.ts";
+import { createHarness, payInTurn } from "../harness.ts";
 import { createScriptedMember } from "../scripted-member.ts";
 import type { Scenario } from "../violation.ts";
 

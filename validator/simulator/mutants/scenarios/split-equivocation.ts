@@ -1,7 +1,7 @@
 /** A faulty member sends something different to each of the others. They must detect it together. */
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
 import { splitEquivocator } from "../../strategies/split-equivocator.ts";
-import { payInTurn, createHarness, type Harness } from "../harness.ts";
+import { createHarness, type Harness, payInTurn } from "../harness.ts";
 import type { Scenario } from "../violation.ts";
 
 export const splitEquivocation: Scenario = {

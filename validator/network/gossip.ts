@@ -137,6 +137,7 @@ export function createGossipService(
   });
 }
 
+const maxBacklogMs = 2_000;
 const none = new Uint8Array(0);
 const rateLimitError = new Error("gossip above its author's rate limit, or from an unknown author");
 
@@ -165,6 +166,7 @@ export interface GossipOptions {
   readonly sealing: GossipCipher;
   readonly limits: NetworkLimits;
   readonly counters: GossipCounters;
+  readonly gossipOnly: boolean;
   /** Signs with this process's peer key. */
   readonly signer: Ed25519Signer;
   readonly rateLimiter: GossipRateLimiter;
@@ -186,8 +188,12 @@ export interface Gossip {
   subscribed(peer: PeerName): boolean;
 }
 
-function createPublisher({ service, signer, sealing, counters }: GossipOptions, topic: string): Gossip["publish"] {
-  const pace = createGossipPacer();
+function createPublisher(
+  { service, signer, sealing, counters, gossipOnly }: GossipOptions,
+  topic: string,
+): Gossip["publish"] {
+  // With direct streams to fall back on, a proposal must not wait behind relayed copies of votes.
+  const pace = createGossipPacer(gossipOnly ? maxBacklogMs : 0);
   return async (bytes) => {
     try {
       const delayMs = pace(bytes.length + sealOverhead);

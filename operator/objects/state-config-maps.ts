@@ -103,10 +103,17 @@ export function genesisObject(swarm: StoredObject, document: Uint8Array, record:
   // The protocol version and residency zones are left out: the document names them.
   const { protocol: _, ...first } = record.set;
   const set = { ...first, members: first.members.map(({ zones: __, ...member }) => member) };
-  const data = { "genesis.json": Buffer.from(document).toString("utf8"), "set.json": JSON.stringify(set) };
+  const data = {
+    format: swarmFormat,
+    "genesis.json": Buffer.from(document).toString("utf8"),
+    "set.json": JSON.stringify(set),
+  };
   const { metadata } = buildConfigMap(swarm, genesisName(swarm.metadata.name), data);
   return buildManifest("ConfigMap", { metadata, data, immutable: true });
 }
+
+/** Format of a swarm's records and volumes, kept with its genesis. The operator leaves swarms of other formats alone. */
+export const swarmFormat = "1";
 
 /** Reads the planner's record and the document's bytes. */
 export function readGenesis(

@@ -8,9 +8,9 @@ const { apiVersion, kind, spec } = readQuickstart();
 
 const metadata = { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" };
 
-/** Observes the swarm in a cluster that has none of its other objects, except for a disruption lock if one is given. */
-function observeOnly(object: StoredObject, lock?: StoredObject) {
-  const get: ObjectCache["get"] = (_, key) => (key === "bank/quickstart-disruption-lock" ? lock : undefined);
+/** Observes the swarm in a cluster that has none of its other objects, except for a ConfigMap if one is given. */
+function observeOnly(object: StoredObject, configMap?: StoredObject) {
+  const get: ObjectCache["get"] = (_, key) => (key === `bank/${configMap?.metadata.name}` ? configMap : undefined);
   const objects: ObjectCache = { get, list: () => [], childrenOf: () => [], hasReached: () => true };
   return observeSwarm({ object, objects, seesNodes: false, reports: [], samples: { windows: [], problem: "" } });
 }
@@ -26,6 +26,14 @@ test("a running chain whose genesis record is gone is not mistaken for a new one
   expect(seen("").kind).toBe("ok");
   // A deletion may have removed the record already.
   expect(seen(chainId, { deletionTimestamp: "2030-01-01T00:00:00Z" }).kind).toBe("ok");
+});
+
+test("a swarm of another format is refused before anything is planned", () => {
+  const genesis = { apiVersion: "v1", kind: "ConfigMap", metadata: { ...metadata, name: "quickstart-genesis" } };
+  expect(observeOnly({ apiVersion, kind, metadata, spec }, genesis)).toEqual({
+    kind: "damaged",
+    message: expect.stringContaining("does not have format 1, so this operator leaves the swarm untouched"),
+  });
 });
 
 test("after a rollback an operator reads what a newer one wrote, without the fields that only that one knows", () => {

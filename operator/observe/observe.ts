@@ -16,7 +16,7 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../kube/kinds.ts";
-import { type Kind, keyOf, objectKey, type StoredObject } from "../kube/objects.ts";
+import { type Kind, keyOf, objectKey, type StoredObject, textAt } from "../kube/objects.ts";
 import { readBudget } from "../objects/disruption-budget.ts";
 import { readGateways } from "../objects/gateway-status.ts";
 import {
@@ -33,7 +33,7 @@ import {
 } from "../objects/names.ts";
 import { isOutOfService, readNode } from "../objects/node.ts";
 import { portAddress, readPod } from "../objects/pod.ts";
-import { readGenesis, readLock, readRevision } from "../objects/state-config-maps.ts";
+import { readGenesis, readLock, readRevision, swarmFormat } from "../objects/state-config-maps.ts";
 import { readVolume } from "../objects/volume.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
@@ -155,7 +155,12 @@ function targetOf({ metadata: swarm }: StoredObject, pod: StoredObject): Validat
  */
 function genesisOf({ metadata }: StoredObject, found: StoredObject | undefined, status: Observed["status"]) {
   const genesis = readGenesis(found);
-  if (genesis.kind !== "none" || !status?.chainId || metadata.deletionTimestamp !== undefined) return genesis;
+  if (metadata.deletionTimestamp !== undefined) return genesis;
+  if (found && textAt(found["data"], "format") !== swarmFormat) {
+    const message = `ConfigMap ${genesisName(metadata.name)} does not have format ${swarmFormat}, so this operator leaves the swarm untouched. Run the operator that created it, or start a new chain.`;
+    return { kind: "damaged", message } as const;
+  }
+  if (genesis.kind !== "none" || !status?.chainId) return genesis;
   const message = `ConfigMap ${genesisName(metadata.name)}, which has the chain's genesis document, is gone. Restore it from a backup.`;
   return { kind: "damaged", message } as const;
 }

@@ -31,6 +31,13 @@ test("a volume of format 1 is refused and left untouched", async () => {
   expect(disk.operations).toBe(before);
 });
 
+test("a volume with a log and no format file is refused", async () => {
+  const disk = createSimDisk(createRandom(5));
+  await disk.open("/v/log/segment", { create: true });
+  expect(await checkVolumeFormat(disk, "/v")).toBe("the volume has data, but /v/format is missing");
+  expect(await disk.exists("/v/format")).toBe(false);
+});
+
 test("a format file without a valid number is refused", async () => {
   const disk = createSimDisk(createRandom(3));
   const file = await disk.open("/v/format", { create: true });

@@ -20,6 +20,8 @@ export async function checkVolumeFormat(disk: Disk, directory: string, formats =
   const path = `${directory}/format`;
   const found = (await disk.exists(path)) ? await readFormat(disk, path) : 0;
   if (found === undefined) return `${path} names no format`;
+  if (found === 0 && (await disk.list(`${directory}/log`)).length > 0)
+    return `the volume has data, but ${path} is missing`;
   if (found > 0 && found < formats.oldest)
     return `the volume has format ${found}, this release reads ${formats.oldest} and converts nothing: start the build that wrote it, or begin a new chain on empty volumes`;
   if (found > formats.reads)

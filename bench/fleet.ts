@@ -72,7 +72,7 @@ function withProfiling(swarm: ValidatorSwarm, directory: string): ValidatorSwarm
 async function targetOf(fleet: Devnet): Promise<LoadTarget> {
   const { links, endpoints } = fleet.view;
   const [first] = links;
-  if (first === undefined) throw new Error("a fleet without validators");
+  if (first === undefined) throw new Error("the swarm has no validators");
   const [directory, seeds] = await Promise.all([first.settlement.getDirectory({}), fleet.seeds()]);
   return {
     system: "validator-swarm",

@@ -42,10 +42,11 @@ export function planDemo({
   // A residency zone may need all of its regions to sign.
   const region = spec.regions.find(({ weight, zones = [] }) => weight > 0 && weight <= fault && zones.length === 0);
   if (!region) return impossible(`a region outside residency zones with a voting power of at most ${fault}`);
-  for (const [currency, accounts] of Map.groupBy(spec.genesis.accounts, (account) => account.currency))
+  const funded = spec.genesis.accounts.filter(({ balance }) => Number(balance) > 0);
+  for (const [currency, accounts] of Map.groupBy(funded, (account) => account.currency))
     if (accounts.length > 1)
       return { kind: "plan", region: region.name, currency, banks: accounts.map(({ institution }) => institution) };
-  return impossible("two banks with accounts in the same currency");
+  return impossible("two banks with funded accounts in the same currency");
 }
 
 export interface DemoOptions {

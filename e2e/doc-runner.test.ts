@@ -8,6 +8,8 @@ import { docsDirectory, matchesOutput, readSections } from "./doc-runner.ts";
 const pages = [
   "../README.md",
   "../CONTRIBUTING.md",
+  "../CHANGELOG.md",
+  "../SECURITY.md",
   ...readdirSync(docsDirectory, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".md")),
 ];
 const sections = pages.flatMap(readSections);

@@ -29,12 +29,11 @@ export interface Entry {
 export function openBank(ca: string, certificate: Issued): Bank {
   const agent = new Agent({ keepAlive: true, ca, ...certificate });
 
-  let contract: Promise<Contract> | undefined;
+  let contract: Contract | undefined;
 
   async function send(port: number, path: string, file?: string): Promise<GatewayResponse> {
     const gateway = { host: "127.0.0.1", port, agent };
-    contract ??= fetchContract(gateway);
-    const checkFor = await contract;
+    contract ??= await fetchContract(gateway);
     const method = file === undefined ? "GET" : "POST";
     const headers = file === undefined ? {} : { "content-type": "application/xml" };
     const outgoing = request({ ...gateway, path, headers, method });
@@ -44,7 +43,7 @@ export function openBank(ca: string, certificate: Issued): Bank {
       response.headers["content-type"] ?? "",
       await text(response),
     ];
-    const check = checkFor(method, path.replace(/\?.*/, ""), status, type);
+    const check = contract(method, path.replace(/\?.*/, ""), status, type);
     if (type.includes("json")) body.split("\n").filter(Boolean).forEach(check);
     return { status, body };
   }

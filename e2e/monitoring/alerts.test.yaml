@@ -241,7 +241,7 @@ tests:
       - { alertname: GatewayVolumeFillingUp, eval_time: 9m30s }
       - alertname: GatewayVolumeFillingUp
         eval_time: 10m
-        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "Of its room 5% is left. A gateway with a full volume takes no payments, and the others hold much the same records.", runbook_url: /d/swarm-runbooks#gatewayvolumefillingup } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "5% of its capacity is free. A gateway with a full volume takes no payments, and the others hold much the same records.", runbook_url: /d/swarm-runbooks#gatewayvolumefillingup } }]
 
   - name: one payment in fifty takes ten seconds
     interval: 30s

@@ -1,3 +1,9 @@
+/**
+ * Resubmits accepted messages until a block includes them. Acceptance is one validator's claim: it may be Byzantine, or
+ * lose the message. A message missing from later blocks goes to another validator byte for byte, and still executes
+ * once. Payments that a bundle could not make are resubmitted under their banks' own keys: a bank may have changed its
+ * delegate, or the daily limit was reached. Tracking ends when every payment has an outcome, at the latest on expiry.
+ */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { toHex } from "../../protocol/codec/bytes.ts";

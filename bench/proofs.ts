@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Devnet } from "../devnet/devnet.ts";
 import { trustGenesis, verifyOffline } from "../operator/proof-verification.ts";
-import { readEntry } from "../protocol/codec/bundle.ts";
-import { bytesEqual } from "../protocol/codec/bytes.ts";
+import { bytesEqual } from "../protocol/codec/binary-reader-writer.ts";
+import { readEntry } from "../protocol/codec/payment-bundle.ts";
 
 /** Time allowed for a later block to commit to a payment's state root. An idle swarm produces one per second. */
 const proofTimeoutMs = 10_000;

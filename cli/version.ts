@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import packageJson from "../package.json" with { type: "json" };
-import { ruleBook } from "../protocol/ledger/rules.ts";
+import { ruleBook } from "../protocol/ledger/rules-by-version.ts";
 
 /** Defined by the bundler for the released program, which has no repository beside it. */
 declare const RELEASE_COMMIT: string | undefined;

@@ -5,7 +5,7 @@
 
 import { join, resolve } from "node:path";
 import { lockFilePath } from "../cli/client/data-directory.ts";
-import { claimDirectory } from "../lib/fs/directory-format.ts";
+import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { systemClock } from "../operator/kube/clock.ts";
 import { createMetrics, type Metrics } from "../operator/kube/metrics.ts";

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
 import { parseDocument } from "yaml";
-import { writeFile } from "../gateway/testing/files.ts";
 import { fetchChecked } from "../gateway/testing/openapi-client.ts";
+import { writeFile } from "../gateway/testing/pacs008-fixtures.ts";
 
 const portBase = 22_400;
 

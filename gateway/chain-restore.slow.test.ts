@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { lastCursorOfBlock } from "./delivery/feed.ts";
 import { startSwarm } from "./testing/fake-swarm.ts";
-import { uetrAt, writeFile } from "./testing/files.ts";
 import { harness, until } from "./testing/harness.ts";
+import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 import { startWebhookServer } from "./testing/webhook-server.ts";
 
 const it = harness();

@@ -9,12 +9,12 @@ import { seedSigner } from "../lib/keys/signer.ts";
 import { checkMessage, messageSignedBytes } from "../protocol/codec/payment-message.ts";
 import { RetryInfoSchema } from "../protocol/proto/google/rpc/error_details_pb.js";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
-import { deriveSalts } from "./chain/signing.ts";
-import { parseCreditTransfer } from "./iso20022/parse.ts";
+import { deriveSalts } from "./chain/institution-keys.ts";
+import { parseCreditTransfer } from "./iso20022/pacs008-parser.ts";
 import { failWith } from "./testing/fake-swarm.ts";
-import { longestRemittance, uetrAt, writeFile, writeHeader } from "./testing/files.ts";
 import { asSender, harness, until } from "./testing/harness.ts";
 import { fetchChecked, loadContract, readCheckedStatus } from "./testing/openapi-client.ts";
+import { longestRemittance, uetrAt, writeFile, writeHeader } from "./testing/pacs008-fixtures.ts";
 
 const it = harness();
 

@@ -10,9 +10,9 @@ import { createInterface } from "node:readline";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { startSwarm, type TestSwarm } from "./testing/fake-swarm.ts";
-import { writeFile as writePayments } from "./testing/files.ts";
 import { asSender } from "./testing/harness.ts";
 import { fetchChecked } from "./testing/openapi-client.ts";
+import { writeFile as writePayments } from "./testing/pacs008-fixtures.ts";
 
 let folder: string;
 

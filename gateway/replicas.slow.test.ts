@@ -4,8 +4,8 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { failWith } from "./testing/fake-swarm.ts";
-import { uetrAt, writeFile } from "./testing/files.ts";
 import { harness, until } from "./testing/harness.ts";
+import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const it = harness();
 

@@ -1,9 +1,14 @@
 /** Verifies settlement proofs offline, from a proof's bytes and a genesis document that the reader trusts. */
 import type { EpochConfig } from "../protocol/consensus/types.ts";
 import { type MemberKeys, parseMemberKeys, verifyPossession } from "../protocol/crypto/bls.ts";
-import { verifyCertificate } from "../protocol/crypto/certificates.ts";
+import { verifyCertificate } from "../protocol/crypto/quorum-certificate-verification.ts";
 import { parseGenesis } from "../protocol/ledger/genesis.ts";
-import { genesisAnchor, type ProofVerdict, type TrustAnchor, verifyProof } from "../protocol/ledger/proof.ts";
+import {
+  genesisAnchor,
+  type ProofVerdict,
+  type TrustAnchor,
+  verifyProof,
+} from "../protocol/ledger/settlement-proof.ts";
 import { tryParseJson } from "./kube/objects.ts";
 
 /** The parts of a genesis document that a reader of proofs needs. */

@@ -74,7 +74,7 @@ function corePage(): GeneratedFile {
   const content = `${generatedHeader("protocol/consensus/types.ts")}
 # The consensus core's inputs and effects
 
-\`step(state, input, time) → { state, effects }\` in \`protocol/consensus/step.ts\` is pure. Both unions are closed: the driver handles each effect in one exhaustive switch, the core each input.
+\`step(state, input, time) → { state, effects }\` in \`protocol/consensus/state-machine-step.ts\` is pure. Both unions are closed: the driver handles each effect in one exhaustive switch, the core each input.
 
 ${sections.map(([title, text, name]) => `## ${title}\n${text === "" ? "" : `${text}\n\n`}${declaration(name)}`).join("\n\n")}
 `;

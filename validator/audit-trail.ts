@@ -1,9 +1,9 @@
 /** Keeps the audit trail of one process from its start, before there is a chain, to its end (docs/operations/audit.md). */
 import { type AuditAction, createActionRecord } from "../protocol/audit/record.ts";
-import type { Observer } from "./driver/services.ts";
+import type { Observer } from "./driver/service-interfaces.ts";
 import type { Chain } from "./genesis-file.ts";
 import type { RecordAction } from "./rpc/call-audit.ts";
-import type { ReadTrail } from "./rpc/host.ts";
+import type { ReadTrail } from "./rpc/host-process-interface.ts";
 import type { Log } from "./rpc/logging.ts";
 import type { Metrics } from "./rpc/metrics.ts";
 import type { StoreOptions } from "./storage/store.ts";

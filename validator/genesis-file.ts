@@ -1,9 +1,9 @@
 /** Stores the genesis document on the volume: it is validated first, written once, and never replaced. */
-import { toHex } from "../protocol/codec/bytes.ts";
+import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../protocol/consensus/types.ts";
 import { type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
-import type { Disk } from "./storage/disk.ts";
-import { readFile, replaceFile } from "./storage/files.ts";
+import type { Disk } from "./storage/disk-interface.ts";
+import { readFile, replaceFile } from "./storage/file-helpers.ts";
 
 export interface Chain {
   readonly genesis: Genesis;

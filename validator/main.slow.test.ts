@@ -19,8 +19,8 @@ import {
   writeRecord,
 } from "../protocol/codec/payment-message.ts";
 import { digest } from "../protocol/consensus/types.ts";
-import { verifyChallenge } from "../protocol/crypto/challenge.ts";
 import { sha256 } from "../protocol/crypto/hash.ts";
+import { verifyChallenge } from "../protocol/crypto/peer-key-challenge.ts";
 import { canonicalJson } from "../protocol/ledger/genesis.ts";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { bundleInto } from "../tools/image/bundle.ts";

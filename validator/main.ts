@@ -10,10 +10,10 @@ import { setFlagsFromString } from "node:v8";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { ed25519Signer } from "../lib/keys/ed25519.ts";
 import packageJson from "../package.json" with { type: "json" };
-import { toHex } from "../protocol/codec/bytes.ts";
+import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { blsSigner } from "../protocol/crypto/bls.ts";
-import { memberSigners, type Signers } from "../protocol/crypto/certificates.ts";
-import { signChallenge } from "../protocol/crypto/challenge.ts";
+import { signChallenge } from "../protocol/crypto/peer-key-challenge.ts";
+import { memberSigners, type Signers } from "../protocol/crypto/quorum-certificate-verification.ts";
 import type { Recovery } from "../protocol/ledger/genesis.ts";
 import { createProcessTrail, type ProcessTrail } from "./audit-trail.ts";
 import {
@@ -25,31 +25,31 @@ import {
   readFileOrExit,
   type ValidatorConfig,
 } from "./config.ts";
-import { createStateReceiver, type StateReceiver } from "./driver/catch-up/state-receiver.ts";
+import { createStateReceiver, type StateReceiver } from "./driver/catch-up/restored-state-receiver.ts";
 import { startDriver } from "./driver/driver.ts";
-import type { Network } from "./driver/ports.ts";
-import type { Observer, ValidatorServices } from "./driver/services.ts";
+import type { Network } from "./driver/io-interfaces.ts";
+import type { Observer, ValidatorServices } from "./driver/service-interfaces.ts";
 import { createSystemClock } from "./driver/system-clock.ts";
 import { type Chain, checkGenesis, type OwnSeat, readGenesis, saveGenesis } from "./genesis-file.ts";
-import { createNetwork } from "./network/host.ts";
+import { peerName } from "./network/libp2p-peer-id.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
-import { peerName } from "./network/peer-name.ts";
+import { createNetwork } from "./network/peer-network.ts";
+import { createObservation, type Observation, observeBroadcasts, observeStore } from "./rpc/driver-event-observer.ts";
 import { startHealthServer } from "./rpc/health.ts";
-import type { GenesisResult, Host } from "./rpc/host.ts";
+import type { GenesisResult, Host } from "./rpc/host-process-interface.ts";
+import type { RpcServer, TlsPems } from "./rpc/http2-server.ts";
 import { createLog, type Log } from "./rpc/logging.ts";
 import { createMetrics, type Metrics } from "./rpc/metrics.ts";
-import { createObservation, type Observation, observeBroadcasts, observeStore } from "./rpc/observer.ts";
-import { startRpc } from "./rpc/rpc.ts";
-import type { RpcServer, TlsPems } from "./rpc/server.ts";
-import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/telemetry.ts";
+import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/payment-tracing.ts";
+import { startRpc } from "./rpc/start-services.ts";
 import { lockVolume } from "./rpc/volume-lock.ts";
-import type { StorageFault } from "./storage/fault.ts";
-import { openIdentity } from "./storage/identity.ts";
-import { createNodeDisk } from "./storage/node-disk.ts";
+import { createNodeDisk } from "./storage/file-system-disk.ts";
+import { openIdentity } from "./storage/identity-key-store.ts";
+import type { StorageFault } from "./storage/storage-errors.ts";
 import { openStore } from "./storage/store.ts";
 import type { Store } from "./storage/types.ts";
 import { checkVolumeFormat } from "./storage/volume-format.ts";
-import { watchVolume } from "./storage/volume-watch.ts";
+import { watchVolume } from "./storage/volume-loss-detector.ts";
 
 /** Parts that a program embedding this one may replace. */
 export interface Composition {

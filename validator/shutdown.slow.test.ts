@@ -9,7 +9,7 @@ import { createClient } from "@connectrpc/connect";
 import { afterAll, expect, test } from "vitest";
 import { createSession } from "../lib/net/http2-session.ts";
 import { createValidatorTransport } from "../lib/net/validator-transport.ts";
-import { toHex } from "../protocol/codec/bytes.ts";
+import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { AdminService } from "../protocol/proto/validator/v1/validator_pb.js";
 
 const directory = mkdtempSync(join(tmpdir(), "ending-"));

@@ -1,6 +1,6 @@
 /** Payments per second that one core of the gateway accepts as XML: over HTTP, with the swarm behind it. */
 import { awaitSettlement, submitFile } from "../../cli/client/gateway-client.ts";
-import { benchmarkFile, benchmarkRun } from "../../gateway/xml.bench.ts";
+import { benchmarkFile, benchmarkRun } from "../../gateway/file-processing.bench.ts";
 import { workingTree } from "../peers/build/checkout.ts";
 import { cpuSeconds } from "../process-stats.ts";
 import { startWithGateway } from "../with-gateway.ts";

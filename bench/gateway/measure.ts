@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { benchmarkFile } from "../../gateway/file-processing.bench.ts";
 import { BANKS } from "../../gateway/testing/fake-swarm.ts";
-import { benchmarkFile } from "../../gateway/xml.bench.ts";
 import { cpuSeconds } from "../process-stats.ts";
 
 export interface Load {

@@ -3,7 +3,7 @@
  */
 import { Agent, get, request } from "node:http";
 import { setTimeout as delay } from "node:timers/promises";
-import { BANKS, benchmarkFile } from "../../gateway/xml.bench.ts";
+import { BANKS, benchmarkFile } from "../../gateway/file-processing.bench.ts";
 
 /** Times of a document, ms since the process began. */
 export interface DocumentTimings {

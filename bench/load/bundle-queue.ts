@@ -4,7 +4,7 @@
  * million entries queue up under overload.
  */
 import { createBatcher } from "../../gateway/submission/batcher.ts";
-import { createWriter, type Writer } from "../../protocol/codec/bytes.ts";
+import { createWriter, type Writer } from "../../protocol/codec/binary-reader-writer.ts";
 import { maxBundleEntries } from "../../protocol/codec/payment-message.ts";
 
 interface Bundle<Tag> {

@@ -2,8 +2,8 @@
 import { randomFillSync, randomInt } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { buildBundle, entryOffset } from "../../protocol/codec/bundle.ts";
-import { viewOf, writeU64 } from "../../protocol/codec/bytes.ts";
+import { viewOf, writeU64 } from "../../protocol/codec/binary-reader-writer.ts";
+import { buildBundle, entryOffset } from "../../protocol/codec/payment-bundle.ts";
 import {
   buildMessage,
   creditTransfer,

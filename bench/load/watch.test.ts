@@ -1,6 +1,6 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { readEntry } from "../../protocol/codec/bundle.ts";
+import { readEntry } from "../../protocol/codec/payment-bundle.ts";
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { SettledBlockSchema, SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { createMessageMaker } from "./messages.ts";

@@ -6,7 +6,7 @@ import { createClient } from "@connectrpc/connect";
 import { encodeEnvelope, transformSplitEnvelope } from "@connectrpc/connect/protocol";
 import { createSession } from "../../lib/net/http2-session.ts";
 import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
-import { viewOf } from "../../protocol/codec/bytes.ts";
+import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import {
   AdminService,
   MessageOutcomeSchema,

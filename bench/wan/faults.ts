@@ -3,7 +3,7 @@
  */
 
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
-import type { Network } from "../../validator/driver/ports.ts";
+import type { Network } from "../../validator/driver/io-interfaces.ts";
 
 /**
  * `slow-leading` sends its proposals late, but in time; `payload-withholding` shares no batch; `finalize-withholding`

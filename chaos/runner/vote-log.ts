@@ -2,7 +2,7 @@
  * Reads votes from validators' logs: which vote each received, from whom, and when (`vote-received`,
  * docs/reference/log-events.md).
  */
-import { peerName } from "../../validator/network/peer-name.ts";
+import { peerName } from "../../validator/network/libp2p-peer-id.ts";
 
 export interface LoggedVote {
   /** Identity whose log has the vote. */

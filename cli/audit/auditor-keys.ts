@@ -1,6 +1,6 @@
 /** `swarm audit keys`, and the auditor's signatures of other commands. */
 import { join } from "node:path";
-import type { AuditorSigner } from "../../protocol/audit/cosign.ts";
+import type { AuditorSigner } from "../../protocol/audit/auditor-cosignature.ts";
 import { makeAuditorKeys, withAuditorKeys } from "../client/auditor-keys.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";

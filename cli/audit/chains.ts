@@ -1,18 +1,18 @@
 /** Chains reconstructed from audit trails, and the trail heads anchored in each. */
 import { basename, join } from "node:path";
 import type { TrustedGenesis } from "../../operator/proof-verification.ts";
-import { type AnchorCheck, type AnchorResult, createAnchorCheck } from "../../protocol/audit/anchoring.ts";
 import {
   type AnchoredHead,
   type ChainReader,
   collectAnchoredHeads,
   createChainReader,
   type FinalBlock,
-} from "../../protocol/audit/chain-reader.ts";
-import { parseVerifier } from "../../protocol/audit/checkpoint.ts";
-import type { RecordWithOrigin } from "../../protocol/audit/reader.ts";
+} from "../../protocol/audit/final-blocks-from-trails.ts";
 import { type AuditRecord, createActionRecord, parseAction } from "../../protocol/audit/record.ts";
-import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
+import { parseVerifier } from "../../protocol/audit/signed-trail-checkpoint.ts";
+import { type AnchorCheck, type AnchorResult, createAnchorCheck } from "../../protocol/audit/trail-anchor-check.ts";
+import type { RecordWithOrigin } from "../../protocol/audit/trail-record-reader.ts";
+import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { loadGenesisFile } from "../cluster/trusted-genesis.ts";
 import type { Output } from "../output/output.ts";

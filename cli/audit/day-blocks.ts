@@ -3,9 +3,9 @@
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { createDayBlocks, type DayCounts } from "../../protocol/audit/daily-block-counts.ts";
 import type { Day } from "../../protocol/audit/daily-snapshot.ts";
-import { iterateRecordsBetween, readTrailMetadata } from "../../protocol/audit/verify.ts";
+import { iterateRecordsBetween, readTrailMetadata } from "../../protocol/audit/trail-verification.ts";
 import { decodeHeader } from "../../protocol/codec/block.ts";
-import type { FinalityDocument } from "../../protocol/ledger/proof-finality.ts";
+import type { FinalityDocument } from "../../protocol/ledger/finality-proof.ts";
 import { findTrailFolders, openTrailFolder } from "./trail-folders.ts";
 
 /** Maximum validator clock skew at which the day's records are still found. */

@@ -6,17 +6,22 @@ import { hash } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { cosign, openCosigned, parseAuditorKeys } from "../../protocol/audit/cosign.ts";
+import { cosign, openCosigned, parseAuditorKeys } from "../../protocol/audit/auditor-cosignature.ts";
 import { buildDailySnapshot, type Day, dayOrigin, verifyDailySnapshot } from "../../protocol/audit/daily-snapshot.ts";
 import { renderDailySnapshot } from "../../protocol/audit/daily-snapshot-html.ts";
 import { formatList } from "../../protocol/audit/html.ts";
-import { listSetChangesOnDay } from "../../protocol/audit/set-changes.ts";
+import { listSetChangesOnDay } from "../../protocol/audit/validator-set-changes.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
-import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
+import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import { type ObjectStore, writeAndVerify } from "../../validator/checkpoint/object-store.ts";
 import { withOpenVolume } from "../../validator/checkpoint/restore-rehearsal.ts";
-import { dayKey, dayMs, findCheckpointOfDay, findNextToSign } from "../../validator/checkpoint/signed-days.ts";
+import {
+  dayKey,
+  dayMs,
+  findCheckpointOfDay,
+  findNextToSign,
+} from "../../validator/checkpoint/signed-daily-snapshots.ts";
 import { openManifest, verifyStoredCheckpoint } from "../../validator/checkpoint/verify.ts";
 import { verifyAuditorSignature } from "../client/auditor-keys.ts";
 import { developmentAuditorDirectory } from "../client/data-directory.ts";

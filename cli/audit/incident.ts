@@ -2,10 +2,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
-import { createIncidentAnalyzer, type Incident } from "../../protocol/audit/incident.ts";
+import { createIncidentAnalyzer, type Incident } from "../../protocol/audit/incident-analyzer.ts";
 import { renderIncidentDraft } from "../../protocol/audit/incident-html.ts";
+import { createValuation, type Valuation } from "../../protocol/audit/payment-value-totals.ts";
 import { describeActor } from "../../protocol/audit/record.ts";
-import { createValuation, type Valuation } from "../../protocol/audit/valuation.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import { bold, red, yellow } from "../client/terminal.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";

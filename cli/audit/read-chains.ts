@@ -1,8 +1,8 @@
 /** The chains that trails prove, for commands that report payments. */
-import type { FinalBlock } from "../../protocol/audit/chain-reader.ts";
-import type { RecordWithOrigin } from "../../protocol/audit/reader.ts";
-import type { TrailVerdict } from "../../protocol/audit/verify.ts";
-import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
+import type { FinalBlock } from "../../protocol/audit/final-blocks-from-trails.ts";
+import type { RecordWithOrigin } from "../../protocol/audit/trail-record-reader.ts";
+import type { TrailVerdict } from "../../protocol/audit/trail-verification.ts";
+import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { createAuditChains } from "./chains.ts";

@@ -1,5 +1,5 @@
 /** `swarm audit residency`: which members held and signed the payments of residency zones, and where they are. */
-import { createResidencyAnalyzer, type Holder, type ZonedBatch } from "../../protocol/audit/residency.ts";
+import { createResidencyAnalyzer, type Holder, type ZonedBatch } from "../../protocol/audit/data-residency-analyzer.ts";
 import { bold, dim, green, red } from "../client/terminal.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";

@@ -13,7 +13,11 @@ import { join } from "node:path";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { createKeyring, type Keyring } from "../../lib/keys/keyring.ts";
-import { type AuditorSigner, formatAuditorKeys, type VerifyCosignature } from "../../protocol/audit/cosign.ts";
+import {
+  type AuditorSigner,
+  formatAuditorKeys,
+  type VerifyCosignature,
+} from "../../protocol/audit/auditor-cosignature.ts";
 
 /**
  * Creates the missing private keys and rewrites all public keys: `ed25519.key` may name a key in a device instead.

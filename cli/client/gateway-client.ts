@@ -1,9 +1,9 @@
 /** Sends files to a gateway and follows their status until it is final. */
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
-import { agentName } from "../../gateway/iso20022/fields.ts";
-import type { Transaction } from "../../gateway/iso20022/message.ts";
-import { parseCreditTransfer } from "../../gateway/iso20022/parse.ts";
+import { agentName } from "../../gateway/iso20022/field-validation.ts";
+import { parseCreditTransfer } from "../../gateway/iso20022/pacs008-parser.ts";
+import type { Transaction } from "../../gateway/iso20022/pacs008-types.ts";
 import { deriveUetr } from "../../gateway/iso20022/uetr.ts";
 import { type GatewayAddress, type GatewayResponse, requestGateway } from "./gateway-http.ts";
 

@@ -1,7 +1,7 @@
 /** Sends one request to a gateway, with a client certificate if the gateway requires one. */
 import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
-import { deadline } from "../../lib/async/deadline.ts";
+import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { readBounded } from "../../operator/kube/response-reader.ts";
 
 /** A gateway's URL, with an agent if certificates are needed. */

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { digest } from "../../protocol/consensus/types.ts";
-import { checkAuthorization } from "../../protocol/ledger/authorization.ts";
+import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import { actionSchema, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import { type Cluster, createCluster, failure, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";

@@ -11,7 +11,7 @@ import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts"
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
-import { checkAuthorization } from "../../protocol/ledger/authorization.ts";
+import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import {
   type ActionDocument,
   buildInstitutionTransaction,
@@ -37,7 +37,7 @@ export interface GovernOptions {
   readonly filename?: string;
   /** File with a transaction that others have signed. */
   readonly transaction?: string;
-  /** Key files, or names of keys in devices (lib/keys/reference.ts). */
+  /** Key files, or names of keys in devices (lib/keys/key-reference-parser.ts). */
   readonly sign?: readonly string[];
   /** Only prints the transaction, for another party to submit. */
   readonly print: boolean;

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
-import { checkRecoveryStatement } from "../../protocol/ledger/recovery.ts";
+import { checkRecoveryStatement } from "../../protocol/ledger/disaster-recovery.ts";
 import { type Cluster, createCluster } from "../testing/cluster.ts";
 import { condition } from "../testing/quickstart.ts";
 

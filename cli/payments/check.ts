@@ -1,7 +1,7 @@
 /** `swarm check FILE…` */
 
-import { ADVICE } from "../../gateway/iso20022/advice.ts";
-import { isReasonCode } from "../../gateway/iso20022/reasons.ts";
+import { ADVICE } from "../../gateway/iso20022/reason-code-advice.ts";
+import { isReasonCode } from "../../gateway/iso20022/reason-codes.ts";
 import { checkOffline } from "../../gateway/submission/offline-check.ts";
 import { type DryRunResult, dryRunFile, type FileStatus, readCreditTransfer } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";

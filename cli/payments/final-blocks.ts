@@ -5,12 +5,12 @@ import { type Comparison, createHttpMember, type Member } from "../../operator/f
 import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { chainManifestPrefix } from "../../protocol/checkpoint/manifest.ts";
-import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
-import { verifyFinality } from "../../protocol/ledger/proof-finality.ts";
+import { verifyFinality } from "../../protocol/ledger/finality-proof.ts";
+import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import { readConfig } from "../../validator/checkpoint/config.ts";
-import { openDestination } from "../../validator/checkpoint/destination.ts";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
+import { openDestination } from "../../validator/checkpoint/object-store-factory.ts";
 import { openManifest, readChunk } from "../../validator/checkpoint/verify.ts";
 import { listObjects, noSignal } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";

@@ -2,7 +2,7 @@
 
 import { type DoubleSigners, findDoubleSigners, type Side } from "../../operator/fork/bisect.ts";
 import { type Comparison, compareChains, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
-import { finalityDocument } from "../../protocol/ledger/proof-finality.ts";
+import { finalityDocument } from "../../protocol/ledger/finality-proof.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal.ts";
 import { noSignal } from "../cluster/api-reads.ts";
 import { inCluster, type OpenAccess } from "../cluster/discovery.ts";

@@ -1,6 +1,6 @@
 /** Current figures that validators report in their metrics, for display only. */
 
-import { deadline } from "../../lib/async/deadline.ts";
+import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf, type StoredObject } from "../../operator/kube/objects.ts";
 import { readBoundedLines } from "../../operator/kube/response-reader.ts";

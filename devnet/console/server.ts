@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { checkHostAndOrigin } from "../../lib/net/host-check.ts";
+import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
 import { buildAssets } from "./assets.ts";
 import type { ConsoleEvent, ConsoleSource } from "./data-source.ts";
 

@@ -2,10 +2,10 @@
 
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
-import { entryToMessage } from "../../protocol/codec/bundle.ts";
+import { entryToMessage } from "../../protocol/codec/payment-bundle.ts";
 import { checkMessage, entryLength, readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
-import { receiptOf } from "../../protocol/ledger/receipts.ts";
+import { receiptOf } from "../../protocol/ledger/receipt-codes.ts";
 import type { GetDirectoryResponse, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ConsolePayment } from "../console/data-source.ts";
 import type { ValidatorLink } from "../validator-link.ts";

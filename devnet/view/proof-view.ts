@@ -6,7 +6,7 @@ import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { type TrustedGenesis, trustGenesis, verifyOffline } from "../../operator/proof-verification.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
-import { decodeProof, type Proof } from "../../protocol/ledger/proof.ts";
+import { decodeProof, type Proof } from "../../protocol/ledger/settlement-proof.ts";
 import type { ConsoleProof, ConsoleProofStep } from "../console/data-source.ts";
 import { hex } from "../seat-status.ts";
 import type { SwarmView } from "../swarm-view.ts";

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { createInterface } from "node:readline";
-import { writeFile } from "../../gateway/testing/files.ts";
+import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { scaledNow, sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { fetchContract } from "../gateways/bank-client.ts";
 import { banks, type Target } from "./swarm.ts";

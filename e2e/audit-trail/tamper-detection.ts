@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { beforeAll } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
-import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tree.ts";
+import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tiled-merkle-tree.ts";
 import { scenario } from "../fixtures.ts";
 import { type TamperedFiles, type TrailFixture, writeTrailFixture } from "./trail-fixture.ts";
 

@@ -5,10 +5,10 @@ import { openTrailFolder } from "../../cli/audit/trail-folders.ts";
 import { decodeEntryBundle, encodeEntryBundle } from "../../protocol/audit/entry-bundle.ts";
 import { encodeRecord } from "../../protocol/audit/record.ts";
 import { createTrailBuilder } from "../../protocol/audit/testing/trails.ts";
-import { decodeHead, type TrailFile } from "../../protocol/audit/trail.ts";
-import { bundlePath } from "../../protocol/audit/tree.ts";
-import { readRecords } from "../../protocol/audit/verify.ts";
-import { fullPaths } from "../../validator/storage/trail-files.ts";
+import { bundlePath } from "../../protocol/audit/tiled-merkle-tree.ts";
+import { decodeHead, type TrailFile } from "../../protocol/audit/trail-builder.ts";
+import { readRecords } from "../../protocol/audit/trail-verification.ts";
+import { fullPaths } from "../../validator/storage/audit-trail-files.ts";
 import { writeLongTrails } from "../../validator/testing/long-trails.ts";
 
 /** Tampered files by path; undefined if deleted. */

@@ -3,7 +3,7 @@
  * line.
  */
 import { appendFileSync } from "node:fs";
-import { longestTurn } from "../../gateway/testing/turn-meter.ts";
+import { longestTurn } from "../../gateway/testing/event-loop-meter.ts";
 
 setInterval(() => appendFileSync("turns", `${longestTurn()}\n`), 1_000).unref();
 await import("../../gateway/main.ts");

@@ -6,7 +6,7 @@
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { beforeAll } from "vitest";
-import { writeFile } from "../../gateway/testing/files.ts";
+import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { banks, type GatewayProcess, type Swarm, startSwarm } from "../attacks/swarm.ts";
 import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";

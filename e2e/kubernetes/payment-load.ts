@@ -6,8 +6,8 @@
 import { randomUUID } from "node:crypto";
 import { Agent, request } from "node:https";
 import { setTimeout as delay } from "node:timers/promises";
-import { writeFile } from "../../gateway/testing/files.ts";
 import { type Contract, parseContract } from "../../gateway/testing/openapi-client.ts";
+import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { gatewayHost } from "./bank-fixture.ts";

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { submitFile } from "../../cli/client/gateway-client.ts";
 import type { Devnet } from "../../devnet/devnet.ts";
-import { writeFile } from "../../gateway/testing/files.ts";
+import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 
 const intervalMs = 500;
 

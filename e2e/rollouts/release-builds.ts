@@ -32,7 +32,7 @@ export interface BuiltRelease {
 const ledger = "protocol/ledger/transfers.ts";
 const execution = "validator/driver/execution/execution.ts";
 const nextEpoch = "validator/driver/epoch-transition.ts";
-const status = "validator/driver/queries/status.ts";
+const status = "validator/driver/queries/validator-status.ts";
 
 const debtorCheckAnchor = "  if (debtor >= count) return unknownDebtor;\n";
 const executionAnchor = "  async function executed(block: Block, result: ExecutedBlock): Promise<void> {\n";
@@ -80,7 +80,7 @@ export const laterRelease: Release = {
     appendUnknownField("protocol/codec/gossip.ts"),
     appendUnknownField("protocol/codec/peer-requests.ts"),
     {
-      file: "protocol/ledger/rules.ts",
+      file: "protocol/ledger/rules-by-version.ts",
       search: "[1, version1]",
       replace: "[1, version1], [2, { ...version1, transferEach: transferAll }]",
     },

@@ -1,7 +1,7 @@
 /** Documents of any shape that the gateway's tables admit, which together cover every type of every version. */
 
-import { TYPES } from "../../gateway/iso20022/schema/tables.ts";
-import { type Particle, rootOf, typeAt } from "../../gateway/iso20022/schema/types.ts";
+import { TYPES } from "../../gateway/iso20022/schema/generated-xsd-tables.ts";
+import { type Particle, rootOf, typeAt } from "../../gateway/iso20022/schema/xsd-type-lookup.ts";
 
 const lines = TYPES.trim().split("\n");
 const UETR = "7d3c5a10-0000-4000-8000-000000000001";

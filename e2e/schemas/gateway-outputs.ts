@@ -12,8 +12,8 @@ import { openGateway } from "../../gateway/gateway.ts";
 import { createGatewayServer } from "../../gateway/http/server.ts";
 import { parseConfig } from "../../gateway/runtime/config.ts";
 import { BANKS, startSwarm } from "../../gateway/testing/fake-swarm.ts";
-import { writeFile } from "../../gateway/testing/files.ts";
 import { fetchChecked } from "../../gateway/testing/openapi-client.ts";
+import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { mutateDocument } from "./mutations.ts";
 
 const cases = join(import.meta.dirname, "../../gateway/cases");

@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, test } from "vitest";
-import { parseCreditTransfer } from "../../gateway/iso20022/parse.ts";
+import { parseCreditTransfer } from "../../gateway/iso20022/pacs008-parser.ts";
 import { expectNoFaults, scenario } from "../fixtures.ts";
 import { generateDocument } from "./document-generator.ts";
 import { collectGatewayOutputs } from "./gateway-outputs.ts";

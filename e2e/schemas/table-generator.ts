@@ -3,7 +3,7 @@ import { loadSchema, supportedMessages } from "./official-schemas.ts";
 import { addSchema, type Tables } from "./xsd.ts";
 
 /** Path of the generated file. */
-export const tablesFile = "gateway/iso20022/schema/tables.ts";
+export const tablesFile = "gateway/iso20022/schema/generated-xsd-tables.ts";
 
 /** Returns the file's text. */
 export function renderTables(): string {

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { runOnAllCores } from "../../operator/plan/model-checker/child-process.ts";
-import type { History } from "../../validator/simulator/history.ts";
+import type { History } from "../../validator/simulator/run-history-types.ts";
 import { runSeed } from "../../validator/simulator/run-seed.ts";
 import { installPackages } from "../cluster/apt-packages.ts";
 import { type Check, checks } from "./checks.ts";

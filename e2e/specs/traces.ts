@@ -1,6 +1,6 @@
 /** Converts the votes of correct members in a simulated world into steps of the model. */
 import type { Block, Digest } from "../../protocol/consensus/types.ts";
-import type { Fact, History } from "../../validator/simulator/history.ts";
+import type { Fact, History } from "../../validator/simulator/run-history-types.ts";
 import { type Header, type ModelInstance, toTlaValue } from "./model-instances.ts";
 
 export interface Step {

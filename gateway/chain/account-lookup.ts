@@ -1,7 +1,7 @@
 /** Quorum read of an institution's accounts. */
 import { setTimeout } from "node:timers/promises";
 import type { GetAccountsResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Directory } from "./directory.ts";
+import type { Directory } from "./participant-directory.ts";
 import { quorumRead, type ReplyTally } from "./quorum-read.ts";
 import type { Validator } from "./validator-client.ts";
 

@@ -8,7 +8,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { sleep } from "../../lib/async/sleep.ts";
 import { type SettledBlock, SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
-import type { Directory } from "./directory.ts";
+import type { Directory } from "./participant-directory.ts";
 import type { Validator } from "./validator-client.ts";
 
 export interface FollowOptions {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { testDirectory } from "../testing/fake-swarm.ts";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
-import { agreeOnDirectory } from "./directory.ts";
+import { agreeOnDirectory } from "./participant-directory.ts";
 
 const four = new Map(Object.entries({ a: 1, b: 1, c: 1, d: 1 }));
 

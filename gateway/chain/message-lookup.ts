@@ -1,14 +1,14 @@
 /** Quorum reads of messages that another gateway of the institution submitted, to replay their outcome. */
 
-import { bytesEqual, toHex } from "../../protocol/codec/bytes.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import {
   type MessageOutcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Directory } from "./directory.ts";
-import { paymentsDigest, type UnsignedMessage } from "./messages.ts";
-import { fetchMessage } from "./private-payloads.ts";
+import type { Directory } from "./participant-directory.ts";
+import { paymentsDigest, type UnsignedMessage } from "./payment-message-builder.ts";
+import { fetchMessage } from "./private-payload-fetcher.ts";
 import { quorumRead } from "./quorum-read.ts";
 import type { Validator } from "./validator-client.ts";
 

@@ -4,7 +4,7 @@ import {
   type GetPaymentResponse,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Directory } from "./directory.ts";
+import type { Directory } from "./participant-directory.ts";
 import { quorumRead } from "./quorum-read.ts";
 import type { Validator } from "./validator-client.ts";
 

@@ -1,6 +1,6 @@
 /** Quorum read: queries all validators in parallel and accepts a reply once F + 1 voting power returns it. */
 
-import type { Directory } from "./directory.ts";
+import type { Directory } from "./participant-directory.ts";
 import type { Validator } from "./validator-client.ts";
 
 /** The seats behind each reply, by the reply's identity. Reuse it across rounds so that late replies count. */

@@ -6,10 +6,15 @@ import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import { SettlementService, SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { certificateRenewalDeadline, readTls, type TlsMaterial, watchTlsFiles } from "../runtime/certificates.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { agreeOnDirectory, type Directory, type DirectoryReply } from "./directory.ts";
+import {
+  certificateRenewalDeadline,
+  readTls,
+  type TlsMaterial,
+  watchTlsFiles,
+} from "../runtime/tls-certificate-reload.ts";
+import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
 
 /** One validator's settlement service. */
 export interface Validator {

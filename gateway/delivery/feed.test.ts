@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { serveFeed } from "../http/feeds.ts";
+import { serveFeed } from "../http/feed-handler.ts";
 import type { Journal } from "../store/journal.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
 import { type Feed, lastCursorOfBlock, openFeed } from "./feed.ts";

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import type { Logger } from "pino";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { ChainFolders, RecordedChain } from "../store/chain-folders.ts";
-import { type ChainFeed, formatCursor } from "./cursor.ts";
-import type { Feeds } from "./dispatcher.ts";
 import { type Feed, lastCursorOfBlock, openFeed } from "./feed.ts";
+import { type ChainFeed, formatCursor } from "./feed-cursor.ts";
+import type { Feeds } from "./feed-dispatcher.ts";
 import { runWebhook } from "./webhook.ts";
 
 export interface InstitutionFeeds extends Feeds {

@@ -1,10 +1,10 @@
 /** A settled message is delivered unless every validator that may hold it says that it does not. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
-import { hashEntry } from "../../protocol/codec/bundle.ts";
+import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength } from "../../protocol/codec/payment-message.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { readDirectory } from "../chain/directory.ts";
+import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/fake-swarm.ts";
 import { createMessageFetcher } from "./message-fetcher.ts";
 

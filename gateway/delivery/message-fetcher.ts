@@ -1,10 +1,10 @@
 /** Fetches settled messages once for all feeds that need them, and retries while no validator serves them. */
 
 import { sleep } from "../../lib/async/sleep.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Directory } from "../chain/directory.ts";
-import { fetchMessages, MAX_FETCH_MESSAGES, type MessageWithPayload } from "../chain/private-payloads.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import { fetchMessages, MAX_FETCH_MESSAGES, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import type { Validator } from "../chain/validator-client.ts";
 
 /** The delay between rounds over all validators grows to this multiple of the first. */

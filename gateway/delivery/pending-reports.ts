@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { z } from "zod";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
 import type { FilePart } from "../store/file-states.ts";
+import type { Store } from "../store/idempotency-store.ts";
 import type { MessageState } from "../store/message-state.ts";
-import type { Store } from "../store/store.ts";
 
 /** A message of this gateway that reached its final state at a block that does not include it. */
 export interface UnsettledMessage {

@@ -11,8 +11,8 @@ import {
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failWith } from "../testing/fake-swarm.ts";
-import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
+import { type TestFile, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
 
 const it = harness();

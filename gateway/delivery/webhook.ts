@@ -1,8 +1,8 @@
 /** Pushes an institution's feed to its webhook: entry by entry, in order, at least once, until each is accepted. */
 import { readFile } from "node:fs/promises";
 import { unescape as unescaped } from "node:querystring";
-import { deadline } from "../../lib/async/deadline.ts";
 import { sleep } from "../../lib/async/sleep.ts";
+import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
 import { runCooperatively } from "../runtime/scheduler.ts";
 import { extractMessage, type Feed, type FeedItem } from "./feed.ts";

@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
-import { uetrAt, writeFile } from "../testing/files.ts";
 import { asSender, harness } from "../testing/harness.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { loadContract, readCheckedStatus } from "../testing/openapi-client.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { createMetricsServer } from "./server.ts";
 
 const it = harness();

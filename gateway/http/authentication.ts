@@ -1,8 +1,8 @@
 /** Authenticates the institution that sends a request: by client certificate, or in development by a header. */
 import type { IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
-import { normalizeBic } from "../iso20022/fields.ts";
-import type { GatewayContext, Institution } from "./context.ts";
+import { normalizeBic } from "../iso20022/field-validation.ts";
+import type { GatewayContext, Institution } from "./handler-context.ts";
 
 export type Caller =
   | { readonly kind: "institution"; readonly institution: Institution; readonly index: number }

@@ -1,7 +1,7 @@
 /** Health and metrics by path. Both the client port and the metrics port serve them, without authentication. */
-import { missingZoneError } from "../chain/directory.ts";
-import type { HttpResponse } from "../runtime/responses.ts";
-import type { GatewayContext } from "./context.ts";
+import { missingZoneError } from "../chain/participant-directory.ts";
+import type { HttpResponse } from "../runtime/http-responses.ts";
+import type { GatewayContext } from "./handler-context.ts";
 
 export const PROBES = {
   "/healthz": async () => ({ status: 200, type: "text/plain", body: "ok\n" }),

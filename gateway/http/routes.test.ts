@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { writeFile } from "../testing/files.ts";
 import { asSender, harness } from "../testing/harness.ts";
 import { fetchChecked, loadContract, readCheckedStatus } from "../testing/openapi-client.ts";
+import { writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness();
 

@@ -7,7 +7,7 @@ import swagger from "@fastify/swagger";
 import { type FastifyError, type FastifyInstance, type FastifyReply, fastify } from "fastify";
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from "fastify-type-provider-zod";
 import type { Logger } from "pino";
-import { checkHostAndOrigin } from "../../lib/net/host-check.ts";
+import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
 import {
   type HttpResponse,
   NOT_FOUND,
@@ -17,18 +17,18 @@ import {
   retryLater,
   sendResponse,
   wantsXml,
-} from "../runtime/responses.ts";
+} from "../runtime/http-responses.ts";
 import { runAsInstitution } from "../runtime/scheduler.ts";
-import { getAccountsResponse } from "./accounts.ts";
+import { getAccountsResponse } from "./account-balances-handler.ts";
 import { authenticateCaller, certificateSubject } from "./authentication.ts";
-import type { GatewayContext } from "./context.ts";
-import { serveFeed } from "./feeds.ts";
-import { getInstitutionsResponse } from "./institutions.ts";
+import { serveFeed } from "./feed-handler.ts";
+import type { GatewayContext } from "./handler-context.ts";
 import { OPENAPI_OPTIONS } from "./openapi.ts";
+import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { PROBES } from "./probes.ts";
 import { createQuotas, type Quotas } from "./quotas.ts";
 import * as schemas from "./schemas.ts";
-import { getFileStatus, getPaymentStatus, isEarlierChainCursor } from "./status.ts";
+import { getFileStatus, getPaymentStatus, isEarlierChainCursor } from "./status-query-handlers.ts";
 import { type Exchange, handleFileUpload, withConnectionClose } from "./upload.ts";
 
 const INVALID_PATH = problem(400, "the path is not valid");

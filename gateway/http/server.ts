@@ -4,9 +4,11 @@ import { createServer as createTlsServer } from "node:https";
 import { dirname, join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import type { Logger } from "pino";
+import { createRevocationCheck, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
 import { limitConnections, limitProbeConnections } from "../../lib/net/connection-limits.ts";
-import { limitPipelining } from "../../lib/net/pipelining.ts";
-import { createRevocationCheck, parseTrustStore } from "../../lib/net/revocation.ts";
+import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
+import type { GatewayConfig } from "../runtime/config.ts";
+import { NOT_FOUND, sendResponse } from "../runtime/http-responses.ts";
 import {
   activeCaFile,
   readTls,
@@ -15,11 +17,9 @@ import {
   type TlsMaterial,
   tlsOptionsOf,
   watchTlsFiles,
-} from "../runtime/certificates.ts";
-import type { GatewayConfig } from "../runtime/config.ts";
-import { NOT_FOUND, sendResponse } from "../runtime/responses.ts";
-import type { GatewayContext } from "./context.ts";
+} from "../runtime/tls-certificate-reload.ts";
 import { createDrain, type Drain } from "./drain.ts";
+import type { GatewayContext } from "./handler-context.ts";
 import { PROBES } from "./probes.ts";
 import { createRouter } from "./routes.ts";
 

@@ -17,8 +17,8 @@ import {
 } from "../../lib/testing/certificates.ts";
 import type { Gateway } from "../gateway.ts";
 import { startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
-import { writeFile } from "../testing/files.ts";
 import { type Contract, readCheckedStatus } from "../testing/openapi-client.ts";
+import { writeFile } from "../testing/pacs008-fixtures.ts";
 import { startTlsGateway, type TlsGateway } from "../testing/tls-gateway.ts";
 
 let folder: string;

@@ -1,8 +1,8 @@
 /** Receives an ISO 20022 file: parses it as it arrives, within the sender's quota, and submits it. */
 import { createHash } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type CreditTransferParser, createCreditTransferParser } from "../iso20022/parse.ts";
-import type { ParseResult } from "../iso20022/reader.ts";
+import { type CreditTransferParser, createCreditTransferParser } from "../iso20022/pacs008-parser.ts";
+import type { ParseResult } from "../iso20022/xml-event-reader.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 import {
   type HttpResponse,
@@ -12,13 +12,13 @@ import {
   rejectResponse,
   reportResponse,
   retryLater,
-} from "../runtime/responses.ts";
+} from "../runtime/http-responses.ts";
 import { runCooperatively } from "../runtime/scheduler.ts";
-import type { FileResult } from "../submission/responses.ts";
+import type { FileResult } from "../submission/file-results.ts";
 import type { Caller } from "./authentication.ts";
-import type { GatewayContext } from "./context.ts";
+import type { GatewayContext } from "./handler-context.ts";
+import { handleStatusRequest } from "./pacs028-handler.ts";
 import { type Quotas, quotaUnitsOf, UNITS_PER_FILE } from "./quotas.ts";
-import { handleStatusRequest } from "./status-request.ts";
 
 /** An authenticated request with its response. */
 export interface Exchange {

@@ -1,12 +1,12 @@
 /** Mutated files never crash the reader, and every refusal has a code. `FUZZ_FRAMES` sets the number of files. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { readDirectory } from "../chain/directory.ts";
+import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/fake-swarm.ts";
-import { writeFile } from "../testing/files.ts";
-import { parseCreditTransfer } from "./parse.ts";
-import { REASONS } from "./reasons.ts";
-import { validateTransfer } from "./validate.ts";
+import { writeFile } from "../testing/pacs008-fixtures.ts";
+import { parseCreditTransfer } from "./pacs008-parser.ts";
+import { validateTransfer } from "./pacs008-validation.ts";
+import { REASONS } from "./reason-codes.ts";
 
 const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
 const directory = readDirectory(testDirectory());

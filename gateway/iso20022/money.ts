@@ -1,6 +1,6 @@
 /** Amounts of ISO 20022 as integers, never as floats. */
 import { type Currency, currencyOf } from "../../protocol/ledger/currencies.ts";
-import { digitsOf } from "./schema/values.ts";
+import { digitsOf } from "./schema/simple-type-validation.ts";
 
 /** An amount in units of 10⁻⁵, the finest that ISO 20022 allows. */
 export type Scaled = bigint;

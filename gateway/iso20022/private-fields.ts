@@ -4,7 +4,7 @@
  * releases may add keys, which are ignored.
  */
 import { z } from "zod";
-import type { Transaction, Version } from "./message.ts";
+import type { Transaction, Version } from "./pacs008-types.ts";
 
 const schema = z.object({
   /** Version of pacs.008 that the XML belongs to. */

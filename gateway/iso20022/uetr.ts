@@ -1,6 +1,6 @@
 /** Unique end-to-end transaction references (UETR): UUIDs as text, and as 16 bytes in payment records. */
 import { v5 } from "uuid";
-import { agentName } from "./fields.ts";
+import { agentName } from "./field-validation.ts";
 
 /** The schema's pattern: a version 4 UUID in lower case. */
 const UETR = /^[a-f0-9]{8}-[a-f0-9]{4}-4[a-f0-9]{3}-[89ab][a-f0-9]{3}-[a-f0-9]{12}$/;

@@ -1,7 +1,7 @@
 /** The gateway's configuration: one JSON file, validated before anything starts. */
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
-import { normalizeBic } from "../iso20022/fields.ts";
+import { normalizeBic } from "../iso20022/field-validation.ts";
 
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
@@ -50,7 +50,7 @@ const schema = z.strictObject({
     .array(
       z.strictObject({
         bic,
-        /** File with the institution's ed25519 key, or with the name of a key in a device (lib/keys/reference.ts). */
+        /** File with the institution's ed25519 key, or with the name of a key in a device (lib/keys/key-reference-parser.ts). */
         keyFile: path,
         webhook: z.url({ protocol: /^https?$/ }).optional(),
         /** Residency zone that the institution's payments are kept in. */

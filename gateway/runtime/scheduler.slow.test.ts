@@ -11,9 +11,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
-import { uetrAt } from "../testing/files.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { fetchChecked } from "../testing/openapi-client.ts";
+import { uetrAt } from "../testing/pacs008-fixtures.ts";
 import { runAsInstitution, runCooperatively, stringifyChunks } from "./scheduler.ts";
 
 /** Longest allowed turn, ms of CPU time. */
@@ -51,7 +51,7 @@ beforeAll(async () => {
   };
   await writeToDisk(join(folder, "config.json"), JSON.stringify(config));
   gateway = fork(join(import.meta.dirname, "../main.ts"), ["--config", join(folder, "config.json")], {
-    execArgv: ["--import", join(import.meta.dirname, "../testing/turn-meter.ts")],
+    execArgv: ["--import", join(import.meta.dirname, "../testing/event-loop-meter.ts")],
     silent: true,
   });
   const logged = new Map<string, { readonly port?: number }>();

@@ -8,7 +8,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 
 const chainSchema = z.object({
   /** Hexadecimal. */

@@ -3,8 +3,8 @@
  * evicted from memory is rebuilt from its own lines.
  */
 
+import type { BlockRecord, FileRecord, ResponseRecord } from "./journal-record-types.ts";
 import { type MessageState, nextMessageState } from "./message-state.ts";
-import type { BlockRecord, FileRecord, ResponseRecord } from "./records.ts";
 
 /** A file with the state of its messages. */
 export interface FileState {

@@ -2,9 +2,10 @@
 import { join } from "node:path";
 import type { LRUCache } from "lru-cache";
 import { createCache } from "../../lib/cache.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { encodeChunks, runCooperatively } from "../runtime/scheduler.ts";
+import { createReloader, type Reloader } from "./evicted-file-loader.ts";
 import {
   type FilePart,
   type FileState,
@@ -14,10 +15,9 @@ import {
   partOf,
   stateOf,
 } from "./file-states.ts";
-import { ForeignMessages } from "./foreign-messages.ts";
+import type { AppliedBlock, Outcome, SettledMessage, Store } from "./idempotency-store.ts";
 import { type Journal, linesFrom, openJournal, SEGMENT_BYTES } from "./journal.ts";
 import { type JournalIndex, openJournalIndex } from "./journal-index.ts";
-import { isDone, isReported, nextMessageState } from "./message-state.ts";
 import {
   type BlockRecord,
   type FileRecord,
@@ -26,9 +26,9 @@ import {
   type Refusal,
   type ResponseRecord,
   serializeLine,
-} from "./records.ts";
-import { createReloader, type Reloader } from "./reload.ts";
-import type { AppliedBlock, Outcome, SettledMessage, Store } from "./store.ts";
+} from "./journal-record-types.ts";
+import { isDone, isReported, nextMessageState } from "./message-state.ts";
+import { ForeignMessages } from "./other-gateway-message-index.ts";
 
 /** How long a file is remembered after its messages expired, ms. */
 const RETENTION_MS = 7 * 24 * 60 * 60 * 1000;

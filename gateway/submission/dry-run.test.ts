@@ -3,9 +3,9 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { receiptCode } from "../../protocol/ledger/receipts.ts";
-import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { asSender, harness } from "../testing/harness.ts";
+import { type TestFile, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness();
 

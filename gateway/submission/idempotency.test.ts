@@ -1,8 +1,8 @@
 /** Which payments and files are duplicates of earlier ones, and which only resemble them. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type TestPayment, uetrAt, writeFile } from "../testing/files.ts";
 import { asSender, harness, until } from "../testing/harness.ts";
+import { type TestPayment, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness();
 

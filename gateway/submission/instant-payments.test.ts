@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { seedSigner } from "../../lib/keys/signer.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
+import { writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness();
 const accepted = Date.now();

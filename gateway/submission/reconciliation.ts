@@ -1,22 +1,22 @@
 /** Reconciles this gateway's messages with the chain, including blocks that the gateway never received. */
 import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import {
   type SettledBlock,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Directory } from "../chain/directory.ts";
 import { readSettledByDeadline, type SettledOutcome } from "../chain/message-lookup.ts";
-import { paymentsDigest } from "../chain/messages.ts";
-import { fetchMessage } from "../chain/private-payloads.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import { paymentsDigest } from "../chain/payment-message-builder.ts";
+import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { quorumRead } from "../chain/quorum-read.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/scheduler.ts";
 import type { FilePart, FileState } from "../store/file-states.ts";
-import type { Store } from "../store/store.ts";
-import { sliceRecord } from "./rebuild.ts";
+import type { Store } from "../store/idempotency-store.ts";
+import { sliceRecord } from "./rebuild-file-from-chain.ts";
 
 /** Pending messages that are looked up concurrently. */
 const LOOKUP_CONCURRENCY = 16;

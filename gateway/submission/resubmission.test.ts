@@ -6,13 +6,13 @@ import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Directory } from "../chain/directory.ts";
+import type { Directory } from "../chain/participant-directory.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { SentMessage } from "../store/outbox.ts";
 import { failWith } from "../testing/fake-swarm.ts";
-import { uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { createResubmitter } from "./resubmission.ts";
 
 const it = harness();

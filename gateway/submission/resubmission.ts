@@ -6,12 +6,12 @@
  */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash, messageIdOf, parseMessage } from "../../protocol/codec/payment-message.ts";
-import { receiptCode } from "../../protocol/ledger/receipts.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { ALL_INSTITUTIONS } from "../chain/block-follower.ts";
-import type { Directory } from "../chain/directory.ts";
 import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
+import type { Directory } from "../chain/participant-directory.ts";
 import {
   type SubmitOptions,
   type SubmitResult,

@@ -5,9 +5,9 @@
  */
 
 import { createKeyedMutex, type KeyedMutex } from "../../lib/async/keyed-mutex.ts";
-import { entryToMessage, hashEntry } from "../../protocol/codec/bundle.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { merkleRoot } from "../../protocol/codec/merkle.ts";
+import { entryToMessage, hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
   buildUnsigned,
   creditBundle,
@@ -18,23 +18,26 @@ import {
 import { decodePrivatePayload, encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import type { Directory } from "../chain/directory.ts";
+import type { InstitutionKey } from "../chain/institution-keys.ts";
 import { findPriorSubmission } from "../chain/message-lookup.ts";
-import { paymentsDigest, type SignedMessage, signMessage, type UnsignedMessage, zoneIndex } from "../chain/messages.ts";
-import type { InstitutionKey } from "../chain/signing.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import {
+  paymentsDigest,
+  type SignedMessage,
+  signMessage,
+  type UnsignedMessage,
+  zoneIndex,
+} from "../chain/payment-message-builder.ts";
 import type { SubmitOptions, SubmitResult, Validator } from "../chain/validator-client.ts";
-import { isReasonCode } from "../iso20022/reasons.ts";
+import { isReasonCode } from "../iso20022/reason-codes.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/scheduler.ts";
 import { withSpan } from "../runtime/telemetry.ts";
 import { keyOf } from "../store/file-states.ts";
+import type { FileRecord, Refusal } from "../store/journal-record-types.ts";
 import type { SentMessage } from "../store/outbox.ts";
-import type { FileRecord, Refusal } from "../store/records.ts";
-import type { PendingEntry } from "./bundles.ts";
 import { runDryRun } from "./dry-run.ts";
-import { reconcileMessage } from "./reconciliation.ts";
-import { type FileResult, recordFileMetrics, rejectAtomicFile, rejectDuplicate, toFileResult } from "./responses.ts";
-import type { TrackedMessage } from "./resubmission.ts";
-import { buildStatusReport } from "./status.ts";
+import { type FileResult, recordFileMetrics, rejectAtomicFile, rejectDuplicate, toFileResult } from "./file-results.ts";
+import type { PendingEntry } from "./payment-bundler.ts";
 import {
   beginAttempt,
   buildFileRecord,
@@ -50,7 +53,10 @@ import {
   type SubmissionAttempt,
   type SubmissionOptions,
   signingKeysOf,
-} from "./validate.ts";
+} from "./pre-signing-checks.ts";
+import { reconcileMessage } from "./reconciliation.ts";
+import type { TrackedMessage } from "./resubmission.ts";
+import { buildStatusReport } from "./status-report-builder.ts";
 
 /** Submits the files of this gateway's institutions. */
 export interface FileSubmitter {

@@ -1,7 +1,7 @@
 /** Messages submitted to the fake swarm, and their state on its chain. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { entryToMessage } from "../../protocol/codec/bundle.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { entryToMessage } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, type PaymentMessage, parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
 import {
   type GetPaymentResponseSchema,

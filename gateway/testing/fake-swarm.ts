@@ -6,8 +6,8 @@ import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
-import { hashEntry } from "../../protocol/codec/bundle.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
   creditBundle,
   entryLength,
@@ -17,7 +17,7 @@ import {
   readRecord,
 } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, encodePrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
-import { receiptCode } from "../../protocol/ledger/receipts.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import {
   type GetAccountsResponseSchema,
   type GetDirectoryResponse,

@@ -1,5 +1,5 @@
 /** Files of any size, each of which makes one kind of work for the gateway grow. */
-import { longestRemittance, uetrAt, writeFile } from "./files.ts";
+import { longestRemittance, uetrAt, writeFile } from "./pacs008-fixtures.ts";
 
 const shell = writeFile({ numberOfTransactions: "COUNT" });
 const start = shell.indexOf("  <CdtTrfTxInf>");

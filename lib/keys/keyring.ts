@@ -1,7 +1,7 @@
 /** Opens keys from files and devices, and keeps the processes that use the devices. */
 import { readFile } from "node:fs/promises";
-import { createDevice, type Device } from "./device.ts";
-import { type DeviceReference, isDeviceReference, type KeyReference, parseReference } from "./reference.ts";
+import { createDevice, type Device } from "./device-process-client.ts";
+import { type DeviceReference, isDeviceReference, type KeyReference, parseReference } from "./key-reference-parser.ts";
 import { checkedSigner, type OpenedKey, seedSigner } from "./signer.ts";
 
 export interface Keyring {

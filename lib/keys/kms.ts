@@ -4,8 +4,8 @@
  */
 import { createPublicKey } from "node:crypto";
 import { GetPublicKeyCommand, KMSClient, KMSServiceException, SignCommand } from "@aws-sdk/client-kms";
-import type { DeviceSession } from "./device.ts";
-import { DeviceError } from "./failure.ts";
+import { DeviceError } from "./device-error.ts";
+import type { DeviceSession } from "./device-process-client.ts";
 
 export function openKms(region: string): DeviceSession {
   const client = new KMSClient({ region });

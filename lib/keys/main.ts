@@ -1,15 +1,16 @@
 /**
- * The process that uses a device for another one (device.ts). It receives its tasks and the PIN from that process, so
+ * The process that uses a device for another one (device-process-client.ts). It receives its tasks and the PIN from that process, so
  * that no command line or environment shows them.
  */
-import type { DeviceSession, Task, TaskResult } from "./device.ts";
-import { DeviceError } from "./failure.ts";
-import type { DeviceReference } from "./reference.ts";
+
+import { DeviceError } from "./device-error.ts";
+import type { DeviceSession, Task, TaskResult } from "./device-process-client.ts";
+import type { DeviceReference } from "./key-reference-parser.ts";
 
 /** Each kind of device is imported only when used, with its libraries. */
 const open = async (device: DeviceReference, pin: string): Promise<DeviceSession> =>
   device.kind === "pkcs11"
-    ? (await import("./cryptoki.ts")).openToken(device, pin)
+    ? (await import("./pkcs11-bindings.ts")).openToken(device, pin)
     : (await import("./kms.ts")).openKms(device.region);
 
 let session: DeviceSession | undefined;

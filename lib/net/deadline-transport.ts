@@ -1,5 +1,5 @@
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
-import { setTimeoutAfterIo } from "../async/deadline.ts";
+import { setTimeoutAfterIo } from "../async/timeout-after-io.ts";
 
 /** Wraps a transport so that answers that arrived within `timeoutMs` are read before the call times out. */
 export function withReadDeadline(transport: Transport): Transport {

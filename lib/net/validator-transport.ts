@@ -7,7 +7,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { errorFromJsonBytes, validateResponse } from "@connectrpc/connect/protocol-connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { setTimeoutAfterIo } from "../async/deadline.ts";
+import { setTimeoutAfterIo } from "../async/timeout-after-io.ts";
 import type { Session } from "./http2-session.ts";
 
 /**

@@ -4,7 +4,7 @@
  * this clock slows down in proportion. A hung process is still detected, only later.
  */
 import blst from "@chainsafe/blst";
-import { setTimeoutAfterIo } from "../async/deadline.ts";
+import { setTimeoutAfterIo } from "../async/timeout-after-io.ts";
 
 /** Duration of one verification on the reference machine, ms (docs/internals/benchmarks.md). */
 const referenceMs = 0.95;

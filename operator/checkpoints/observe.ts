@@ -1,5 +1,5 @@
 /** Collects a swarm's checkpoints and their runs from the API, without evaluating them. */
-import { decodeOutcome } from "../../protocol/checkpoint/run-outcome.ts";
+import { decodeOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus, type SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ObjectCache } from "../kube/informers.ts";

@@ -1,7 +1,7 @@
 /** Compares the proven final blocks of members with each other and with those of checkpoints. */
 
-import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
-import { type Finality, verifyFinality } from "../../protocol/ledger/proof-finality.ts";
+import { type Finality, verifyFinality } from "../../protocol/ledger/finality-proof.ts";
+import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import { tryParseJson } from "../kube/objects.ts";
 import { fetchText } from "../observe/samples/source.ts";
 import { blocksOf, evaluateChains, type Holder, type Verdict } from "./bisect.ts";

@@ -1,5 +1,5 @@
 /** Clock interface of this folder, which tests replace by a manual clock. */
-import { setTimeoutAfterIo } from "../../lib/async/deadline.ts";
+import { setTimeoutAfterIo } from "../../lib/async/timeout-after-io.ts";
 
 export interface Clock {
   /** Time in ms that never goes backwards. It may stand still while the machine is suspended. */

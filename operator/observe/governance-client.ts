@@ -4,7 +4,8 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { seatsOf } from "../../protocol/ledger/authorization.ts";
+import type { TrustedSet } from "../../protocol/ledger/chain-report-verification.ts";
+import { seatsOf } from "../../protocol/ledger/governance-authorization.ts";
 import {
   type ActionDocument,
   buildOperatorTransaction,
@@ -13,7 +14,6 @@ import {
   delegateKey,
   ownerKey,
 } from "../../protocol/ledger/governance-transaction.ts";
-import type { TrustedSet } from "../../protocol/ledger/proof-report.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { Report, TransactionOutcome } from "../plan/snapshot.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../plan/transactions.ts";

@@ -6,7 +6,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import { checkAuthorization, isStaleTransaction } from "../../protocol/ledger/authorization.ts";
+import { checkAuthorization, isStaleTransaction } from "../../protocol/ledger/governance-authorization.ts";
 import { parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { Clock } from "../kube/clock.ts";

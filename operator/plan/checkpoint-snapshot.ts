@@ -31,7 +31,7 @@ export interface ObservedCheckpoint {
   readonly status: SwarmCheckpointStatus | undefined;
 }
 
-/** The result that a run's pod reported at its end (protocol/checkpoint/run-outcome.ts). */
+/** The result that a run's pod reported at its end (protocol/checkpoint/pod-termination-message.ts). */
 export interface RunResult {
   readonly written?:
     | undefined

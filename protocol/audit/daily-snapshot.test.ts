@@ -6,7 +6,7 @@ import { createAccounts } from "../ledger/accounts.ts";
 import type { ChainState } from "../ledger/chain-state.ts";
 import { buildDailySnapshot, collectTrailHeads, type Day } from "./daily-snapshot.ts";
 import { renderDailySnapshot } from "./daily-snapshot-html.ts";
-import { listSetChanges } from "./set-changes.ts";
+import { listSetChanges } from "./validator-set-changes.ts";
 
 const { header } = anchoringBlock;
 const trail = header.trail!;

@@ -2,10 +2,10 @@
  * The daily snapshot that an auditor signs: ledger totals under a certified root, the validators, and the root's proof.
  */
 import { decodeHeader } from "../codec/block.ts";
+import type { SettlementLedger } from "../ledger/block-execution.ts";
 import { currencyByNumber } from "../ledger/currencies.ts";
-import type { SettlementLedger } from "../ledger/execute.ts";
-import type { TrustAnchor } from "../ledger/proof.ts";
-import { type FinalityDocument, verifyFinality } from "../ledger/proof-finality.ts";
+import { type FinalityDocument, verifyFinality } from "../ledger/finality-proof.ts";
+import type { TrustAnchor } from "../ledger/settlement-proof.ts";
 import { dayOf } from "../ledger/transfers.ts";
 import { type Day, dailySnapshotSchema } from "./daily-snapshot-schema.ts";
 

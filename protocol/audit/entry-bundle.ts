@@ -1,5 +1,5 @@
 /** Bundles of up to 256 entries, each preceded by its length in two bytes, big-endian (C2SP tlog-tiles). */
-import { hashInto, hashLength } from "./tree.ts";
+import { hashInto, hashLength } from "./tiled-merkle-tree.ts";
 
 /** Longest entry in bytes. */
 export const maxEntryLength = 65_535;

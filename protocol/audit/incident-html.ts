@@ -1,7 +1,7 @@
 /** A draft of an incident report as EU rules ask of a payment system (DORA, article 19); a person completes it. */
 
 import { formatList, renderDefinitions, renderPage, renderTable } from "./html.ts";
-import type { Incident } from "./incident.ts";
+import type { Incident } from "./incident-analyzer.ts";
 import { describeActor } from "./record.ts";
 
 const iso = (time: number) => new Date(time).toISOString();

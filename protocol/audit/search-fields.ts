@@ -1,5 +1,5 @@
 /** Extracts the searchable fields of audit records. */
-import { toHex } from "../codec/bytes.ts";
+import { toHex } from "../codec/binary-reader-writer.ts";
 import { decodeGossip, type Gossip } from "../codec/gossip.ts";
 import { messageHeaderLength } from "../codec/payment-message.ts";
 import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";

@@ -1,6 +1,7 @@
 /** The recovery statement, by which a chain's governance set allows another chain to continue from a checkpoint. */
+
+import { recoveryBytes } from "../ledger/disaster-recovery.ts";
 import { type Recovery, recoverySchema } from "../ledger/genesis.ts";
-import { recoveryBytes } from "../ledger/recovery.ts";
 import type { Manifest } from "./manifest.ts";
 
 export interface RecoverySigner {

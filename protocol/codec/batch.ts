@@ -2,7 +2,7 @@
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { type Digest, digest } from "../consensus/types.ts";
-import { asUint8Array, bytesEqual, concat, toHex, viewOf } from "./bytes.ts";
+import { asUint8Array, bytesEqual, concat, toHex, viewOf } from "./binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { merkleRoot } from "./merkle.ts";
 import {

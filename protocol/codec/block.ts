@@ -11,7 +11,15 @@ import type {
   Header,
 } from "../consensus/types.ts";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../consensus/types.ts";
-import { bytesEqual, createReader, createWriter, isZero, type Reader, toHex, type Writer } from "./bytes.ts";
+import {
+  bytesEqual,
+  createReader,
+  createWriter,
+  isZero,
+  type Reader,
+  toHex,
+  type Writer,
+} from "./binary-reader-writer.ts";
 import { readRegionCertificate, writeCertificate } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 

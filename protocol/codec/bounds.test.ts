@@ -6,6 +6,7 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { digest, seatIndex, zeroDigest } from "../consensus/types.ts";
 import { BroadcastSchema } from "../proto/validator/v1/peer_pb.js";
 import { buildBatch, checkBatch, maxBatchBytes, maxBatchPrivateBytes } from "./batch.ts";
+import { concat, createReader, viewOf, writeU64 } from "./binary-reader-writer.ts";
 import {
   decodeBlock,
   decodeBody,
@@ -15,11 +16,10 @@ import {
   encodeHeader,
   maxBodyLength,
 } from "./block.ts";
-import { buildBundle } from "./bundle.ts";
-import { concat, createReader, viewOf, writeU64 } from "./bytes.ts";
 import { decodeCertificate, encodeCertificate } from "./certificate.ts";
 import { type Decoded, decoded } from "./decode-result.ts";
 import { decodeGossip, encodeGossip, maxGossipLength } from "./gossip.ts";
+import { buildBundle } from "./payment-bundle.ts";
 import {
   buildMessage,
   checkMessage,

@@ -3,8 +3,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Batch, checkBatch, parseBatch } from "./batch.ts";
+import { concat } from "./binary-reader-writer.ts";
 import { blockHash, decodeBlock, decodeBody, decodeHeader, encodeBlock, encodeBody, encodeHeader } from "./block.ts";
-import { concat } from "./bytes.ts";
 import { decodeCertificate, encodeCertificate } from "./certificate.ts";
 import type { Decoded } from "./decode-result.ts";
 import { decodeGossip, encodeGossip } from "./gossip.ts";

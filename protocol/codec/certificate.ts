@@ -12,7 +12,15 @@ import type {
   VoteKind,
 } from "../consensus/types.ts";
 import { epoch, seatIndex, view, zeroDigest } from "../consensus/types.ts";
-import { bytesEqual, concat, createReader, createWriter, type Reader, type Writer, writeU64 } from "./bytes.ts";
+import {
+  bytesEqual,
+  concat,
+  createReader,
+  createWriter,
+  type Reader,
+  type Writer,
+  writeU64,
+} from "./binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 
 const viewKinds: readonly VoteKind[] = ["notarize", "nullify", "finalize"];

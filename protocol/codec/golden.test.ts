@@ -9,9 +9,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { checkBatch } from "./batch.ts";
 import { decodeBlock, encodeBlock } from "./block.ts";
-import { hashEntry, readEntry, writeEntry } from "./bundle.ts";
 import { ballotBytes, decodeCertificate, encodeCertificate, revealBytes, signedBytes } from "./certificate.ts";
 import { buildMerkleTree, mixedRoot, treeRoot } from "./merkle.ts";
+import { hashEntry, readEntry, writeEntry } from "./payment-bundle.ts";
 import { checkMessage, messageHash, messageSignedBytes, readRecord } from "./payment-message.ts";
 import { decodePrivatePayload, encodePrivatePayload, privateLeaf, privateRoot } from "./private-payload.ts";
 import {

@@ -22,8 +22,8 @@ import {
   type Vote as WireVote,
 } from "../proto/validator/v1/peer_pb.js";
 import { maxBatchBytes, maxBatchPayments } from "./batch.ts";
+import { asUint8Array, toHex } from "./binary-reader-writer.ts";
 import { decodeBlock, encodeBlock, maxGovernanceBytes, maxNameBytes } from "./block.ts";
-import { asUint8Array, toHex } from "./bytes.ts";
 import {
   decodeCertificate,
   encodeCertificate,

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { encodeHeader, headerLength } from "./block.ts";
-import { readEntry } from "./bundle.ts";
+import { readEntry } from "./payment-bundle.ts";
 import { messageHeaderLength } from "./payment-message.ts";
 import { anchoringBlock, sampleBlock, sampleBundle, samplePayments, sequentialBytes } from "./testing/samples.ts";
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { concat } from "./bytes.ts";
+import { concat } from "./binary-reader-writer.ts";
 import {
   buildMerkleTree,
   chunksRoot,

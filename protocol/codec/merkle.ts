@@ -3,7 +3,7 @@
  * and are padded with zero leaves to a power of two. A published root is mixed with the number of leaves.
  */
 import { hash, hashInto } from "@chainsafe/hashtree";
-import { bytesEqual, concat, writeU64 } from "./bytes.ts";
+import { bytesEqual, concat, writeU64 } from "./binary-reader-writer.ts";
 
 export interface MerkleTree {
   readonly count: number;

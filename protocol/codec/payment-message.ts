@@ -5,7 +5,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Digest } from "../consensus/types.ts";
-import { asUint8Array, bytesEqual, concat, readU64, viewOf, writeU64 } from "./bytes.ts";
+import { asUint8Array, bytesEqual, concat, readU64, viewOf, writeU64 } from "./binary-reader-writer.ts";
 import { domain } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { chunksRoot, hashChunks, hashEntries, merkleRoot } from "./merkle.ts";
@@ -15,7 +15,7 @@ export const recordLength = 64;
 export const maxMessagePayments = 8_000;
 /** Customer credit transfers (pacs.008) of one institution, which signed them. */
 export const creditTransfer = 1;
-/** Messages with one payment each, of many institutions, signed by their common delegate (`bundle.ts`). */
+/** Messages with one payment each, of many institutions, signed by their common delegate (`payment-bundle.ts`). */
 export const creditBundle = 2;
 /** Length of a bundle entry in bytes: the payment's record and the other fields of its message. */
 export const entryLength = 128;

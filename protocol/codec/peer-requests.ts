@@ -18,8 +18,8 @@ import {
   FetchSignedReplySchema,
   type BatchPush as WireBatchPush,
 } from "../proto/validator/v1/peer_pb.js";
+import { concat, toHex } from "./binary-reader-writer.ts";
 import { type BlockBytes, encodeBlock } from "./block.ts";
-import { concat, toHex } from "./bytes.ts";
 import { decodeCertificate, encodeCertificate } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { decodeOptionalCertificate, decodeWireBlock, fromWireGossip, type Gossip, toWireGossip } from "./gossip.ts";

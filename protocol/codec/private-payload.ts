@@ -1,5 +1,5 @@
 /** Private payloads, which never enter a block. Messages commit to them by salted hashes (docs/reference/formats.md). */
-import { bytesEqual, concat, createReader, createWriter } from "./bytes.ts";
+import { bytesEqual, concat, createReader, createWriter } from "./binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { merkleRoot } from "./merkle.ts";
 import {

@@ -13,7 +13,7 @@ import {
   propose,
   self,
   startMember,
-} from "./testing/member.ts";
+} from "./testing/single-member-harness.ts";
 import { height, type SeatIndex } from "./types.ts";
 
 const batch = (name: string) => ({ digest: hashOf(name), payments: 1, bytes: 300, zone: "" });

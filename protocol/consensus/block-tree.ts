@@ -1,7 +1,7 @@
 /** The tree of blocks above the finalized one, and what makes a proposal valid in it (rule 4). */
 import { isTimeCorroborated, maxBlockTime } from "./clock-skew.ts";
-import { isRegionPresent } from "./coverage.ts";
-import { closesInSequence } from "./governance.ts";
+import { closesInSequence } from "./governance-transaction-selection.ts";
+import { isRegionPresent } from "./region-coverage.ts";
 import { executedAt, roundOf, type State } from "./state.ts";
 import type { Anchor, BatchReference, Block, Digest, Header, Height, Proposal, Time, View } from "./types.ts";
 import { view as toView } from "./types.ts";

@@ -14,7 +14,7 @@ import {
   self,
   startMember,
   type TestMember,
-} from "./testing/member.ts";
+} from "./testing/single-member-harness.ts";
 import { type Header, height, view } from "./types.ts";
 
 const nullify = (one: TestMember, at: number) => one.feed(certified("nullify", at, undefined));

@@ -1,6 +1,6 @@
 /** One faulty member, alone in its region, decides each time who sees its signature. */
 import { expect, test } from "vitest";
-import { regionDigest } from "./coverage.ts";
+import { regionDigest } from "./region-coverage.ts";
 import { type Cluster, createCluster } from "./testing/cluster.ts";
 import { type Broadcast, type Certificate, seatIndex, type Vote } from "./types.ts";
 

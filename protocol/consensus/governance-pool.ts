@@ -2,7 +2,7 @@
  * Governance transactions that wait for a block. Each kind has its own capacity, so that a flood of requests cannot
  * crowd out evidence or the governance set's transactions.
  */
-import { isEvidence, sameBytes, sequenceOf } from "./transaction-head.ts";
+import { isEvidence, sameBytes, sequenceOf } from "./governance-transaction-header.ts";
 import type { GovernanceTransaction } from "./types.ts";
 
 export interface PendingTransaction {

@@ -18,7 +18,7 @@ import {
   propose,
   self,
   startMember,
-} from "./testing/member.ts";
+} from "./testing/single-member-harness.ts";
 import { type Block, type Effect, height, seatIndex, view } from "./types.ts";
 import { currentTimeout } from "./view-timers.ts";
 

@@ -1,6 +1,6 @@
 /** Tests rule 3 on a single member: which payments it has to have before it signs for its region. */
 import { describe, expect, test } from "vitest";
-import { startEpoch } from "./step.ts";
+import { startEpoch } from "./state-machine-step.ts";
 import { hashOf } from "./testing/cluster.ts";
 import {
   batch,
@@ -13,7 +13,7 @@ import {
   self,
   startMember,
   type TestMember,
-} from "./testing/member.ts";
+} from "./testing/single-member-harness.ts";
 import { type Block, height, view } from "./types.ts";
 
 const first = block(1, { body: { batches: [batch] } });

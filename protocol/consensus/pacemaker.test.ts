@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { initialPacemaker, observeView, viewTimeout } from "./pacemaker.ts";
-import { config, self } from "./testing/member.ts";
+import { config, self } from "./testing/single-member-harness.ts";
 
 const views = (count: number, ...milliseconds: readonly number[]) =>
   Array.from({ length: count }, () => milliseconds).flat();

@@ -2,10 +2,10 @@
 
 import { selectBatches, unorderedBatches } from "./batch-index.ts";
 import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
-import { fetchBlock, fetchViews } from "./certificates.ts";
+import { fetchBlock, fetchViews } from "./certificate-handling.ts";
 import { proposedTime } from "./clock-skew.ts";
-import { isRegionPresent, requiredRegion } from "./coverage.ts";
-import { selectGovernance } from "./governance.ts";
+import { selectGovernance } from "./governance-transaction-selection.ts";
+import { isRegionPresent, requiredRegion } from "./region-coverage.ts";
 import { type Draft, maySign, newestExecuted, roundOf, type State, updateRound } from "./state.ts";
 import type { Block, Body, CoverageChange, Header, Time } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";

@@ -1,5 +1,5 @@
 /** Casts votes on regions and handles those of other members (internals/consensus.md, Coverage). */
-import { rebroadcastFinalization } from "./certificates.ts";
+import { rebroadcastFinalization } from "./certificate-handling.ts";
 import {
   isRegionPresent,
   regionBallots,
@@ -7,7 +7,7 @@ import {
   regionKey,
   regionVoteResendMs,
   requiredRegion,
-} from "./coverage.ts";
+} from "./region-coverage.ts";
 import { type Draft, ignoreInput, maySign, newestExecuted } from "./state.ts";
 import type { Input, RegionBallot, RegionVote, SeatIndex } from "./types.ts";
 import { view } from "./types.ts";

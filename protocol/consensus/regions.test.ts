@@ -1,7 +1,7 @@
 /** A region whose members vote in time is never degraded, whatever one member or a restart does. */
 import { describe, expect, test } from "vitest";
-import { regionDigest, regionKey } from "./coverage.ts";
-import { recover } from "./recover.ts";
+import { regionDigest, regionKey } from "./region-coverage.ts";
+import { recover } from "./restart-recovery.ts";
 import { asVerified, hashOf } from "./testing/cluster.ts";
 import {
   block,
@@ -18,7 +18,7 @@ import {
   type TestMember,
   vote,
   voteInput,
-} from "./testing/member.ts";
+} from "./testing/single-member-harness.ts";
 import { type Block, type Effect, height, type Input, type RegionVote, type SeatIndex, view } from "./types.ts";
 
 const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];

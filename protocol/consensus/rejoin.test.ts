@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { recordRefusal, unorderedBatches } from "./batch-index.ts";
 import { withoutCarriers } from "./block-tree.ts";
 import { electLeader } from "./leader-election.ts";
-import { recover } from "./recover.ts";
+import { recover } from "./restart-recovery.ts";
 import { asVerified, createCluster, hashOf } from "./testing/cluster.ts";
 import {
   block,
@@ -17,7 +17,7 @@ import {
   startMember,
   vote,
   voteInput,
-} from "./testing/member.ts";
+} from "./testing/single-member-harness.ts";
 import { height, type SeatIndex, seatIndex, view, zeroDigest } from "./types.ts";
 import { currentTimeout } from "./view-timers.ts";
 

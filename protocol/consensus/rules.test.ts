@@ -17,7 +17,7 @@ import {
   startMember,
   vote,
   voteInput,
-} from "./testing/member.ts";
+} from "./testing/single-member-harness.ts";
 import { type Block, type Effect, height, type Input, type SeatIndex, view } from "./types.ts";
 import { voteGraceMs } from "./vote-grace-period.ts";
 

@@ -1,10 +1,10 @@
 /** The core's state of one epoch, and the draft that a step works on. */
-import type { CoverageTracker } from "./coverage.ts";
+
 import type { PendingTransaction } from "./governance-pool.ts";
 import type { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
 import { electLeader } from "./leader-election.ts";
 import type { Pacemaker } from "./pacemaker.ts";
-import { emptyRound, type Round } from "./round.ts";
+import type { CoverageTracker } from "./region-coverage.ts";
 import type {
   BatchReference,
   Block,
@@ -19,6 +19,7 @@ import type {
   Verified,
   View,
 } from "./types.ts";
+import { emptyRound, type Round } from "./view-state.ts";
 import type { PowerThresholds } from "./voting-power.ts";
 
 /**

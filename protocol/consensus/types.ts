@@ -202,7 +202,7 @@ export interface RegionBallot {
   readonly epoch: Epoch;
   /** The number of mode changes before this vote. The vote counts only for the next change. */
   readonly modeSeq: number;
-  /** Hash of the region's name (`coverage.ts`). */
+  /** Hash of the region's name (`region-coverage.ts`). */
   readonly region: Digest;
 }
 

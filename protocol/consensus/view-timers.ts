@@ -2,7 +2,7 @@
 
 import { dueSince } from "./batch-index.ts";
 import { justifiedParent, type Parent } from "./block-tree.ts";
-import { selectGovernance } from "./governance.ts";
+import { selectGovernance } from "./governance-transaction-selection.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { type Draft, maySign, roundOf, type State } from "./state.ts";
 import type { Broadcast, View } from "./types.ts";

@@ -2,13 +2,13 @@
 
 import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } from "./batch-index.ts";
 import { ancestry, validateProposal } from "./block-tree.ts";
-import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificates.ts";
-import { addsCoverage } from "./coverage.ts";
+import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificate-handling.ts";
 import { lateViews } from "./parameters.ts";
-import { allowedByOwnVotes, findConflictingVote, type Round, withOwnVote } from "./round.ts";
+import { addsCoverage } from "./region-coverage.ts";
 import { type Draft, earlyViews, ignoreInput, maySign, roundOf, type State, updateRound } from "./state.ts";
 import type { Ballot, Block, NullifyReason, SeatIndex, Verified, View, Vote, VoteKind } from "./types.ts";
 import { view as toView, zeroDigest } from "./types.ts";
+import { allowedByOwnVotes, findConflictingVote, type Round, withOwnVote } from "./view-state.ts";
 import { measureLateness } from "./vote-grace-period.ts";
 
 /** Maximum time that a finalize vote waits for payments of earlier blocks. */

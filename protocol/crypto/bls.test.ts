@@ -1,13 +1,18 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { concat } from "../codec/bytes.ts";
+import { concat } from "../codec/binary-reader-writer.ts";
 import { decodeCertificate, encodeCertificate } from "../codec/certificate.ts";
 import { hashOf } from "../consensus/testing/cluster.ts";
 import { type Ballot, type Certificate, type SeatIndex, seatIndex, view, zeroDigest } from "../consensus/types.ts";
 import { memberKeys, verifyPossession, verifyReveal } from "./bls.ts";
-import { assembleCertificate, extendCertificate, verifyCertificate, verifyVote } from "./certificates.ts";
 import { sha256 } from "./hash.ts";
+import {
+  assembleCertificate,
+  extendCertificate,
+  verifyCertificate,
+  verifyVote,
+} from "./quorum-certificate-verification.ts";
 import { testMembers } from "./testing/members.ts";
 
 const blst = createRequire(import.meta.url)("@chainsafe/blst") as typeof import("@chainsafe/blst");

@@ -2,7 +2,7 @@
  * Keeps settlement accounts (institution × currency) in flat arrays, with a Merkle tree over them. Each account is one
  * 64-byte leaf, and only leaves that a block touched are hashed again.
  */
-import { bytesEqual, copyWords, readU64, viewOf, writeU64 } from "../codec/bytes.ts";
+import { bytesEqual, copyWords, readU64, viewOf, writeU64 } from "../codec/binary-reader-writer.ts";
 import { hashChunks, mixedRoot } from "../codec/merkle.ts";
 
 export interface AccountFields {

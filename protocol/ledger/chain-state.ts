@@ -1,9 +1,9 @@
 /** The small part of chain state: institutions, validator set, governance, coverage, beacon. */
 import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../consensus/types.ts";
-import { type BeaconState, firstBeacon } from "./beacon.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
 import type { Governance, SeatOwner } from "./governance-transaction.ts";
+import { type BeaconState, firstBeacon } from "./leader-election-beacon.ts";
 
 export interface InstitutionState {
   readonly bic: string;

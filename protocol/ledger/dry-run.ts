@@ -2,8 +2,8 @@
 import type { PaymentMessage } from "../codec/payment-message.ts";
 import { recordLength } from "../codec/payment-message.ts";
 import { type AccountFields, createAccounts } from "./accounts.ts";
-import { createMemoryKeys } from "./memory-keys.ts";
-import { receiptCode } from "./receipts.ts";
+import { createMemoryKeys } from "./in-memory-executed-keys.ts";
+import { receiptCode } from "./receipt-codes.ts";
 import { dayOf, recordWords, transferAll, transferEach } from "./transfers.ts";
 
 export { dayOf };

@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../codec/block.ts";
 import { type Certificate, epoch, height, seatIndex, view } from "../consensus/types.ts";
-import { restoreLedger } from "./execute.ts";
+import { restoreLedger } from "./block-execution.ts";
 import { buildTransaction, parseTransaction } from "./governance-transaction.ts";
-import { buildProof, decodeProof, encodeProof, genesisAnchor, verifyProof } from "./proof.ts";
 import { receiptSource } from "./receipt-tree.ts";
+import { buildProof, decodeProof, encodeProof, genesisAnchor, verifyProof } from "./settlement-proof.ts";
 import { batchOf, ledgerOptionsOf, message, testChain } from "./testing/chain.ts";
 
 /** Set `FUZZ_FRAMES=100000` for the long run. */

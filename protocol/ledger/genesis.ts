@@ -2,12 +2,12 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
-import { bytesEqual, toHex } from "../codec/bytes.ts";
+import { bytesEqual, toHex } from "../codec/binary-reader-writer.ts";
 import { defaultParameters, parameterTable } from "../consensus/parameters.ts";
 import { type Digest, digest, type Parameters, power } from "../consensus/types.ts";
 import { isRotatable } from "../consensus/voting-power.ts";
 import { currencyOf } from "./currencies.ts";
-import { protocolSchema } from "./protocol.ts";
+import { protocolSchema } from "./protocol-version.ts";
 
 const hex = (bytes: number) =>
   z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `must be ${bytes} bytes as lower-case hexadecimal`);
@@ -138,7 +138,7 @@ export const recoverySchema = z.strictObject({
     /** Name of the chain that continues. */
     chainName: name,
   }),
-  /** ed25519 signatures, by position in the governance set of the restored state (`recovery.ts`). */
+  /** ed25519 signatures, by position in the governance set of the restored state (`disaster-recovery.ts`). */
   signatures: z.array(recoverySignature).min(1).max(maxGovernanceKeys),
 });
 export type Recovery = z.output<typeof recoverySchema>;

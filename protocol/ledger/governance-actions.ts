@@ -21,7 +21,7 @@ import {
   rotateSeat,
   setLearners,
   setMembers,
-} from "./membership.ts";
+} from "./validator-set-changes.ts";
 
 /** Minimum blocks between granting a version and its first block. Releases without its rules warn meanwhile. */
 export const minActivationDelayBlocks = 64;

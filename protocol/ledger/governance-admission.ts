@@ -3,17 +3,17 @@
  * epoch: keys, seats and owners change only with its last block, so all members agree, however far they have executed.
  * For pools and clients the executed state also shows what no block can grant any more.
  */
-import { isEvidence } from "../consensus/transaction-head.ts";
+import { isEvidence } from "../consensus/governance-transaction-header.ts";
 import type { GovernanceTransaction } from "../consensus/types.ts";
 import type { Accounts } from "./accounts.ts";
-import { checkAuthorization, epochOf, isStaleTransaction, requesterOf } from "./authorization.ts";
 import type { ChainState } from "./chain-state.ts";
-import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./evidence.ts";
+import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./equivocation-evidence.ts";
 import { canonicalJson } from "./genesis.ts";
+import { checkAuthorization, epochOf, isStaleTransaction, requesterOf } from "./governance-authorization.ts";
 import { type Action, closesEpoch, type ParsedTransaction, parseTransaction } from "./governance-transaction.ts";
-import { findAccountableMember, type ProvesPossession } from "./membership.ts";
-import { versionAt } from "./protocol.ts";
-import type { RuleBook, Rules } from "./rules.ts";
+import { versionAt } from "./protocol-version.ts";
+import type { RuleBook, Rules } from "./rules-by-version.ts";
+import { findAccountableMember, type ProvesPossession } from "./validator-set-changes.ts";
 
 export type AdmissionStatus =
   /**

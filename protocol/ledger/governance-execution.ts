@@ -1,17 +1,17 @@
 /** Executes a block's governance transactions. */
 import { sha256 } from "@noble/hashes/sha2.js";
-import { isEvidence } from "../consensus/transaction-head.ts";
+import { isEvidence } from "../consensus/governance-transaction-header.ts";
 import type { Digest, GovernanceTransaction, Header } from "../consensus/types.ts";
 import type { Accounts } from "./accounts.ts";
-import { checkAuthorization, epochOf } from "./authorization.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
-import type { EvidenceCrypto } from "./evidence.ts";
-import { checkEvidence, parseEvidence } from "./evidence.ts";
+import type { EvidenceCrypto } from "./equivocation-evidence.ts";
+import { checkEvidence, parseEvidence } from "./equivocation-evidence.ts";
+import { checkAuthorization, epochOf } from "./governance-authorization.ts";
 import { closesEpoch, parseTransaction } from "./governance-transaction.ts";
-import type { ProvesPossession } from "./membership.ts";
-import { findAccountableMember } from "./membership.ts";
 import type { GovernanceReceipt } from "./receipt-tree.ts";
-import type { Rules } from "./rules.ts";
+import type { Rules } from "./rules-by-version.ts";
+import type { ProvesPossession } from "./validator-set-changes.ts";
+import { findAccountableMember } from "./validator-set-changes.ts";
 
 /** Signature checks from `crypto/`. The ledger is pure and decides only what the results mean. */
 export interface LedgerCrypto {

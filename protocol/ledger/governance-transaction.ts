@@ -7,11 +7,11 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
-import { bytesEqual, concat, createReader, createWriter } from "../codec/bytes.ts";
+import { bytesEqual, concat, createReader, createWriter } from "../codec/binary-reader-writer.ts";
 import { domain } from "../codec/certificate.ts";
 import { type Decoded, decoded, memoizeParser, refused } from "../codec/decode-result.ts";
+import { authorities, governanceMagic } from "../consensus/governance-transaction-header.ts";
 import { parameterTable } from "../consensus/parameters.ts";
-import { authorities, governanceMagic } from "../consensus/transaction-head.ts";
 import type { Digest, GovernanceTransaction } from "../consensus/types.ts";
 import {
   accountSchema,
@@ -26,7 +26,7 @@ import {
   parseCanonicalJson,
   partySchema,
 } from "./genesis.ts";
-import type { Protocol } from "./protocol.ts";
+import type { Protocol } from "./protocol-version.ts";
 
 const bic = institutionSchema.shape.bic;
 const hexKey = institutionSchema.shape.key;

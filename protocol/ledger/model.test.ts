@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { createMemoryKeys } from "./memory-keys.ts";
-import { receiptCode, receiptOf } from "./receipts.ts";
+import { createMemoryKeys } from "./in-memory-executed-keys.ts";
+import { receiptCode, receiptOf } from "./receipt-codes.ts";
 import { batchOf, message, type PaymentFields, testChain } from "./testing/chain.ts";
 import type { ExecutedKeys } from "./types.ts";
 

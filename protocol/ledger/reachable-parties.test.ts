@@ -1,6 +1,6 @@
 /** Agents and the institutions through which they are paid, from genesis and by governance. */
 import { expect, test } from "vitest";
-import { restoreLedger } from "./execute.ts";
+import { restoreLedger } from "./block-execution.ts";
 import type { ActionDocument } from "./governance-transaction.ts";
 import { ledgerOptionsOf, signAction, type TestChain, testChain, testGenesis } from "./testing/chain.ts";
 

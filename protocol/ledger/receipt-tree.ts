@@ -4,9 +4,9 @@
  * its codes, one byte for each payment.
  */
 import { hash } from "@chainsafe/hashtree";
-import { entryOffset } from "../codec/bundle.ts";
-import { concat, copyWords, viewOf, writeU64 } from "../codec/bytes.ts";
+import { concat, copyWords, viewOf, writeU64 } from "../codec/binary-reader-writer.ts";
 import { hashChunks, merkleRoot, unmixedRoot } from "../codec/merkle.ts";
+import { entryOffset } from "../codec/payment-bundle.ts";
 import {
   creditBundle,
   creditTransfer,
@@ -15,7 +15,7 @@ import {
   recordLeaves,
   recordLength,
 } from "../codec/payment-message.ts";
-import { consumesNoKey } from "./receipts.ts";
+import { consumesNoKey } from "./receipt-codes.ts";
 
 /** One message of a block with its results. */
 export interface ReceiptSource {

@@ -1,11 +1,11 @@
 /** Keeps the newest state trees, to which headers and proofs refer. */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import type { MerkleTree } from "../codec/merkle.ts";
+import type { CertifiedComponents } from "./chain-report-verification.ts";
 import type { ChainState } from "./chain-state.ts";
 import { canonicalJson } from "./genesis.ts";
-import type { History } from "./history.ts";
-import type { StateProof } from "./proof-codec.ts";
-import type { CertifiedComponents } from "./proof-report.ts";
+import type { History } from "./receipt-history-tree.ts";
+import type { StateProof } from "./settlement-proof-codec.ts";
 import { componentPath, encodeCoverage, encodeSet } from "./state-root.ts";
 
 /** Number of heights whose state trees stay in memory, 500 bytes each. A header's root lags by far less. */

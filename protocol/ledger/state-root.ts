@@ -4,7 +4,7 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import { concat, createReader, createWriter, toHex } from "../codec/bytes.ts";
+import { concat, createReader, createWriter, toHex } from "../codec/binary-reader-writer.ts";
 import {
   buildMerkleTree,
   type MerkleTree,

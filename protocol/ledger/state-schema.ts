@@ -17,7 +17,7 @@ import {
   memberSchema,
   parametersSchema,
 } from "./genesis.ts";
-import { protocolSchema } from "./protocol.ts";
+import { protocolSchema } from "./protocol-version.ts";
 
 const count = z.int().nonnegative();
 const digestSchema = z

@@ -4,9 +4,9 @@
  */
 import { type PaymentMessage, recordLength } from "../codec/payment-message.ts";
 import { type AccountColumns, type AccountFields, type Accounts, maxBalance } from "./accounts.ts";
-import { openKeyColumn } from "./key-column.ts";
-import { createMemoryKeys } from "./memory-keys.ts";
-import { receiptCode } from "./receipts.ts";
+import { openKeyColumn } from "./executed-key-lookup.ts";
+import { createMemoryKeys } from "./in-memory-executed-keys.ts";
+import { receiptCode } from "./receipt-codes.ts";
 import type { ColumnKeys, ExecutedKeys } from "./types.ts";
 
 const settled = receiptCode("settled");

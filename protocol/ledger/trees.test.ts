@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { hashEntry, readEntry } from "../codec/bundle.ts";
-import { concat } from "../codec/bytes.ts";
+import { concat } from "../codec/binary-reader-writer.ts";
 import { hashChunks, merkleRoot } from "../codec/merkle.ts";
+import { hashEntry, readEntry } from "../codec/payment-bundle.ts";
 import {
   creditBundle,
   creditTransfer,
@@ -12,10 +12,10 @@ import {
 } from "../codec/payment-message.ts";
 import { bytesOf } from "../codec/testing/arbitraries.ts";
 import { type AccountFields, createAccounts, readAccount, writeAccount } from "./accounts.ts";
-import { createHistory, decodeHistory, eraBlocks, historyRootOf } from "./history.ts";
-import { createMemoryKeys } from "./memory-keys.ts";
+import { createMemoryKeys } from "./in-memory-executed-keys.ts";
+import { receiptTable } from "./receipt-codes.ts";
+import { createHistory, decodeHistory, eraBlocks, historyRootOf } from "./receipt-history-tree.ts";
 import { codeLeaves, keysDigest, messageLeaf, receiptLeaves } from "./receipt-tree.ts";
-import { receiptTable } from "./receipts.ts";
 
 const money = fc.oneof(fc.nat(), fc.constant(Number.MAX_SAFE_INTEGER));
 const limit = fc.oneof(money, fc.constant(Number.POSITIVE_INFINITY));

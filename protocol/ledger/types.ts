@@ -11,11 +11,11 @@ export interface MessageOutcome {
   readonly messageHash: Uint8Array;
   readonly payments: number;
   readonly settled: number;
-  /** One byte for each payment in order: 0 settled, otherwise the reason (`receipts.ts`). */
+  /** One byte for each payment in order: 0 settled, otherwise the reason (`receipt-codes.ts`). */
   readonly codes: Uint8Array;
   /** Institutions credited by settled payments, ascending. */
   readonly creditors: readonly number[];
-  /** 72 bytes for each payment of a bundle (`bundle-entries.ts`); absent for other messages. */
+  /** 72 bytes for each payment of a bundle (`bundle-execution.ts`); absent for other messages. */
   readonly entries?: Uint8Array | undefined;
 }
 
@@ -35,7 +35,7 @@ export interface KeyLocation {
 
 /**
  * Keys of executed payments inside the de-duplication window. The ledger decides, this store only remembers.
- * `storage/executed-keys.ts` keeps it on disk with bounded memory, tests use `memory-keys.ts`. It is synchronous,
+ * `storage/executed-keys.ts` keeps it on disk with bounded memory, tests use `in-memory-executed-keys.ts`. It is synchronous,
  * because execution does not yield between two payments.
  */
 export interface ExecutedKeys {

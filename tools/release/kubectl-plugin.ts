@@ -12,7 +12,7 @@ import { build, type Plugin } from "esbuild";
 import { inject } from "postject";
 import { stringify } from "yaml";
 import { readCommit } from "../../cli/version.ts";
-import { deviceSubcommand } from "../../lib/keys/device.ts";
+import { deviceSubcommand } from "../../lib/keys/device-process-client.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { koffi, packagesOf, root } from "../image/bundle.ts";
 import { collectLicences } from "../image/licences.ts";

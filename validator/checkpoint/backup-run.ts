@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { sleep } from "../../lib/async/sleep.ts";
 import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
-import type { RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
+import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import type { CheckpointConfig } from "./config.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { rehearseRestore, withScratchVolume } from "./restore-rehearsal.ts";
 import { pruneCheckpoints, recordVerification } from "./retention.ts";
 import { archiveTrails } from "./trail-archive.ts";
-import type { Source, TrailSource } from "./validator-source.ts";
+import type { Source, TrailSource } from "./validator-checkpoint-reader.ts";
 import { openManifest } from "./verify.ts";
 import { type Progress, type WrittenCheckpoint, writeCheckpoint } from "./write.ts";
 

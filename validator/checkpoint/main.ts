@@ -7,8 +7,8 @@ import { parseArgs } from "node:util";
 import { pino } from "pino";
 import { openGovernanceKey } from "../../lib/keys/governance-key.ts";
 import { createKeyring } from "../../lib/keys/keyring.ts";
+import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
-import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
 import {
   catchStoreError,
   runBackup,
@@ -18,10 +18,10 @@ import {
   toFailedOutcome,
 } from "./backup-run.ts";
 import { type CheckpointConfig, readConfig } from "./config.ts";
-import { openDestination } from "./destination.ts";
+import { openDestination } from "./object-store-factory.ts";
 import { type RestoreOptions, restoreChain } from "./restore.ts";
 import { type ListedCheckpoint, listCheckpoints } from "./retention.ts";
-import { createValidatorSource } from "./validator-source.ts";
+import { createValidatorSource } from "./validator-checkpoint-reader.ts";
 import { openManifest } from "./verify.ts";
 
 /** Exit code for a configuration that cannot work, so that a restart is pointless. */

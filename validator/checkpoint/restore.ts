@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { sleep } from "../../lib/async/sleep.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
-import type { RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
+import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { createRunDeadline, type RunOptions, toFailedOutcome } from "./backup-run.ts";
 import type { CheckpointConfig } from "./config.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { withScratchVolume } from "./restore-rehearsal.ts";
-import type { RestoreTarget } from "./validator-source.ts";
+import type { RestoreTarget } from "./validator-checkpoint-reader.ts";
 import { type OpenedManifest, openManifest, readChunk, verifyStoredCheckpoint } from "./verify.ts";
 
 /** Delay before retrying a validator that is not responding yet. */

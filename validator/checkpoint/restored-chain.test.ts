@@ -9,15 +9,15 @@ import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
+import { messageKeyKind } from "../../protocol/ledger/executed-key-kinds.ts";
 import { parseGenesis, type Recovery } from "../../protocol/ledger/genesis.ts";
-import { messageKeyKind } from "../../protocol/ledger/key-kinds.ts";
-import { createStateReceiver, type StateReceiverResult } from "../driver/catch-up/state-receiver.ts";
+import { createStateReceiver, type StateReceiverResult } from "../driver/catch-up/restored-state-receiver.ts";
 import { openChainPosition } from "../driver/chain-position.ts";
 import { type Chain, ledgerFromCheckpoint } from "../driver/execution/open-ledger.ts";
 import type { Store } from "../storage/types.ts";
 import { withOpenVolume } from "./restore-rehearsal.ts";
 import { type RecordedCheckpoint, recordCheckpoint } from "./testing/recorded-checkpoint.ts";
-import type { SourceHead } from "./validator-source.ts";
+import type { SourceHead } from "./validator-checkpoint-reader.ts";
 
 let recorded: RecordedCheckpoint;
 let head: SourceHead;

@@ -12,7 +12,7 @@ import {
   manifestKey,
   sha256Hex,
 } from "../../protocol/checkpoint/manifest.ts";
-import { decodeOutcome } from "../../protocol/checkpoint/run-outcome.ts";
+import { decodeOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { listCheckpoints, pruneCheckpoints, recordVerification } from "./retention.ts";

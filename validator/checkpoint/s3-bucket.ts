@@ -7,7 +7,7 @@ import {
   S3ServiceException,
 } from "@aws-sdk/client-s3";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
-import { createStoreClock, type StoreClock } from "./store-clock.ts";
+import { createStoreClock, type StoreClock } from "./object-store-clock.ts";
 
 export interface S3Options {
   readonly bucket: string;

@@ -10,7 +10,7 @@ import {
 } from "@aws-sdk/client-s3";
 import type { StoredObject } from "./object-store.ts";
 import { type Bucket, ignoreNotFound, isPermanentError, readBody, type S3Options, statusOf } from "./s3-bucket.ts";
-import { type Locks, notLockedError } from "./s3-lock.ts";
+import { type Locks, notLockedError } from "./s3-object-lock.ts";
 
 /** An object and its version; undefined where the store keeps no versions. */
 export interface FetchedObject {

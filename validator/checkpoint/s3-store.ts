@@ -2,7 +2,7 @@
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { type ObjectStore, pruneGraceMs, type Removal } from "./object-store.ts";
 import { openBucket, type S3Options } from "./s3-bucket.ts";
-import { createLocks, notLockedError } from "./s3-lock.ts";
+import { createLocks, notLockedError } from "./s3-object-lock.ts";
 import { createObjects, type FetchedObject } from "./s3-objects.ts";
 
 export function openS3Store(options: S3Options): ObjectStore & { readonly close: () => void } {

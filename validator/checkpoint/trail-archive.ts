@@ -5,12 +5,12 @@
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { z } from "zod";
-import { parseCheckpointSize } from "../../protocol/audit/checkpoint.ts";
+import { parseCheckpointSize } from "../../protocol/audit/signed-trail-checkpoint.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency, writeAndVerify } from "./object-store.ts";
-import { readSignedUntil } from "./signed-days.ts";
-import type { SourceFile, TrailSource } from "./validator-source.ts";
+import { readSignedUntil } from "./signed-daily-snapshots.ts";
+import type { SourceFile, TrailSource } from "./validator-checkpoint-reader.ts";
 
 export interface ArchiveCounts {
   /** Number of trails whose newest checkpoint is in the store. */

@@ -18,7 +18,7 @@ import { decodeCertificate } from "../../protocol/codec/certificate.ts";
 import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { parseCanonicalJson, parseGenesis } from "../../protocol/ledger/genesis.ts";
-import { createMemoryKeys } from "../../protocol/ledger/memory-keys.ts";
+import { createMemoryKeys } from "../../protocol/ledger/in-memory-executed-keys.ts";
 import {
   type CheckpointCheck,
   type CheckpointPart,
@@ -28,7 +28,7 @@ import { encodeHandovers } from "../driver/catch-up/handover-transfer.ts";
 import { type Chain, ledgerFromGenesis } from "../driver/execution/open-ledger.ts";
 import type { Store } from "../storage/types.ts";
 import type { ObjectStore } from "./object-store.ts";
-import { checkTail, type Tail } from "./tail-blocks.ts";
+import { checkTail, type Tail } from "./post-checkpoint-block-check.ts";
 
 /** Facts known from elsewhere, which the checkpoint must match. */
 export interface ExpectedCheckpoint {

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { chunkKey, encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
-import type { RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
+import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { runBackup } from "./backup-run.ts";
 import { readConfig } from "./config.ts";
 import { openDirectoryStore } from "./directory-store.ts";
@@ -21,7 +21,7 @@ import {
   recordedSource,
   writeParts,
 } from "./testing/recorded-checkpoint.ts";
-import type { RestoreTarget, Source, SourcePart } from "./validator-source.ts";
+import type { RestoreTarget, Source, SourcePart } from "./validator-checkpoint-reader.ts";
 import { openManifest } from "./verify.ts";
 import type { WrittenCheckpoint } from "./write.ts";
 

@@ -14,16 +14,16 @@ import {
   manifestKey,
   sha256Hex,
 } from "../../protocol/checkpoint/manifest.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeBlock, encodeHeader } from "../../protocol/codec/block.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
 import { type CheckpointPart, importCheckpoint } from "../driver/catch-up/checkpoint-verification.ts";
 import { encodeHandovers } from "../driver/catch-up/handover-transfer.ts";
 import type { Store } from "../storage/types.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency, writeAndVerify } from "./object-store.ts";
-import { checkTail, isBatchOf } from "./tail-blocks.ts";
-import type { Source, SourceHead, SourcePart } from "./validator-source.ts";
+import { checkTail, isBatchOf } from "./post-checkpoint-block-check.ts";
+import type { Source, SourceHead, SourcePart } from "./validator-checkpoint-reader.ts";
 import { genesisKeys, parseChain, readChunk, toCheckpointFailure } from "./verify.ts";
 
 /** Progress for logs: bytes and chunks so far. */

@@ -7,17 +7,17 @@
 import type { AuditRecord } from "../../protocol/audit/record.ts";
 import { createActionRecord } from "../../protocol/audit/record.ts";
 import type { Batch } from "../../protocol/codec/batch.ts";
-import { copyWords, toHex, viewOf } from "../../protocol/codec/bytes.ts";
+import { copyWords, toHex, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
 import { messageHeaderLength, strideOf } from "../../protocol/codec/payment-message.ts";
 import { lateViews } from "../../protocol/consensus/parameters.ts";
 import { earlyViews, type State } from "../../protocol/consensus/state.ts";
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
-import type { SigningGuard } from "../signing/signing-guard.ts";
+import type { SigningGuard } from "../signing/double-sign-guard.ts";
 import type { Store } from "../storage/types.ts";
-import type { Membership } from "./membership.ts";
-import type { Clock, PeerName } from "./ports.ts";
+import type { Clock, PeerName } from "./io-interfaces.ts";
+import type { Membership } from "./seat-peer-mapping.ts";
 
 export interface AuditLogger {
   /** Logs a sent message. `bytes` are as on the network. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { buildBatch } from "../../protocol/codec/batch.ts";
-import { hashEntry, readEntry } from "../../protocol/codec/bundle.ts";
+import { hashEntry, readEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
   checkMessage,
   messageHash,
@@ -10,9 +10,9 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
-import { receiptCode } from "../../protocol/ledger/receipts.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { bundle } from "../../protocol/ledger/testing/chain.ts";
-import type { SubmitResult } from "./services.ts";
+import type { SubmitResult } from "./service-interfaces.ts";
 import type { MessageOptions } from "./testing/messages.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allMembers, allSettled, awaitResult } from "./testing/swarm-helpers.ts";

@@ -5,7 +5,7 @@ import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { decodeBlocks, encodeBlocks, type FetchBlocksReply } from "../../protocol/codec/peer-requests.ts";
 import { type Block, height, seatIndex, view } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
-import { assembleCertificate } from "../../protocol/crypto/certificates.ts";
+import { assembleCertificate } from "../../protocol/crypto/quorum-certificate-verification.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Store } from "../storage/types.ts";
 import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";

@@ -1,12 +1,12 @@
 /** This validator's position on the chain: the executed ledger and the current epoch. All components read it. */
 import { type Block, digest, type Parameters } from "../../protocol/consensus/types.ts";
 import { type MemberKeys, memberKeys } from "../../protocol/crypto/bls.ts";
-import type { SettlementLedger } from "../../protocol/ledger/execute.ts";
+import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
 import type { Store } from "../storage/types.ts";
-import { type ChainView, createChainView } from "./chain-view.ts";
+import { type ChainView, createChainView } from "./executed-state-view.ts";
 import { type Chain, ledgerFromCheckpoint, ledgerFromGenesis } from "./execution/open-ledger.ts";
-import { createMembership, type Membership } from "./membership.ts";
-import type { PeerName } from "./ports.ts";
+import type { PeerName } from "./io-interfaces.ts";
+import { createMembership, type Membership } from "./seat-peer-mapping.ts";
 
 interface Epoch {
   readonly keys: MemberKeys;

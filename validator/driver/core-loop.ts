@@ -1,9 +1,9 @@
 /** The one input queue of the pure core: takes an input, performs its effects in order, then takes the next. */
 import type { State } from "../../protocol/consensus/state.ts";
-import { step } from "../../protocol/consensus/step.ts";
+import { step } from "../../protocol/consensus/state-machine-step.ts";
 import type { Effect, Input } from "../../protocol/consensus/types.ts";
-import type { Clock } from "./ports.ts";
-import type { Observer } from "./services.ts";
+import type { Clock } from "./io-interfaces.ts";
+import type { Observer } from "./service-interfaces.ts";
 import { createTimers, type Timers } from "./timers.ts";
 
 export interface CoreLoop {

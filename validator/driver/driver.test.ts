@@ -11,13 +11,13 @@ import {
 import type { Certificate } from "../../protocol/consensus/types.ts";
 import { height } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
-import { verifyCertificate as verify } from "../../protocol/crypto/certificates.ts";
-import { parseHandoverSet } from "../../protocol/ledger/handover.ts";
-import { exportedKeyBytes } from "../../protocol/ledger/keys-check.ts";
-import { verifyProof } from "../../protocol/ledger/proof.ts";
-import { decodeHandover } from "../../protocol/ledger/proof-codec.ts";
-import { receiptCode } from "../../protocol/ledger/receipts.ts";
-import type { Reply } from "./ports.ts";
+import { verifyCertificate as verify } from "../../protocol/crypto/quorum-certificate-verification.ts";
+import { exportedKeyBytes } from "../../protocol/ledger/executed-keys-verification.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { verifyProof } from "../../protocol/ledger/settlement-proof.ts";
+import { decodeHandover } from "../../protocol/ledger/settlement-proof-codec.ts";
+import { parseHandoverSet } from "../../protocol/ledger/validator-set-handover.ts";
+import type { Reply } from "./io-interfaces.ts";
 import { keysPart } from "./queries/peer-requests.ts";
 import { startSwarm } from "./testing/swarm.ts";
 import {

@@ -3,27 +3,27 @@
  * the protocol. Clock, network and disk are ports, so that the simulator runs the same code.
  */
 import { createCooperativeScheduler } from "../../lib/async/cooperative-scheduler.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
-import { createSigningGuard } from "../signing/signing-guard.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { createSigningGuard } from "../signing/double-sign-guard.ts";
 import { createAuditLogger } from "./audit-logger.ts";
 import { type CatchUp, createCatchUp } from "./catch-up/catch-up.ts";
 import { recoverCore } from "./catch-up/crash-recovery.ts";
 import { openChainPosition } from "./chain-position.ts";
-import { createCommits } from "./commits.ts";
 import { type CoreLoop, createCoreLoop } from "./core-loop.ts";
-import { createEffectDispatcher } from "./effects.ts";
+import { createEffectDispatcher } from "./effect-dispatcher.ts";
 import { beginNextEpoch } from "./epoch-transition.ts";
 import { createExecution, type Execution } from "./execution/execution.ts";
-import { createGuardedClock } from "./guarded-clock.ts";
+import { createCommits } from "./final-block-handler.ts";
+import type { PeerName } from "./io-interfaces.ts";
+import { createGuardedClock } from "./jump-resistant-clock.ts";
 import { defaultLimits } from "./limits.ts";
 import { withHeldBatches } from "./mempool/batch-store.ts";
 import { createMempool, type Mempool } from "./mempool/mempool.ts";
 import type { DriverContext, DriverOptions } from "./options.ts";
-import { createPeers, type Peers } from "./peers.ts";
-import type { PeerName } from "./ports.ts";
+import { createPeers, type Peers } from "./peer-connections.ts";
 import { createQueryLayer, type QueryLayer } from "./queries/query-layer.ts";
-import type { ValidatorServices } from "./services.ts";
-import { createSigning } from "./signing/signing.ts";
+import type { ValidatorServices } from "./service-interfaces.ts";
+import { createSigning } from "./signing/consensus-messaging.ts";
 
 export interface Driver {
   readonly services: ValidatorServices;

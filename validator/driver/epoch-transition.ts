@@ -1,14 +1,14 @@
 /** Moves to the next epoch: replaces the core and the members, and notifies every component with per-seat state. */
-import { startEpoch } from "../../protocol/consensus/step.ts";
+import { startEpoch } from "../../protocol/consensus/state-machine-step.ts";
 import type { Block, ExecutedState } from "../../protocol/consensus/types.ts";
 import { carryOverLocalState, hasRecord, recoverCore } from "./catch-up/crash-recovery.ts";
 import type { Execution } from "./execution/execution.ts";
 import { withHeldBatches } from "./mempool/batch-store.ts";
 import type { Mempool } from "./mempool/mempool.ts";
 import type { DriverContext } from "./options.ts";
-import type { Peers } from "./peers.ts";
+import type { Peers } from "./peer-connections.ts";
 import type { QueryLayer } from "./queries/query-layer.ts";
-import type { Signing } from "./signing/signing.ts";
+import type { Signing } from "./signing/consensus-messaging.ts";
 
 export interface NextEpochOptions
   extends DriverContext,

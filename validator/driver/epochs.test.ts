@@ -4,7 +4,7 @@ import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { decodeGossip, encodeGossip } from "../../protocol/codec/gossip.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
-import type { Network, PeerAddress } from "./ports.ts";
+import type { Network, PeerAddress } from "./io-interfaces.ts";
 import { seatRotation } from "./testing/governance-transactions.ts";
 import { createSwarm, startSwarm } from "./testing/swarm.ts";
 import {

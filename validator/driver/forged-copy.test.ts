@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { buildBatch } from "../../protocol/codec/batch.ts";
 import { checkMessage, messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
-import { outcomesOf } from "../../protocol/ledger/bundle-entries.ts";
-import type { MessageState } from "./services.ts";
+import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
+import type { MessageState } from "./service-interfaces.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 
 /** Makes the last member send all peers a copy of the message with an invalid signature. */

@@ -15,10 +15,10 @@ import {
 import type { Ballot, Certificate, Digest, Proposal, Vote } from "../../protocol/consensus/types.ts";
 import { height, seatIndex, zeroDigest } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
-import { assembleCertificate } from "../../protocol/crypto/certificates.ts";
-import { signProposal } from "../../protocol/crypto/proposals.ts";
+import { signProposal } from "../../protocol/crypto/proposal-verification.ts";
+import { assembleCertificate } from "../../protocol/crypto/quorum-certificate-verification.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
-import type { Network } from "./ports.ts";
+import type { Network } from "./io-interfaces.ts";
 import { createSwarm } from "./testing/swarm.ts";
 
 const [a, b, behind, byzantine] = [0, 1, 2, 3] as const;

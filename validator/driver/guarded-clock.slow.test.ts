@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { createSimClock, createSimWorld } from "../simulator/ports/sim-clock.ts";
-import { createGuardedClock } from "./guarded-clock.ts";
+import { createGuardedClock } from "./jump-resistant-clock.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allSettled, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 

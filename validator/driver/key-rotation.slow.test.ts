@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { decodeCheckpointPart, encodeCheckpointPart } from "../../protocol/codec/peer-requests.ts";
 import { extractHandovers } from "./catch-up/handover-transfer.ts";
-import type { Network } from "./ports.ts";
+import type { Network } from "./io-interfaces.ts";
 import { seatRotation } from "./testing/governance-transactions.ts";
 import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
 import { submitUntilAccepted } from "./testing/swarm-helpers.ts";

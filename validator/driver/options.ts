@@ -2,17 +2,17 @@
 import type { CooperativeScheduler } from "../../lib/async/cooperative-scheduler.ts";
 import type { State } from "../../protocol/consensus/state.ts";
 import type { Parameters, SeatIndex } from "../../protocol/consensus/types.ts";
-import type { Signers } from "../../protocol/crypto/certificates.ts";
-import type { createSigningGuard, SigningGuard } from "../signing/signing-guard.ts";
-import type { StorageFault } from "../storage/fault.ts";
+import type { Signers } from "../../protocol/crypto/quorum-certificate-verification.ts";
+import type { createSigningGuard, SigningGuard } from "../signing/double-sign-guard.ts";
+import type { StorageFault } from "../storage/storage-errors.ts";
 import type { Store } from "../storage/types.ts";
 import type { AuditLogger } from "./audit-logger.ts";
 import type { ChainPosition } from "./chain-position.ts";
 import type { CoreLoop } from "./core-loop.ts";
 import type { Chain } from "./execution/open-ledger.ts";
+import type { Clock, Network, PeerName } from "./io-interfaces.ts";
 import type { Limits } from "./limits.ts";
-import type { Clock, Network, PeerName } from "./ports.ts";
-import type { Observer } from "./services.ts";
+import type { Observer } from "./service-interfaces.ts";
 
 export interface DriverOptions {
   readonly clock: Clock;

@@ -2,7 +2,7 @@
  * Ranks peers for requests, with backoff. A useless reply only lowers a peer's rank: an honest peer may lack the data,
  * and is retried when no better one is left.
  */
-import type { Clock } from "./ports.ts";
+import type { Clock } from "./io-interfaces.ts";
 
 export interface PeerRanking<Peer> {
   /** Records whether the peer's newest answer was useful. */

@@ -1,12 +1,12 @@
 /** Private payloads while the members of their zone change: two members may disagree about who is in it. */
 import { expect, test } from "vitest";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
 import { decodeBatches, decodeBatchPush, encodeBatches, encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { zeroDigest } from "../../protocol/consensus/types.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
-import type { Network, StreamProtocol } from "./ports.ts";
+import type { Network, StreamProtocol } from "./io-interfaces.ts";
 import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
 import {
   allMembers,

@@ -1,7 +1,7 @@
 /** Implements the `Clock` port with the machine's own clocks. */
 import { uptime } from "node:os";
-import { setTimeoutAfterIo } from "../../lib/async/deadline.ts";
-import type { Clock } from "./ports.ts";
+import { setTimeoutAfterIo } from "../../lib/async/timeout-after-io.ts";
+import type { Clock } from "./io-interfaces.ts";
 
 export function createSystemClock(): Clock {
   return {

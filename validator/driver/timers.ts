@@ -1,6 +1,6 @@
 /** The core's timers on the clock port. Setting a timer again replaces it. */
 import type { Timer, View } from "../../protocol/consensus/types.ts";
-import type { Clock } from "./ports.ts";
+import type { Clock } from "./io-interfaces.ts";
 
 export interface Timers {
   set(timer: Timer, view: View, milliseconds: number): void;

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import type { RunningNetwork as Host } from "./host.ts";
+import type { RunningNetwork as Host } from "./peer-network.ts";
 import { addressOf, connectAll, createInbox, freshSeed, peerEvent, startHost, stopAll } from "./testing.ts";
 
 afterEach(stopAll);

@@ -1,8 +1,8 @@
 /** Chooses the path of each broadcast: gossipsub, direct streams, or both. See `docs/decisions/network-gossip.md`. */
-import type { Network, PeerName } from "../driver/ports.ts";
-import type { Connectivity } from "./connectivity.ts";
+import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import type { Gossip, GossipCounters } from "./gossip.ts";
 import type { NetworkLimits } from "./limits.ts";
+import type { Connectivity } from "./peer-connectivity-graph.ts";
 import type { Session } from "./peer-session.ts";
 
 interface BroadcastOptions {

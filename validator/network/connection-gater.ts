@@ -1,5 +1,5 @@
 /** Admits connections: only from allowed peers that are not banned, one each. */
-import type { PeerAddress, PeerName } from "../driver/ports.ts";
+import type { PeerAddress, PeerName } from "../driver/io-interfaces.ts";
 import type { PeerGater } from "./libp2p-node.ts";
 import type { NetworkLimits } from "./limits.ts";
 import { createPenalties } from "./penalties.ts";

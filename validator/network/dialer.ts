@@ -1,5 +1,5 @@
 /** Keeps dialling allowed peers that are not connected, each with its own backoff. */
-import type { PeerAddress, PeerName } from "../driver/ports.ts";
+import type { PeerAddress, PeerName } from "../driver/io-interfaces.ts";
 import type { NetworkLimits } from "./limits.ts";
 
 export interface Dialer {

@@ -3,7 +3,7 @@
  * Little-endian. The asking side chooses correlations; answers and pongs repeat them. A later release may add kinds,
  * which this one skips, and protocols of requests, which it refuses.
  */
-import type { StreamProtocol } from "../driver/ports.ts";
+import type { StreamProtocol } from "../driver/io-interfaces.ts";
 
 /** Bytes before the payload. */
 export const frameHeaderLength = 10;

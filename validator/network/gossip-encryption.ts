@@ -4,7 +4,7 @@
  */
 import { createSealer, keyLength, open, type Sealer, sealOverheadBytes } from "../../protocol/crypto/aead.ts";
 import { randomBytes, sha256 } from "../../protocol/crypto/hash.ts";
-import type { PeerName } from "../driver/ports.ts";
+import type { PeerName } from "../driver/io-interfaces.ts";
 
 const keyIdLength = 8;
 /** Bytes that sealing adds to a message. */

@@ -2,7 +2,7 @@ import { peerIdFromString } from "@libp2p/peer-id";
 import { expect, test } from "vitest";
 import { createGossipCipher } from "./gossip-encryption.ts";
 import { createGossipPacer, createGossipRateLimiter } from "./gossip-rate-limit.ts";
-import { peerName } from "./peer-name.ts";
+import { peerName } from "./libp2p-peer-id.ts";
 
 const nameOf = (byte: string) => peerName(byte.repeat(32));
 const [alice, mallory, stranger] = [nameOf("aa"), nameOf("bb"), nameOf("cc")];

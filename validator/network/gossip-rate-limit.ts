@@ -4,7 +4,7 @@
  */
 import { performance } from "node:perf_hooks";
 import { peerIdFromString } from "@libp2p/peer-id";
-import type { PeerName } from "../driver/ports.ts";
+import type { PeerName } from "../driver/io-interfaces.ts";
 import type { GossipCipher } from "./gossip-encryption.ts";
 
 /** Limits per author. An honest one stays below them by pacing its messages. */

@@ -5,8 +5,8 @@ import { consensusTopic, createGossip, type GossipCounters } from "./gossip.ts";
 import { createGossipCipher } from "./gossip-encryption.ts";
 import { signEnvelope } from "./gossip-envelope.ts";
 import { createGossipRateLimiter } from "./gossip-rate-limit.ts";
+import { peerName } from "./libp2p-peer-id.ts";
 import { defaultNetworkLimits as limits } from "./limits.ts";
-import { peerName } from "./peer-name.ts";
 
 const { Accept, Ignore, Reject } = TopicValidatorResult;
 const topic = consensusTopic("chain");

@@ -13,7 +13,7 @@ import {
 } from "@chainsafe/libp2p-gossipsub";
 import type { PeerId } from "@libp2p/interface";
 import type { Ed25519Signer } from "../../lib/keys/ed25519.ts";
-import type { PeerName } from "../driver/ports.ts";
+import type { PeerName } from "../driver/io-interfaces.ts";
 import { type GossipCipher, sealOverhead } from "./gossip-encryption.ts";
 import { signEnvelope, splitEnvelope, verifyEnvelope } from "./gossip-envelope.ts";
 import { createGossipPacer, type GossipRateLimiter } from "./gossip-rate-limit.ts";

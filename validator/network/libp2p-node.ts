@@ -5,7 +5,7 @@ import type { PrivateKey } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
 import { createLibp2p, type Libp2p } from "libp2p";
 import { lookup } from "../../lib/net/dns-lookup.ts";
-import type { PeerName } from "../driver/ports.ts";
+import type { PeerName } from "../driver/io-interfaces.ts";
 import { createGossipService } from "./gossip.ts";
 import type { GossipRateLimiter } from "./gossip-rate-limit.ts";
 import type { NetworkLimits } from "./limits.ts";

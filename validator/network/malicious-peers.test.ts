@@ -9,7 +9,7 @@ import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { encodeFrameHeader, type Frame, frameHeaderLength } from "./frames.ts";
 import { consensusTopic } from "./gossip.ts";
 import { signEnvelope } from "./gossip-envelope.ts";
-import type { RunningNetwork } from "./host.ts";
+import type { RunningNetwork } from "./peer-network.ts";
 import { bulkProtocol, urgentProtocol } from "./peer-session.ts";
 import {
   addressOf,

@@ -8,8 +8,8 @@ import { once } from "node:events";
 import { loadavg } from "node:os";
 import { performance } from "node:perf_hooks";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import type { PeerAddress } from "../driver/ports.ts";
-import { createNetwork } from "./host.ts";
+import type { PeerAddress } from "../driver/io-interfaces.ts";
+import { createNetwork } from "./peer-network.ts";
 
 const members = 4;
 const batchBytes = 256 * 1024;

@@ -4,13 +4,13 @@
  */
 import { performance } from "node:perf_hooks";
 import type { Connection, Stream } from "@libp2p/interface";
-import type { Network, PeerName } from "../driver/ports.ts";
+import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import type { Admission } from "./connection-gater.ts";
-import type { Connectivity } from "./connectivity.ts";
 import type { Gossip, GossipCounters } from "./gossip.ts";
 import type { GossipCipher } from "./gossip-encryption.ts";
 import type { NetworkLimits } from "./limits.ts";
 import { skipUnobservedEvents } from "./muxer.ts";
+import type { Connectivity } from "./peer-connectivity-graph.ts";
 import { bulkProtocol, createSession, type Session, type StreamCounters, urgentProtocol } from "./peer-session.ts";
 import type { PeerStats } from "./stats.ts";
 

@@ -1,6 +1,6 @@
 import type { Stream } from "@libp2p/interface";
 import { expect, test } from "vitest";
-import type { StreamProtocol } from "../driver/ports.ts";
+import type { StreamProtocol } from "../driver/io-interfaces.ts";
 import { createFrameReader, encodeFrameHeader, frameHeaderLength } from "./frames.ts";
 import { defaultNetworkLimits as limits } from "./limits.ts";
 import { createSession, type SessionOptions } from "./peer-session.ts";

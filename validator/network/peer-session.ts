@@ -4,8 +4,8 @@
  */
 import { performance } from "node:perf_hooks";
 import type { Stream } from "@libp2p/interface";
-import { setTimeoutAfterIo } from "../../lib/async/deadline.ts";
-import type { Reply, RequestFailure, StreamProtocol } from "../driver/ports.ts";
+import { setTimeoutAfterIo } from "../../lib/async/timeout-after-io.ts";
+import type { Reply, RequestFailure, StreamProtocol } from "../driver/io-interfaces.ts";
 import { createFramedStream, type FramedStream } from "./framed-stream.ts";
 import type { Frame, FrameKind } from "./frames.ts";
 import type { NetworkLimits } from "./limits.ts";
@@ -41,7 +41,7 @@ export interface SessionOptions {
   readonly onKeyRequest: () => void;
   /** Called with a broadcast that the peer itself sent. */
   readonly message: (bytes: Uint8Array) => void;
-  /** Called with the peer's list of connections. Returns false if it is malformed (`connectivity.ts`). */
+  /** Called with the peer's list of connections. Returns false if it is malformed (`peer-connectivity-graph.ts`). */
   readonly onConnectionList: (bytes: Uint8Array) => boolean;
   readonly roundTrip: (milliseconds: number) => void;
   /** Called when the peer broke the framing rules. */

@@ -1,6 +1,6 @@
 /** Counts penalties of members that send what no honest one sends, and bans them for a while if there are too many. */
 import { performance } from "node:perf_hooks";
-import type { PeerName } from "../driver/ports.ts";
+import type { PeerName } from "../driver/io-interfaces.ts";
 import type { NetworkLimits } from "./limits.ts";
 
 export interface Penalties {

@@ -1,5 +1,5 @@
 /** Counters of the network, for the metrics. */
-import type { PeerName } from "../driver/ports.ts";
+import type { PeerName } from "../driver/io-interfaces.ts";
 import type { GossipCounters } from "./gossip.ts";
 import type { StreamCounters } from "./peer-session.ts";
 

@@ -7,10 +7,10 @@ import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p, type Libp2p } from "libp2p";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import type { PeerAddress, PeerEvent, PeerName } from "../driver/ports.ts";
-import { createNetwork, type NetworkOptions, type RunningNetwork } from "./host.ts";
+import type { PeerAddress, PeerEvent, PeerName } from "../driver/io-interfaces.ts";
 import type { NetworkLimits } from "./limits.ts";
 import { muxerOptions } from "./muxer.ts";
+import { createNetwork, type NetworkOptions, type RunningNetwork } from "./peer-network.ts";
 import { directTls } from "./tls.ts";
 
 export const chainId = "11".repeat(32);

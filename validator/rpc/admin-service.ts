@@ -1,11 +1,11 @@
 /** The admin service for operators and tools (protocol/proto/validator/v1/validator.proto). */
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
-import { challengeLength } from "../../protocol/crypto/challenge.ts";
-import { ruleBook } from "../../protocol/ledger/rules.ts";
+import { challengeLength } from "../../protocol/crypto/peer-key-challenge.ts";
+import { ruleBook } from "../../protocol/ledger/rules-by-version.ts";
 import { AdminService, type WatchStatusRequest } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { callerKey, mayOperate } from "./authorization.ts";
 import { forbidden, invalid, retryLater } from "./errors.ts";
-import { type Host, requireServices, statusWithoutChain } from "./host.ts";
+import { type Host, requireServices, statusWithoutChain } from "./host-process-interface.ts";
 import type { Log } from "./logging.ts";
 import type { Middleware } from "./middleware.ts";
 import type { Watchers } from "./stream-limits.ts";

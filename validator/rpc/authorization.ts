@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import type { Http2Session } from "node:http2";
 import type { TLSSocket } from "node:tls";
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
-import type { Directory } from "../driver/services.ts";
+import type { Directory } from "../driver/service-interfaces.ts";
 
 export type Caller =
   /** There is no TLS: the port is bound to the loopback address, so callers run on this machine. */

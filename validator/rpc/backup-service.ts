@@ -7,11 +7,11 @@ import { encodeBlock } from "../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { height as toHeight } from "../../protocol/consensus/types.ts";
 import { AdminService, type CheckpointPartSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { BackupPart } from "../driver/services.ts";
+import type { BackupPart } from "../driver/service-interfaces.ts";
 import { callerKey, mayOperate } from "./authorization.ts";
 import { streamKey } from "./concurrency-limit.ts";
 import { forbidden, invalid, retryLater } from "./errors.ts";
-import { type Host, requireServices } from "./host.ts";
+import { type Host, requireServices } from "./host-process-interface.ts";
 import type { Middleware } from "./middleware.ts";
 import { createWatchers } from "./stream-limits.ts";
 

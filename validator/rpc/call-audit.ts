@@ -1,7 +1,7 @@
 /** Records administrative calls in the audit trail: caller, method and result. */
 import type { HandlerContext } from "@connectrpc/connect";
 import type { AuditAction } from "../../protocol/audit/record.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { callerKey } from "./authorization.ts";
 

@@ -6,7 +6,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { afterEach, expect, test, vi } from "vitest";
 import { GetPrivateRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { BackupPart } from "../driver/services.ts";
+import type { BackupPart } from "../driver/service-interfaces.ts";
 import { createFairSemaphore } from "./concurrency-limit.ts";
 import { startHealthServer } from "./health.ts";
 import { createMetrics } from "./metrics.ts";

@@ -4,7 +4,7 @@
  */
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
-import { copyWords, viewOf } from "../../protocol/codec/bytes.ts";
+import { copyWords, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { multipleInstitutions } from "../../protocol/codec/payment-message.ts";
 import {
   entryOutcomeLength,
@@ -12,10 +12,10 @@ import {
   isUndecided,
   outcomeOffset,
   outcomesOf,
-} from "../../protocol/ledger/bundle-entries.ts";
+} from "../../protocol/ledger/bundle-execution.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import { MessageOutcomeSchema, SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { SettledBlock } from "../driver/services.ts";
+import type { SettledBlock } from "../driver/service-interfaces.ts";
 import { bytesOf, outcomeMessage } from "./to-proto.ts";
 
 /**

@@ -1,7 +1,7 @@
 /** The settlement service for gateways and institutions (protocol/proto/validator/v1/validator.proto). */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
-import { institutionsOf } from "../../protocol/codec/bundle.ts";
+import { institutionsOf } from "../../protocol/codec/payment-bundle.ts";
 import {
   creditBundle,
   maxMessagePayments,
@@ -12,7 +12,7 @@ import {
   recordLength,
 } from "../../protocol/codec/payment-message.ts";
 import { height as toHeight } from "../../protocol/consensus/types.ts";
-import { readEntryOutcome } from "../../protocol/ledger/bundle-entries.ts";
+import { readEntryOutcome } from "../../protocol/ledger/bundle-execution.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   SettlementService,
@@ -25,15 +25,15 @@ import {
   type PrivateResult,
   type SettledBlock,
   type SubmitResult,
-} from "../driver/services.ts";
+} from "../driver/service-interfaces.ts";
 import { callerKey, mayActFor, mayOperate } from "./authorization.ts";
 import { callerGone, forbidden, invalid, queueFull, retryLater } from "./errors.ts";
-import { type Host, requireServices } from "./host.ts";
+import { type Host, requireServices } from "./host-process-interface.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Middleware } from "./middleware.ts";
+import type { Telemetry } from "./payment-tracing.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";
 import type { Watchers } from "./stream-limits.ts";
-import type { Telemetry } from "./telemetry.ts";
 import { accountsMessage, directoryMessage, messageStateMessage, paymentStateMessage } from "./to-proto.ts";
 
 export interface SettlementOptions {

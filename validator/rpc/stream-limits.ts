@@ -1,6 +1,6 @@
 /** Limits streaming calls, each of which holds a cursor and a stream, and their unread blocks. */
 import { Code } from "@connectrpc/connect";
-import type { SettledBlock } from "../driver/services.ts";
+import type { SettledBlock } from "../driver/service-interfaces.ts";
 import type { Caller } from "./authorization.ts";
 import { retryLater } from "./errors.ts";
 

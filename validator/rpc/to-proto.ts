@@ -21,7 +21,7 @@ import type {
   MessageState,
   PaymentState,
   ValidatorStatus,
-} from "../driver/services.ts";
+} from "../driver/service-interfaces.ts";
 
 export function bytesOf(digest: Digest): Uint8Array {
   return Buffer.from(digest, "hex");

@@ -1,7 +1,7 @@
 /** Outcomes of other members' views, as this validator observes them. */
 import { describe, expect, test } from "vitest";
 import { seatIndex, type VoteKind, view as viewOf, zeroDigest } from "../../protocol/consensus/types.ts";
-import type { DriverEvent } from "../driver/services.ts";
+import type { DriverEvent } from "../driver/service-interfaces.ts";
 import { createParticipationTracker, evaluationDelayViews } from "./vote-participation.ts";
 
 const vote = (seat: string | undefined, kind: VoteKind, view: number): DriverEvent => ({

@@ -3,7 +3,7 @@
  * it voted in time. A view is evaluated some views later, so that votes from distant regions still count. Memory is
  * bounded by a fixed number of views.
  */
-import type { DriverEvent } from "../driver/services.ts";
+import type { DriverEvent } from "../driver/service-interfaces.ts";
 
 /** `voted`: for a block. `nullified`: to end the view without one. `missed`: no such vote reached this validator. */
 export type ViewOutcome = "voted" | "nullified" | "missed";

@@ -1,7 +1,7 @@
 /** Puts a strategy between a faulty member's driver and its network. */
 import { decodeGossip, encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
 import type { SeatIndex } from "../../protocol/consensus/types.ts";
-import type { Network, PeerName } from "../driver/ports.ts";
+import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import type { SimNetworkPort } from "./ports/sim-network.ts";
 import type { ByzantineMember, Strategy } from "./strategies/strategy.ts";
 

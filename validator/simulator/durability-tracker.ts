@@ -3,13 +3,13 @@
  * indexes which messages of the stored batches have private payloads.
  */
 import { parseBatch } from "../../protocol/codec/batch.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hasPrivatePayload } from "../../protocol/codec/private-payload.ts";
 import type { Block, Digest, Statement } from "../../protocol/consensus/types.ts";
 import { describeStatement } from "../signing/signing-record.ts";
 import type { Entry, Store } from "../storage/types.ts";
-import type { Fact } from "./history.ts";
-import type { Recorder } from "./recorder.ts";
+import type { Recorder } from "./run-history-recorder.ts";
+import type { Fact } from "./run-history-types.ts";
 
 type UnsignedStatement = Pick<Statement, "kind" | "epoch" | "view" | "block">;
 

@@ -1,12 +1,12 @@
 /** Records what correct members execute, settle and keep, according to their own services. */
-import { toHex } from "../../protocol/codec/bytes.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { outcomesOf } from "../../protocol/ledger/bundle-entries.ts";
+import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import { type DurabilityTracker, listPrivateMessages } from "./durability-tracker.ts";
-import type { Recorder } from "./recorder.ts";
-import { zoneName } from "./scenario.ts";
+import type { Recorder } from "./run-history-recorder.ts";
+import { zoneName } from "./scenario-generator.ts";
 
 /** Shortest time without all payments until votes may lack them, ms: the core's second, less the steps between. */
 const minPayloadWaitMs = 900;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { faultPower } from "./electorate.ts";
+import { faultPower } from "./epoch-voting-power.ts";
 import { runSeed, type SeedResult, upgradeHeight } from "./run-seed.ts";
-import { drawScenario } from "./scenario.ts";
+import { drawScenario } from "./scenario-generator.ts";
 import { strategies } from "./strategies/all.ts";
 
 const broken = (verdict: SeedResult) =>

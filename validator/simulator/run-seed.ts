@@ -9,13 +9,13 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import { minActivationDelayBlocks } from "../../protocol/ledger/governance-actions.ts";
 import { checkTrails } from "./audit-trail-check.ts";
 import { checkAll, checkSafety } from "./checkers/all.ts";
-import { healAll, injectFault, makeDiskFlaky } from "./faults.ts";
-import type { History, Violation } from "./history.ts";
-import { createProgress, type Progress } from "./progress.ts";
-import { checkPrivateDelivery, createZoneMoves } from "./residency.ts";
-import { describeScenario, drawScenario, type ScenarioOptions } from "./scenario.ts";
-import { createOwnerWorkload } from "./seat-owners.ts";
-import { createTrace } from "./trace.ts";
+import { healAll, injectFault, makeDiskFlaky } from "./fault-injection.ts";
+import { checkPrivateDelivery, createZoneMoves } from "./residency-zone-changes.ts";
+import type { History, Violation } from "./run-history-types.ts";
+import { createTrace } from "./run-log.ts";
+import { describeScenario, drawScenario, type ScenarioOptions } from "./scenario-generator.ts";
+import { createOwnerWorkload } from "./seat-owner-workload.ts";
+import { createProgress, type Progress } from "./settlement-progress.ts";
 import { createWorld, type HostileWorld } from "./world.ts";
 
 export interface RunOptions extends ScenarioOptions {

@@ -8,14 +8,14 @@ import type { MessageOptions } from "../driver/testing/messages.ts";
 import { createSwarm, isDiskFailure, type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import { describeStatement } from "../signing/signing-record.ts";
 import { createByzantineNetwork } from "./byzantine-network.ts";
-import { createClients } from "./clients.ts";
 import { createDiskFaults } from "./disk-faults.ts";
 import { createDurabilityTracker } from "./durability-tracker.ts";
-import type { Fact, History, Violation } from "./history.ts";
 import { checkPayloadStored, checkPushStored, createMemberMonitor } from "./member-monitor.ts";
-import { createRecorder, type Recorder } from "./recorder.ts";
-import { type Scenario, zoneName } from "./scenario.ts";
-import type { Trace } from "./trace.ts";
+import { createRecorder, type Recorder } from "./run-history-recorder.ts";
+import type { Fact, History, Violation } from "./run-history-types.ts";
+import type { Trace } from "./run-log.ts";
+import { type Scenario, zoneName } from "./scenario-generator.ts";
+import { createClients } from "./simulated-banks.ts";
 
 /** A world to which faults and clients are applied. Nodes are seats, followed by the second processes of twins. */
 export interface HostileWorld {

@@ -5,8 +5,8 @@
  */
 
 import { crc32 } from "node:zlib";
-import type { Disk } from "./disk.ts";
-import { readAt, replaceFile } from "./files.ts";
+import type { Disk } from "./disk-interface.ts";
+import { readAt, replaceFile } from "./file-helpers.ts";
 
 export interface BootMarker {
   readonly boot: number;

@@ -2,9 +2,9 @@
 import { crc32 } from "node:zlib";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { digest, type Height, height } from "../../protocol/consensus/types.ts";
-import type { Disk, DiskFile } from "./disk.ts";
-import { replaceFile, withFile } from "./files.ts";
-import { readBlock, readCertificate, writeBlock } from "./record.ts";
+import type { Disk, DiskFile } from "./disk-interface.ts";
+import { replaceFile, withFile } from "./file-helpers.ts";
+import { readBlock, readCertificate, writeBlock } from "./log-record-codec.ts";
 import type { Checkpoint } from "./types.ts";
 
 const magic = Buffer.from("VSCHKPT1");

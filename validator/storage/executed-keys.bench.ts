@@ -7,9 +7,9 @@ import { randomBytes, randomFillSync } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openKeyColumn } from "../../protocol/ledger/key-column.ts";
+import { openKeyColumn } from "../../protocol/ledger/executed-key-lookup.ts";
 import { openExecutedKeys } from "./executed-keys.ts";
-import { createNodeDisk } from "./node-disk.ts";
+import { createNodeDisk } from "./file-system-disk.ts";
 
 const payments = 1_000;
 const messages = Number(process.argv[2] ?? 5) * 1_000;

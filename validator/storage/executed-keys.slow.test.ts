@@ -1,16 +1,24 @@
 import { expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { createRandom } from "../../lib/random.ts";
-import { viewOf } from "../../protocol/codec/bytes.ts";
-import { openLedger } from "../../protocol/ledger/execute.ts";
-import { decodeSnapshot } from "../../protocol/ledger/snapshot.ts";
+import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
+import { openLedger } from "../../protocol/ledger/block-execution.ts";
+import { decodeSnapshot } from "../../protocol/ledger/snapshot-codec.ts";
 import { batchOf, message, type TestChain, testChain } from "../../protocol/ledger/testing/chain.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
-import type { Disk, DiskFile } from "./disk.ts";
+import type { Disk, DiskFile } from "./disk-interface.ts";
+import {
+  addToFilter,
+  createFilter,
+  createTable,
+  findSlot,
+  hashSeed,
+  mayContain,
+  slotWords,
+} from "./executed-key-hash-table.ts";
+import { loadLookupKey } from "./executed-key-prefetch.ts";
+import { readEntries, writeSegment } from "./executed-key-segment.ts";
 import { type DurableExecutedKeys, openExecutedKeys } from "./executed-keys.ts";
-import { loadLookupKey } from "./key-prefetch.ts";
-import { readEntries, writeSegment } from "./key-segment.ts";
-import { addToFilter, createFilter, createTable, findSlot, hashSeed, mayContain, slotWords } from "./key-table.ts";
 import { bytesFrom } from "./testing.ts";
 
 const options = { random: bytesFrom(createRandom(1)), keysInMemory: 64, runKeys: 1024 };

@@ -6,16 +6,11 @@
  * height, and a restart continues from there.
  */
 import { createMutex } from "../../lib/async/mutex.ts";
-import { viewOf } from "../../protocol/codec/bytes.ts";
+import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import type { ExecutedKeys, KeyLocation } from "../../protocol/ledger/types.ts";
-import type { Disk, PartReader } from "./disk.ts";
-import { asStorageFault, rethrowAsFault, StorageFaultError } from "./fault.ts";
-import { exportKeys } from "./key-export.ts";
-import { openKeyFiles } from "./key-files.ts";
-import { decodeManifest, encodeManifest } from "./key-manifest.ts";
-import { createColumnPrefetcher, identityOf, loadLookupKey, lookupKeyWords } from "./key-prefetch.ts";
-import { addToRun, createKeyRuns, findInRun, type Run } from "./key-runs.ts";
-import { writeSegment } from "./key-segment.ts";
+import type { Disk, PartReader } from "./disk-interface.ts";
+import { exportKeys } from "./executed-key-export.ts";
+import { openKeyFiles } from "./executed-key-file-tracker.ts";
 import {
   addToFilter,
   createTable,
@@ -29,7 +24,12 @@ import {
   moveTable,
   seedWords,
   slotWords,
-} from "./key-table.ts";
+} from "./executed-key-hash-table.ts";
+import { decodeManifest, encodeManifest } from "./executed-key-manifest.ts";
+import { createColumnPrefetcher, identityOf, loadLookupKey, lookupKeyWords } from "./executed-key-prefetch.ts";
+import { addToRun, createKeyRuns, findInRun, type Run } from "./executed-key-runs.ts";
+import { writeSegment } from "./executed-key-segment.ts";
+import { asStorageFault, rethrowAsFault, StorageFaultError } from "./storage-errors.ts";
 
 /**
  * The functions that storage and the driver need in addition to the ledger's. `add` and `find` throw

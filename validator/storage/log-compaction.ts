@@ -1,12 +1,12 @@
 /** Copies final blocks from the log to the history, and then drops them from the log. */
 import { type Digest, height as toHeight } from "../../protocol/consensus/types.ts";
-import { decidedMessages, decodeOutcome } from "../../protocol/ledger/outcome.ts";
-import { StorageFaultError } from "./fault.ts";
-import type { History } from "./history.ts";
-import type { Part } from "./history-run.ts";
-import type { Log } from "./log.ts";
+import { decidedMessages, decodeOutcome } from "../../protocol/ledger/block-outcome.ts";
+import type { Part } from "./block-history-file.ts";
+import type { History } from "./block-history-store.ts";
 import type { LiveRecords, LogIndex, SettledRow } from "./log-index.ts";
-import { batchPrefix, encodeEntry, finalPrefix, outcomePrefix, privatePrefix, recordKind } from "./record.ts";
+import { batchPrefix, encodeEntry, finalPrefix, outcomePrefix, privatePrefix, recordKind } from "./log-record-codec.ts";
+import type { Log } from "./segmented-log.ts";
+import { StorageFaultError } from "./storage-errors.ts";
 
 /** Copies settled blocks below the height that the history lacks. Durable when it resolves. */
 export async function archiveSettledBlocks(

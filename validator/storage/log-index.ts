@@ -4,9 +4,9 @@
  * The size is bounded by what the log retains.
  */
 import { type Block, type Digest, type Height, height, zeroDigest } from "../../protocol/consensus/types.ts";
-import { LocationIndex } from "./location-index.ts";
+import { LocationIndex } from "./log-entry-locations.ts";
+import type { DecodedRecord } from "./log-record-codec.ts";
 import type { Location } from "./log-writer.ts";
-import type { DecodedRecord } from "./record.ts";
 import { createRecoveryState, type RetainedEntry } from "./recovery-state.ts";
 import type { Recovered } from "./types.ts";
 

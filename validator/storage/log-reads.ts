@@ -1,9 +1,9 @@
 /** Reads records by their places. A segment that is dropped meanwhile stays open until its readers are done. */
-import type { Disk } from "./disk.ts";
-import { asStorageFault, StorageFaultError } from "./fault.ts";
-import { checkRecord, recordSpan } from "./framing.ts";
+import type { Disk } from "./disk-interface.ts";
+import { checkRecord, recordSpan } from "./log-framing.ts";
 import type { Segment } from "./log-scan.ts";
 import type { Location } from "./log-writer.ts";
+import { asStorageFault, StorageFaultError } from "./storage-errors.ts";
 
 type Segments = ReadonlyMap<number, Segment>;
 type Wanted = readonly { readonly location: Location; readonly kind: number }[];

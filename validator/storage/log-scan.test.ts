@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { epoch, view } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
-import { StorageFaultError } from "./fault.ts";
+import { StorageFaultError } from "./storage-errors.ts";
 import { openStore } from "./store.ts";
 import { bytesFrom, digestOf, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";

@@ -1,11 +1,11 @@
 /** Reads a log at start: checks that all segments exist and are undamaged, and finds where the next group goes. */
 
 import { type BootMarker, readBootMarker } from "./boot-marker.ts";
-import type { Disk, DiskFile } from "./disk.ts";
-import type { StorageFault } from "./fault.ts";
-import { readAt, replaceFile } from "./files.ts";
-import type { ScannedRecord, SegmentHeader } from "./framing.ts";
-import { decodeSegmentHeader, scanGroups, segmentHeaderBytes } from "./framing.ts";
+import type { Disk, DiskFile } from "./disk-interface.ts";
+import { readAt, replaceFile } from "./file-helpers.ts";
+import type { ScannedRecord, SegmentHeader } from "./log-framing.ts";
+import { decodeSegmentHeader, scanGroups, segmentHeaderBytes } from "./log-framing.ts";
+import type { StorageFault } from "./storage-errors.ts";
 
 export interface Segment {
   readonly path: string;
@@ -16,7 +16,7 @@ export interface Segment {
   dropped: boolean;
 }
 
-/** The state from which a log continues; `log.ts` updates it. */
+/** The state from which a log continues; `segmented-log.ts` updates it. */
 export interface ScannedLog {
   readonly segments: Map<number, Segment>;
   readonly boot: number;

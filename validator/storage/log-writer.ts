@@ -4,8 +4,7 @@
  */
 import { createMutex } from "../../lib/async/mutex.ts";
 import { type BootMarker, writeBootMarker } from "./boot-marker.ts";
-import { type Disk, DiskError, type DiskFile } from "./disk.ts";
-import { type StorageFault, StorageFaultError } from "./fault.ts";
+import { type Disk, DiskError, type DiskFile } from "./disk-interface.ts";
 import {
   encodeGroup,
   encodeSegmentHeader,
@@ -13,8 +12,9 @@ import {
   recordBytes,
   type SegmentHeader,
   segmentHeaderBytes,
-} from "./framing.ts";
+} from "./log-framing.ts";
 import { type ScannedLog, type Segment, segmentPath } from "./log-scan.ts";
+import { type StorageFault, StorageFaultError } from "./storage-errors.ts";
 
 export interface Location {
   readonly segment: number;

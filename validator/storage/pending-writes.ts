@@ -3,12 +3,12 @@
  * they are on the disk.
  */
 import { type Block, type Digest, type Height, height, zeroDigest } from "../../protocol/consensus/types.ts";
-import type { Record } from "./framing.ts";
+import type { Record } from "./log-framing.ts";
 import type { LogIndex } from "./log-index.ts";
+import { type DecodedRecord, encodeEntry, encodePrivate } from "./log-record-codec.ts";
 import type { Location } from "./log-writer.ts";
-import { type DecodedRecord, encodeEntry, encodePrivate } from "./record.ts";
+import type { Vault } from "./private-payload-encryption.ts";
 import type { Entry } from "./types.ts";
-import type { Vault } from "./vault.ts";
 
 /** `grace`: number of blocks for which a batch in no final block is kept, with its private payloads. */
 export function createPendingWrites(contents: LogIndex, vault: Vault, grace: number) {

@@ -3,7 +3,7 @@ import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../../protocol/codec/block.ts";
 import { type Block, type Digest, epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
-import { StorageFaultError } from "./fault.ts";
+import { StorageFaultError } from "./storage-errors.ts";
 import { openStore } from "./store.ts";
 import { bytesFrom, digestOf, finalEntry, testBlock, testCertificate, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";

@@ -4,18 +4,16 @@ import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
+import type { AuditTrail, TrailOptions } from "./audit-trail-store.ts";
+import { type History, openHistory } from "./block-history-store.ts";
 import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
-import type { Disk } from "./disk.ts";
+import type { Disk } from "./disk-interface.ts";
+import { type Handovers, openHandovers } from "./epoch-handover-store.ts";
+import { stageKeys } from "./executed-key-staging.ts";
 import { type DurableExecutedKeys, openExecutedKeys } from "./executed-keys.ts";
-import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./fault.ts";
-import { type Handovers, openHandovers } from "./handovers.ts";
-import { type History, openHistory } from "./history.ts";
-import { findOutdated, markOutdated, markVoting } from "./identity.ts";
-import { type Log, openLog } from "./log.ts";
+import { findOutdated, markOutdated, markVoting } from "./identity-key-store.ts";
 import { archiveSettledBlocks, compactLog } from "./log-compaction.ts";
 import { createLogIndex, type LogIndex } from "./log-index.ts";
-import { segmentPath } from "./log-scan.ts";
-import { createPendingWrites } from "./pending-writes.ts";
 import {
   batchPrefix,
   decodeRecord,
@@ -28,12 +26,14 @@ import {
   readCertificate,
   recordKind,
   writeBlock,
-} from "./record.ts";
-import { stageKeys } from "./staged-keys.ts";
-import type { AuditTrail, TrailOptions } from "./trail.ts";
-import { openTrail } from "./trail-open.ts";
+} from "./log-record-codec.ts";
+import { segmentPath } from "./log-scan.ts";
+import { openTrail } from "./open-audit-trail.ts";
+import { createPendingWrites } from "./pending-writes.ts";
+import { openVault, type Vault } from "./private-payload-encryption.ts";
+import { type Log, openLog } from "./segmented-log.ts";
+import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Store } from "./types.ts";
-import { openVault, type Vault } from "./vault.ts";
 
 export interface StoreOptions {
   /** Size at which a log segment is closed, bytes. Default 64 MiB. */

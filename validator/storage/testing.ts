@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { sealBlock } from "../../protocol/codec/block.ts";
 import type { Block, Certificate, Digest, VoteKind } from "../../protocol/consensus/types.ts";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
-import { encodeOutcome } from "../../protocol/ledger/outcome.ts";
+import { encodeOutcome } from "../../protocol/ledger/block-outcome.ts";
 import type { StoreOpening } from "./store.ts";
 import type { Entry, Store } from "./types.ts";
 

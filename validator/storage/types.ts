@@ -1,12 +1,12 @@
 /** The driver's interface to its volume: append-only logs with checksums, read again at the next start. */
 
 import type { Ballot, Block, Certificate, Digest, Height, Proposal } from "../../protocol/consensus/types.ts";
-import type { PartReader } from "./disk.ts";
+import type { AuditTrail } from "./audit-trail-store.ts";
+import type { History } from "./block-history-store.ts";
+import type { PartReader } from "./disk-interface.ts";
+import type { StagedKeys } from "./executed-key-staging.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
-import type { StorageFault } from "./fault.ts";
-import type { History } from "./history.ts";
-import type { StagedKeys } from "./staged-keys.ts";
-import type { AuditTrail } from "./trail.ts";
+import type { StorageFault } from "./storage-errors.ts";
 
 /** One durable record. Own ballots are stored unsigned, because BLS and ed25519 signatures are deterministic. */
 export type Entry =
@@ -20,7 +20,7 @@ export type Entry =
   /** Marks a block as final. Entries come in height order. */
   | { readonly kind: "final"; readonly height: Height; readonly hash: Digest; readonly finalization: Certificate }
   /**
-   * The outcome of executing the final block at this height: canonical bytes of `ledger/outcome.ts`, opaque here. A
+   * The outcome of executing the final block at this height: canonical bytes of `ledger/block-outcome.ts`, opaque here. A
    * later entry for a height replaces an earlier one.
    */
   | { readonly kind: "outcome"; readonly height: Height; readonly bytes: Uint8Array }
@@ -126,7 +126,7 @@ export interface Store {
   saveCheckpoint(checkpoint: Checkpoint): Promise<void>;
   /** Returns the newest proven checkpoint, or the one of this height if proven. It stays until it is released. */
   holdCheckpoint(height?: Height): Promise<HeldCheckpoint | undefined>;
-  /** Handovers of trust to later validator sets, by epoch, ascending: bytes of `ledger/proof-codec.ts`, opaque here. */
+  /** Handovers of trust to later validator sets, by epoch, ascending: bytes of `ledger/settlement-proof-codec.ts`, opaque here. */
   readonly handovers: ReadonlyMap<number, Uint8Array>;
   /** Saves an epoch's handover, durably when it resolves. Later ones for the same epoch are ignored. */
   saveHandover(epoch: number, bytes: Uint8Array): Promise<void>;

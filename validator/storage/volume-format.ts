@@ -6,8 +6,8 @@
  * written.
  */
 
-import type { Disk } from "./disk.ts";
-import { readAt, replaceFile } from "./files.ts";
+import type { Disk } from "./disk-interface.ts";
+import { readAt, replaceFile } from "./file-helpers.ts";
 
 /** This release reads the formats from `oldest` to `reads`. */
 export const volumeFormats = { oldest: 2, reads: 2, writes: 2 };

@@ -1,11 +1,11 @@
 /** Writes the trails of two members of a long chain. Only some finalizations have real signatures: `verify` checks no others. */
 
-import type { NoteSigner } from "../../protocol/audit/checkpoint.ts";
 import { encodeRecord } from "../../protocol/audit/record.ts";
+import type { NoteSigner } from "../../protocol/audit/signed-trail-checkpoint.ts";
 import { createFirstRecord, createTrailBuilder, type TrailBuilder } from "../../protocol/audit/testing/trails.ts";
-import { sizeOf, type TrailFile } from "../../protocol/audit/trail.ts";
+import { sizeOf, type TrailFile } from "../../protocol/audit/trail-builder.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { sealBlock } from "../../protocol/codec/block.ts";
-import { toHex } from "../../protocol/codec/bytes.ts";
 import { encodeGossip } from "../../protocol/codec/gossip.ts";
 import {
   type Ballot,
@@ -18,7 +18,7 @@ import {
   view,
 } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
-import { assembleCertificate } from "../../protocol/crypto/certificates.ts";
+import { assembleCertificate } from "../../protocol/crypto/quorum-certificate-verification.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { createSwarm } from "../../validator/driver/testing/swarm.ts";
 

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { create } from "@bufbuild/protobuf";
 import type { ServiceImpl } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
-import { signChallenge } from "../../../protocol/crypto/challenge.ts";
+import { signChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
 import {
   AdminService,
   type GetChainReportResponse,

@@ -10,8 +10,8 @@ import { digest } from "../../../protocol/consensus/types.ts";
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
 import { AdminService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { equivocationOf } from "../../../validator/driver/testing/governance-transactions.ts";
-import { createNodeDisk } from "../../../validator/storage/node-disk.ts";
-import { loadSecret } from "../../../validator/storage/vault.ts";
+import { createNodeDisk } from "../../../validator/storage/file-system-disk.ts";
+import { loadSecret } from "../../../validator/storage/private-payload-encryption.ts";
 
 /** Signs votes for two blocks in one view with the volume's key, and returns the evidence of it. */
 export async function equivocate(volume: string, chain: string): Promise<Uint8Array> {

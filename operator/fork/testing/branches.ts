@@ -5,10 +5,10 @@ import { sealBlock } from "../../../protocol/codec/block.ts";
 import type { Block } from "../../../protocol/consensus/types.ts";
 import { digest, height, seatIndex, view } from "../../../protocol/consensus/types.ts";
 import { type BlsSigner, blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
-import { assembleCertificate } from "../../../protocol/crypto/certificates.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import type { TrustAnchor } from "../../../protocol/ledger/proof.ts";
-import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/proof-finality.ts";
+import { assembleCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/finality-proof.ts";
+import type { TrustAnchor } from "../../../protocol/ledger/settlement-proof.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
 import { trustGenesis } from "../../proof-verification.ts";
 

@@ -1,7 +1,7 @@
 /** Reads a validator's own statements as plain values within limits; anything beyond them is ignored. */
 
 import { verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { verifyChallenge } from "../../../protocol/crypto/challenge.ts";
+import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
 import type { GetIdentityResponse, GetStatusResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Claim, Report } from "../../plan/snapshot.ts";
 import type { PublicKeys } from "../../plan/transactions.ts";

@@ -7,9 +7,7 @@ import { createCache } from "../../../lib/cache.ts";
 import { blockHash } from "../../../protocol/codec/block.ts";
 import type { CoverageState, Digest, EpochConfig, Header } from "../../../protocol/consensus/types.ts";
 import { type MemberKeys, parseMemberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { verifyCertificate } from "../../../protocol/crypto/certificates.ts";
-import { parseGenesis } from "../../../protocol/ledger/genesis.ts";
-import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
+import { verifyCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import {
   advanceTrust,
   genesisSet,
@@ -19,7 +17,9 @@ import {
   type ReportCrypto,
   readFinalHeader,
   type TrustedSet,
-} from "../../../protocol/ledger/proof-report.ts";
+} from "../../../protocol/ledger/chain-report-verification.ts";
+import { parseGenesis } from "../../../protocol/ledger/genesis.ts";
+import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { tryParseJson } from "../../kube/objects.ts";
 import type { Claim, Shadow, TransactionOutcome } from "../../plan/snapshot.ts";

@@ -1,5 +1,5 @@
 /** The port for samples, with two sources: the validators' own endpoints, and a Prometheus that scrapes them. */
-import { deadline } from "../../../lib/async/deadline.ts";
+import { deadline } from "../../../lib/async/timeout-after-io.ts";
 import type { Reading } from "./metrics-reading.ts";
 
 /** A validator whose metrics are read. */

@@ -17,10 +17,10 @@ import type {
 } from "../../consensus/types.ts";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../consensus/types.ts";
 import { type Batch, buildBatch, maxBatchPrivateBytes } from "../batch.ts";
+import { concat } from "../binary-reader-writer.ts";
 import { sealBlock } from "../block.ts";
-import { buildBundle, writeEntry } from "../bundle.ts";
-import { concat } from "../bytes.ts";
 import type { Gossip } from "../gossip.ts";
+import { buildBundle, writeEntry } from "../payment-bundle.ts";
 import {
   buildMessage,
   checkMessage,

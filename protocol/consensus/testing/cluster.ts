@@ -6,9 +6,9 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { createRandom } from "../../../lib/random.ts";
 import { defaultParameters } from "../parameters.ts";
-import { recover } from "../recover.ts";
+import { recover } from "../restart-recovery.ts";
 import type { State } from "../state.ts";
-import { startEpoch, step } from "../step.ts";
+import { startEpoch, step } from "../state-machine-step.ts";
 import type {
   BatchReference,
   Block,

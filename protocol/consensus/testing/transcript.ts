@@ -2,7 +2,7 @@
  * A transcript lists inputs to one member of four, line by line, each followed by the member's reactions. Members are
  * called a, b, c and d; c is under test. Signatures are genuine, and timers run.
  */
-import { startEpoch, step } from "../step.ts";
+import { startEpoch, step } from "../state-machine-step.ts";
 import {
   type BatchReference,
   type Block,
@@ -21,7 +21,7 @@ import {
   zeroDigest,
 } from "../types.ts";
 import { asVerified, hashOf } from "./cluster.ts";
-import { block, certificate, config, coverage, proposal, self, vote } from "./member.ts";
+import { block, certificate, config, coverage, proposal, self, vote } from "./single-member-harness.ts";
 
 const nameOf = (seat: SeatIndex) => "abcd"[seat] ?? "unknown";
 const seatOf = (name: string) => seatIndex("abcd".indexOf(name));

@@ -3,9 +3,9 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { type Batch, buildBatch } from "../../codec/batch.ts";
+import { concat } from "../../codec/binary-reader-writer.ts";
 import { sealBlock } from "../../codec/block.ts";
-import { buildBundle, writeEntry } from "../../codec/bundle.ts";
-import { concat } from "../../codec/bytes.ts";
+import { buildBundle, writeEntry } from "../../codec/payment-bundle.ts";
 import {
   buildMessage,
   checkMessage,
@@ -18,12 +18,12 @@ import {
 } from "../../codec/payment-message.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { type Block, type Body, type Digest, epoch, height, seatIndex, view } from "../../consensus/types.ts";
-import { createLedger, type SettlementLedger } from "../execute.ts";
+import { createLedger, type SettlementLedger } from "../block-execution.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
 import type { LedgerCrypto } from "../governance-execution.ts";
 import { type ActionDocument, buildTransaction } from "../governance-transaction.ts";
-import { createMemoryKeys } from "../memory-keys.ts";
-import { type RuleBook, ruleBook } from "../rules.ts";
+import { createMemoryKeys } from "../in-memory-executed-keys.ts";
+import { type RuleBook, ruleBook } from "../rules-by-version.ts";
 import { transferAll } from "../transfers.ts";
 import type { ExecutedBlock, ExecutedKeys } from "../types.ts";
 

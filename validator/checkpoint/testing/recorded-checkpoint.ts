@@ -1,13 +1,13 @@
 /** A validator's checkpoint recorded from a swarm in virtual time, after a change of epoch. */
 
 import type { Failure } from "../../../protocol/checkpoint/errors.ts";
-import type { BackupPart } from "../../driver/services.ts";
+import type { BackupPart } from "../../driver/service-interfaces.ts";
 import { createSwarm, type Swarm } from "../../driver/testing/swarm.ts";
 import { openDirectoryStore } from "../directory-store.ts";
 import type { ObjectStore } from "../object-store.ts";
 import { withOpenVolume } from "../restore-rehearsal.ts";
 import { type ArchiveCounts, archiveTrails } from "../trail-archive.ts";
-import type { ArchivePosition, Source, SourcePart } from "../validator-source.ts";
+import type { ArchivePosition, Source, SourcePart } from "../validator-checkpoint-reader.ts";
 import { type WriteOptions, writeCheckpoint } from "../write.ts";
 
 export interface RecordedCheckpoint {

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeBlock } from "../../../protocol/codec/block.ts";
-import { toHex } from "../../../protocol/codec/bytes.ts";
 import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
 import { decodeBatches, decodeBlocks, encodeBatches, encodeBlocks } from "../../../protocol/codec/peer-requests.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/outcome.ts";
-import { verifyProof } from "../../../protocol/ledger/proof.ts";
-import type { PaymentState, ProofResult } from "../services.ts";
+import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
+import { verifyProof } from "../../../protocol/ledger/settlement-proof.ts";
+import type { PaymentState, ProofResult } from "../service-interfaces.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../testing/swarm.ts";
 import { allMembers, awaitResult, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
 import { anchorOf } from "../testing/trust-anchor.ts";

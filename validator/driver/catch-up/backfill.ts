@@ -14,19 +14,19 @@ import type { Block, Certificate, Digest, Height } from "../../../protocol/conse
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { decidedMessages, decodeOutcome } from "../../../protocol/ledger/outcome.ts";
-import { StorageFaultError } from "../../storage/fault.ts";
+import { decidedMessages, decodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
+import { StorageFaultError } from "../../storage/storage-errors.ts";
 import type { BackfilledBlock } from "../../storage/types.ts";
-import { readHistoryLeaf } from "../execution/history-eras.ts";
 import { baseHeight } from "../execution/open-ledger.ts";
-import { lowestQueryableHeight } from "../execution/settlement.ts";
+import { readHistoryLeaf } from "../execution/receipt-history-store.ts";
+import { lowestQueryableHeight } from "../execution/settled-block-tracker.ts";
+import type { PeerName } from "../io-interfaces.ts";
 import { matchPrivatePayloads } from "../mempool/batch-receiver.ts";
 import type { DriverContext } from "../options.ts";
 import { createPeerRanking } from "../peer-ranking.ts";
-import type { PeerName } from "../ports.ts";
-import type { DiskGuard } from "../signing/disk-guard.ts";
+import type { DiskGuard } from "../signing/disk-fault-guard.ts";
+import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
 import { verifyOutcome } from "./outcome-verification.ts";
-import { beginTransfer, type Transfer } from "./transfer.ts";
 
 export interface BackfillOptions extends DriverContext {
   readonly guard: Pick<DiskGuard, "healthy" | "report">;

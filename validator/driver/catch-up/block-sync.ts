@@ -14,12 +14,12 @@ import type {
   Verified,
 } from "../../../protocol/consensus/types.ts";
 import { height as toHeight, zeroDigest } from "../../../protocol/consensus/types.ts";
-import { verifyFinalization } from "../../../protocol/crypto/certificates.ts";
+import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
-import type { Membership } from "../membership.ts";
 import type { DriverContext } from "../options.ts";
 import { awaitUnlessSlow, createPeerRanking, slowReplyMs } from "../peer-ranking.ts";
-import type { Network, PeerName } from "../ports.ts";
+import type { Membership } from "../seat-peer-mapping.ts";
 import { createPeerHeights } from "./peer-heights.ts";
 
 export interface BlockSync {

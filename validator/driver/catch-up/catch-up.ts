@@ -5,13 +5,13 @@
  * in place of ledger and core, and then the blocks from before that checkpoint. No single member is trusted: only
  * hashes, certificates, or members with more than F power.
  */
-import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
-import type { Commits } from "../commits.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { Execution } from "../execution/execution.ts";
+import type { Commits } from "../final-block-handler.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
-import type { Peers } from "../peers.ts";
-import type { Signing } from "../signing/signing.ts";
+import type { Peers } from "../peer-connections.ts";
+import type { Signing } from "../signing/consensus-messaging.ts";
 import { createBackfill } from "./backfill.ts";
 import { createBlockSync } from "./block-sync.ts";
 import { createCheckpointSync } from "./checkpoint-sync.ts";

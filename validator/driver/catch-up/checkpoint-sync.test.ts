@@ -8,9 +8,9 @@ import {
   encodeCheckpointPart,
 } from "../../../protocol/codec/peer-requests.ts";
 import { height } from "../../../protocol/consensus/types.ts";
-import { exportedKeyBytes } from "../../../protocol/ledger/keys-check.ts";
+import { exportedKeyBytes } from "../../../protocol/ledger/executed-keys-verification.ts";
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
-import type { Network } from "../ports.ts";
+import type { Network } from "../io-interfaces.ts";
 import { keysPart, statePart } from "../queries/peer-requests.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
 import { allMembers, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";

@@ -4,13 +4,13 @@ import type { State } from "../../../protocol/consensus/state.ts";
 import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
-import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
-import type { StagedKeys } from "../../storage/staged-keys.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
+import type { StagedKeys } from "../../storage/executed-key-staging.ts";
 import type { Execution } from "../execution/execution.ts";
+import type { PeerName } from "../io-interfaces.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
-import type { PeerName } from "../ports.ts";
-import type { Signing } from "../signing/signing.ts";
+import type { Signing } from "../signing/consensus-messaging.ts";
 import {
   type CheckpointFetch,
   type FetchedCheckpoint,

@@ -7,11 +7,11 @@ import {
 } from "../../../protocol/codec/peer-requests.ts";
 import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { verifyFinalization } from "../../../protocol/crypto/certificates.ts";
-import { saveEra } from "../execution/history-eras.ts";
+import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { saveEra } from "../execution/receipt-history-store.ts";
+import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import type { Network, PeerName } from "../ports.ts";
 import { keysPart, statePart } from "../queries/peer-requests.ts";
 import { isChain } from "./block-sync.ts";
 import {
@@ -24,7 +24,7 @@ import {
   verifyCheckpointClaim,
 } from "./checkpoint-verification.ts";
 import { extractHandovers } from "./handover-transfer.ts";
-import { beginTransfer } from "./transfer.ts";
+import { beginTransfer } from "./minimum-rate-transfer.ts";
 
 export interface FetchedCheckpoint extends VerifiedCheckpoint {
   /**

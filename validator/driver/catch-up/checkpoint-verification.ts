@@ -4,10 +4,10 @@
  */
 import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
-import { verifyFinalization } from "../../../protocol/crypto/certificates.ts";
-import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
-import { checkKeys, type KeysCheckOptions } from "../../../protocol/ledger/keys-check.ts";
-import type { StagedKeys } from "../../storage/staged-keys.ts";
+import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
+import { checkKeys, type KeysCheckOptions } from "../../../protocol/ledger/executed-keys-verification.ts";
+import type { StagedKeys } from "../../storage/executed-key-staging.ts";
 import type { Checkpoint, Store } from "../../storage/types.ts";
 import { type Chain, ledgerFromCheckpoint } from "../execution/open-ledger.ts";
 import { followHandovers, type StoredHandover } from "./handover-transfer.ts";

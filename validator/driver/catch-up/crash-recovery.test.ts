@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
-import { startEpoch, step } from "../../../protocol/consensus/step.ts";
+import { startEpoch, step } from "../../../protocol/consensus/state-machine-step.ts";
 import { asVerified, hashOf, testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import type { Ballot, Block, Certificate, Input } from "../../../protocol/consensus/types.ts";
 import { height, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
-import { memberSigners } from "../../../protocol/crypto/certificates.ts";
-import { createSigningGuard } from "../../signing/signing-guard.ts";
+import { memberSigners } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { createSigningGuard } from "../../signing/double-sign-guard.ts";
 import { fastForwardCore } from "./crash-recovery.ts";
 
 const config = testConfig({ powers: [1, 1, 1, 1] });

@@ -5,7 +5,7 @@
 import { parseBatch } from "../../../protocol/codec/batch.ts";
 import { creditBundle, messageHash, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { withoutCarriers } from "../../../protocol/consensus/block-tree.ts";
-import { recover } from "../../../protocol/consensus/recover.ts";
+import { recover } from "../../../protocol/consensus/restart-recovery.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type {
   BatchReference,
@@ -22,14 +22,14 @@ import type {
 } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
-import { verifyCertificate, verifyCertificates } from "../../../protocol/crypto/certificates.ts";
-import { areEntriesExecutedOrExpired } from "../../../protocol/ledger/bundle-entries.ts";
-import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
-import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/key-kinds.ts";
+import { verifyCertificate, verifyCertificates } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
+import { areEntriesExecutedOrExpired } from "../../../protocol/ledger/bundle-execution.ts";
+import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/executed-key-kinds.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
-import type { SigningGuard } from "../../signing/signing-guard.ts";
+import type { SigningGuard } from "../../signing/double-sign-guard.ts";
 import type { Recovered, Store } from "../../storage/types.ts";
-import type { ChainView } from "../chain-view.ts";
+import type { ChainView } from "../executed-state-view.ts";
 import { referenceOf } from "../mempool/batch-store.ts";
 
 /** Number of executed states given to the core: proposals under way may name roots this far back. */

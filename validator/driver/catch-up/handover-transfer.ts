@@ -1,11 +1,11 @@
 /** Follows a peer's handovers from this member's epoch to a later one, verifying the proof of each. */
-import { bytesEqual, createReader, createWriter } from "../../../protocol/codec/bytes.ts";
+import { bytesEqual, createReader, createWriter } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { FetchCheckpointReply } from "../../../protocol/codec/peer-requests.ts";
 import type { EpochConfig } from "../../../protocol/consensus/types.ts";
 import { type MemberKeys, memberKeys, parseMemberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { verifyCertificate } from "../../../protocol/crypto/certificates.ts";
-import { selectHandoverPath, verifyHandover } from "../../../protocol/ledger/handover.ts";
-import { decodeHandover, encodeHandover } from "../../../protocol/ledger/proof-codec.ts";
+import { verifyCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { decodeHandover, encodeHandover } from "../../../protocol/ledger/settlement-proof-codec.ts";
+import { selectHandoverPath, verifyHandover } from "../../../protocol/ledger/validator-set-handover.ts";
 
 /** The handover to an epoch's set, as stored. */
 export interface StoredHandover {

@@ -4,7 +4,7 @@
  * source will do: a member that mentions a later epoch or, while too few members are connected, any peer at the seats'
  * addresses.
  */
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import {
   decodeCheckpointPart,
   encodeFetchCheckpoint,
@@ -12,12 +12,12 @@ import {
 } from "../../../protocol/codec/peer-requests.ts";
 import { type Height, type SeatIndex, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
+import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
-import { createMembership, type Membership } from "../membership.ts";
 import type { DriverContext } from "../options.ts";
-import type { Network, PeerName } from "../ports.ts";
+import { createMembership, type Membership } from "../seat-peer-mapping.ts";
 import { extractHandovers, followHandovers } from "./handover-transfer.ts";
-import { beginTransfer, type Transfer } from "./transfer.ts";
+import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
 
 export interface MemberDiscovery {
   /** Returns the newest members known here: those of this process's epoch, unless handovers led to a later one. */

@@ -3,7 +3,7 @@
  * batches it must lead to the block's leaf in the certified history.
  */
 import type { Batch } from "../../../protocol/codec/batch.ts";
-import { bytesEqual } from "../../../protocol/codec/bytes.ts";
+import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import {
   creditBundle,
   messageIdOf,
@@ -14,14 +14,14 @@ import {
 } from "../../../protocol/codec/payment-message.ts";
 import { type Block, type Digest, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-entries.ts";
-import { historyLeaf } from "../../../protocol/ledger/history.ts";
 import {
   type BlockOutcome,
   createOutcomeMatcher,
   decodeOutcome,
   encodeOutcome,
-} from "../../../protocol/ledger/outcome.ts";
+} from "../../../protocol/ledger/block-outcome.ts";
+import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-execution.ts";
+import { historyLeaf } from "../../../protocol/ledger/receipt-history-tree.ts";
 import {
   keysDigest,
   type ReceiptSource,

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeBlocks } from "../../../protocol/codec/peer-requests.ts";
-import { startEpoch } from "../../../protocol/consensus/step.ts";
+import { startEpoch } from "../../../protocol/consensus/state-machine-step.ts";
 import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import type { Certificate, Epoch } from "../../../protocol/consensus/types.ts";
 import { height, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
-import { assembleCertificate } from "../../../protocol/crypto/certificates.ts";
-import { createMembership } from "../membership.ts";
+import { assembleCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { createMembership } from "../seat-peer-mapping.ts";
 import { createViewSync, type ViewSyncOptions } from "./view-sync.ts";
 
 const signers = [0, 1, 2, 3].map((i) => blsSigner(new Uint8Array(32).fill(i + 1)));

@@ -4,15 +4,15 @@
  * certificates each.
  */
 import { decodeBlocks, encodeFetchBlocks, type ViewRange } from "../../../protocol/codec/peer-requests.ts";
-import { isNewCertificate } from "../../../protocol/consensus/certificates.ts";
+import { isNewCertificate } from "../../../protocol/consensus/certificate-handling.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Certificate, Effect, Verified } from "../../../protocol/consensus/types.ts";
 import { height } from "../../../protocol/consensus/types.ts";
-import { verifyCertificates } from "../../../protocol/crypto/certificates.ts";
+import { verifyCertificates } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
 import { createPeerRanking, slowReplyMs } from "../peer-ranking.ts";
-import type { Network, PeerName } from "../ports.ts";
 
 export interface ViewSyncOptions
   extends Pick<DriverContext, "clock" | "membership" | "keys" | "state" | "feed" | "penalizePeer"> {

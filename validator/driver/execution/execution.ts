@@ -11,11 +11,11 @@ import { replayBlocks } from "../catch-up/crash-recovery.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
 import { createGovernanceOutcomes } from "../queries/chain-report.ts";
-import type { Signing } from "../signing/signing.ts";
-import { createCheckpoints } from "./checkpoints.ts";
+import type { Signing } from "../signing/consensus-messaging.ts";
+import { createCheckpoints } from "./checkpoint-scheduler.ts";
 import { createExecutor } from "./executor.ts";
-import { createRehearsal } from "./protocol-rehearsal.ts";
-import { createSettlement, storeOutcome } from "./settlement.ts";
+import { createRehearsal } from "./protocol-upgrade-rehearsal.ts";
+import { createSettlement, storeOutcome } from "./settled-block-tracker.ts";
 
 export interface ExecutionOptions
   extends DriverContext,

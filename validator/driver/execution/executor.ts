@@ -6,9 +6,9 @@ import type { BatchFetcher } from "../mempool/batch-fetcher.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
 import { isAuthentic } from "../mempool/message-signatures.ts";
 import type { DriverContext } from "../options.ts";
-import type { DiskGuard } from "../signing/disk-guard.ts";
+import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import { measureStage, measureSteps } from "../signing/stage-timing.ts";
-import type { ExecutingLedger } from "./protocol-rehearsal.ts";
+import type { ExecutingLedger } from "./protocol-upgrade-rehearsal.ts";
 
 export interface Executor {
   /** Number of final blocks that wait. */

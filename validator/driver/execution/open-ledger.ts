@@ -3,10 +3,10 @@
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { verifyBls, verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { createLedger, openLedger, type SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import { createLedger, openLedger, type SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { Genesis } from "../../../protocol/ledger/genesis.ts";
-import type { RuleBook } from "../../../protocol/ledger/rules.ts";
-import { decodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot.ts";
+import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
+import { decodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { ExecutedKeys } from "../../../protocol/ledger/types.ts";
 
 export interface Chain {

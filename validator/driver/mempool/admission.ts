@@ -4,9 +4,9 @@
  * settlement.
  */
 import { creditBundle, parseMessage, recordLength } from "../../../protocol/codec/payment-message.ts";
+import type { Clock } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
-import type { Clock } from "../ports.ts";
-import type { Overloaded, ValidatorServices } from "../services.ts";
+import type { Overloaded, ValidatorServices } from "../service-interfaces.ts";
 import type { SubmissionQueue } from "./submission-queue.ts";
 import { senderOf } from "./submission-validation.ts";
 

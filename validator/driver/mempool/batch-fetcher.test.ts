@@ -5,7 +5,7 @@ import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
 import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import { type Digest, digest, type Input, seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
-import { createMembership } from "../membership.ts";
+import { createMembership } from "../seat-peer-mapping.ts";
 import { type BatchFetcherOptions, createBatchFetcher } from "./batch-fetcher.ts";
 import type { BatchReceiver } from "./batch-receiver.ts";
 import { referenceOf } from "./batch-store.ts";

@@ -5,16 +5,16 @@ import type { State } from "../../../protocol/consensus/state.ts";
 import { type BatchReference, type Digest, height, type SeatIndex } from "../../../protocol/consensus/types.ts";
 import { coversResidency, powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { MemberDiscovery } from "../catch-up/member-discovery.ts";
-import type { ChainView } from "../chain-view.ts";
+import type { ChainView } from "../executed-state-view.ts";
+import type { Network, PeerName, Reply } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
-import type { Membership } from "../membership.ts";
 import type { DriverContext } from "../options.ts";
 import { awaitUnlessSlow, createPeerRanking } from "../peer-ranking.ts";
-import type { Network, PeerName, Reply } from "../ports.ts";
-import type { DiskGuard } from "../signing/disk-guard.ts";
+import type { Membership } from "../seat-peer-mapping.ts";
+import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import type { BatchReceiver, FetchCauses } from "./batch-receiver.ts";
+import type { Quotas } from "./batch-storage-quotas.ts";
 import { type BatchStore, referenceOf } from "./batch-store.ts";
-import type { Quotas } from "./quotas.ts";
 
 export interface BatchFetcher {
   /**

@@ -4,7 +4,7 @@
  */
 
 import { type Batch, checkBatchInSteps } from "../../../protocol/codec/batch.ts";
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Decoded } from "../../../protocol/codec/decode-result.ts";
 import type { PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { type BatchPush, decodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
@@ -12,14 +12,14 @@ import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../.
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import type { ChainView } from "../chain-view.ts";
+import type { ChainView } from "../executed-state-view.ts";
+import type { PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
-import type { PeerName } from "../ports.ts";
 import { measureSteps } from "../signing/stage-timing.ts";
 import type { StoredBatch } from "./batch-cache.ts";
+import type { Quotas } from "./batch-storage-quotas.ts";
 import { type BatchStore, type PrivatePart, referenceOf } from "./batch-store.ts";
 import { isAuthentic } from "./message-signatures.ts";
-import type { Quotas } from "./quotas.ts";
 
 type ReceiveResult =
   | { readonly kind: "held" }

@@ -7,7 +7,7 @@
 import { FairQueue } from "../../../lib/async/fair-queue.ts";
 import { type Batch, batchHeaderLength, buildBatch } from "../../../protocol/codec/batch.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
-import type { Clock } from "../ports.ts";
+import type { Clock } from "../io-interfaces.ts";
 import type { PendingSubmission } from "./submission-queue.ts";
 
 export interface SealedBatch {

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { buildBatch } from "../../../protocol/codec/batch.ts";
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { messageHash } from "../../../protocol/codec/payment-message.ts";
 import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
 import { samplePayments, samplePrivate } from "../../../protocol/codec/testing/samples.ts";
-import { startEpoch } from "../../../protocol/consensus/step.ts";
+import { startEpoch } from "../../../protocol/consensus/state-machine-step.ts";
 import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import { digest, height, seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";

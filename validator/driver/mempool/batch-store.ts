@@ -1,14 +1,14 @@
 /** Stores this validator's batches by digest. Recent ones are also in memory, with their signature checks. */
 import { createCache } from "../../../lib/cache.ts";
 import { type Batch, parseBatch } from "../../../protocol/codec/batch.ts";
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { hasPrivatePayload } from "../../../protocol/codec/private-payload.ts";
 import { batchHeightsOf } from "../../../protocol/consensus/block-tree.ts";
 import { maxIndexedBatches, newestExecuted, type State } from "../../../protocol/consensus/state.ts";
 import type { BatchReference, Block, Digest, Height } from "../../../protocol/consensus/types.ts";
 import type { Entry, Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
-import type { DiskGuard } from "../signing/disk-guard.ts";
+import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import { createBatchCache, type StoredBatch } from "./batch-cache.ts";
 
 /** A message's private payload, already checked against its commitment in the message. */

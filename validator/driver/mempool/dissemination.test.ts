@@ -4,7 +4,7 @@ import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
 import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import { type Input, seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
-import { createMembership } from "../membership.ts";
+import { createMembership } from "../seat-peer-mapping.ts";
 import type { SealedBatch } from "./batch-sealer.ts";
 import { createDissemination, type DisseminationOptions } from "./dissemination.ts";
 

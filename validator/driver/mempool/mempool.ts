@@ -6,24 +6,24 @@
  * at the other members, the core's inputs about them. It reads the executed state to validate a message, and never
  * changes it.
  */
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { findUnorderedBatches } from "../catch-up/crash-recovery.ts";
 import type { DriverContext } from "../options.ts";
 import type { Queries } from "../queries/payment-queries.ts";
-import type { Status } from "../queries/status.ts";
-import type { Signing } from "../signing/signing.ts";
+import type { Status } from "../queries/validator-status.ts";
+import type { Signing } from "../signing/consensus-messaging.ts";
 import type { StoredBatch } from "./batch-cache.ts";
 import { type BatchFetcherOptions, createBatchFetcher } from "./batch-fetcher.ts";
 import { createBatchReceiver } from "./batch-receiver.ts";
+import { createQuotas } from "./batch-storage-quotas.ts";
 import { createBatchStore } from "./batch-store.ts";
-import { measureBatchUsage } from "./batch-usage.ts";
+import { measureBatchUsage } from "./batch-waste-accounting.ts";
 import { createDissemination } from "./dissemination.ts";
-import { createMessageIndex } from "./message-index.ts";
 import { isForged } from "./message-signatures.ts";
-import { createQuotas } from "./quotas.ts";
+import { createMessageIndex } from "./pending-message-index.ts";
 import { createSubmissionQueue } from "./submission-queue.ts";
 import { createSubmitHandler } from "./submit-handler.ts";
 

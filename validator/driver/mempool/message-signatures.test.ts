@@ -5,7 +5,7 @@ import { buildBatch } from "../../../protocol/codec/batch.ts";
 import { buildMessage, checkMessage, messageKey, recordLength } from "../../../protocol/codec/payment-message.ts";
 import { buildTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import { testChain } from "../../../protocol/ledger/testing/chain.ts";
-import { createChainView } from "../chain-view.ts";
+import { createChainView } from "../executed-state-view.ts";
 import { isAuthentic } from "./message-signatures.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));

@@ -1,10 +1,10 @@
 /** Checks whether an institution, or its delegate, signed a message. The batch remembers the key that was found. */
 
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
-import { bytesEqual } from "../../../protocol/codec/bytes.ts";
+import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle, messageSignedBytes, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import type { ChainView } from "../chain-view.ts";
+import type { ChainView } from "../executed-state-view.ts";
 import type { StoredBatch } from "./batch-cache.ts";
 
 /** The keys that failed to verify a message, so that execution does not try them again. */

@@ -1,9 +1,9 @@
 /** The bounded queue of own submissions until a final block. They are idempotent by (institution, message id). */
 import { createQuota } from "../../../lib/async/quota.ts";
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { messageIdOf } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import type { Clock } from "../ports.ts";
+import type { Clock } from "../io-interfaces.ts";
 import type { Submission } from "./submission-validation.ts";
 
 /** A queued submission. */

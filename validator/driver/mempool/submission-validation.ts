@@ -1,7 +1,7 @@
 /** Checks a submitted payment message before it enters a batch. The first rule that is broken gives the reason. */
 
-import { institutionsOf } from "../../../protocol/codec/bundle.ts";
-import { bytesEqual, toHex } from "../../../protocol/codec/bytes.ts";
+import { bytesEqual, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { institutionsOf } from "../../../protocol/codec/payment-bundle.ts";
 import {
   checkMessage,
   creditBundle,
@@ -11,7 +11,7 @@ import {
 import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import type { ChainView } from "../chain-view.ts";
+import type { ChainView } from "../executed-state-view.ts";
 import type { PrivatePart } from "./batch-store.ts";
 
 /** A checked message, ready for a batch. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { decodeGossip } from "../../../protocol/codec/gossip.ts";
 import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
-import type { PrivateResult, SubmitResult } from "../services.ts";
+import type { PrivateResult, SubmitResult } from "../service-interfaces.ts";
 import { createBatchInjector } from "../testing/batch-injector.ts";
 import type { MessageOptions } from "../testing/messages.ts";
 import { createSwarm, type Swarm, startSwarm } from "../testing/swarm.ts";

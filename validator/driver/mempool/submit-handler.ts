@@ -1,20 +1,20 @@
 /** Handles clients' signed messages. Submission is idempotent: the same message gets the same response again. */
 import type { Request } from "../../../lib/async/cooperative-scheduler.ts";
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { messageIdOf } from "../../../protocol/codec/payment-message.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Digest, Height } from "../../../protocol/consensus/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
-import type { ChainView } from "../chain-view.ts";
+import type { ChainView } from "../executed-state-view.ts";
 import { maxBatchesPerMember } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import type { SubmitResult, ValidatorServices } from "../services.ts";
+import type { SubmitResult, ValidatorServices } from "../service-interfaces.ts";
 import { measureSteps } from "../signing/stage-timing.ts";
 import { createAdmission } from "./admission.ts";
 import { createSealer, maxPaymentBytes, type SealedBatch } from "./batch-sealer.ts";
 import { type Dissemination, tracesOf } from "./dissemination.ts";
-import type { MessageIndex } from "./message-index.ts";
 import { isSignedBy } from "./message-signatures.ts";
+import type { MessageIndex } from "./pending-message-index.ts";
 import type { PendingSubmission, SubmissionQueue } from "./submission-queue.ts";
 import { type IngressContext, type Submission, validateSubmission } from "./submission-validation.ts";
 

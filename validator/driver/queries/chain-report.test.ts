@@ -1,8 +1,8 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { memberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { verifyCertificate } from "../../../protocol/crypto/certificates.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
+import { verifyCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import {
   advanceTrust,
   genesisSet,
@@ -11,8 +11,8 @@ import {
   provesOutcome,
   type ReportCrypto,
   type TrustedSet,
-} from "../../../protocol/ledger/proof-report.ts";
-import type { ChainReport } from "../services.ts";
+} from "../../../protocol/ledger/chain-report-verification.ts";
+import type { ChainReport } from "../service-interfaces.ts";
 import { startSwarm } from "../testing/swarm.ts";
 import { submitUntilAccepted } from "../testing/swarm-helpers.ts";
 

@@ -1,18 +1,18 @@
 /** The chain report for operators: the newest final header, the handovers to its set, outcomes of governance. */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { createCache } from "../../../lib/cache.ts";
-import { bytesEqual } from "../../../protocol/codec/bytes.ts";
+import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Block, Height } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { buildGovernanceReceipt } from "../../../protocol/ledger/proof-report.ts";
+import { buildGovernanceReceipt } from "../../../protocol/ledger/chain-report-verification.ts";
 import type { GovernanceReceipt } from "../../../protocol/ledger/receipt-tree.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { DivergenceDetector } from "../execution/divergence-detector.ts";
-import { readEraLeaves } from "../execution/history-eras.ts";
-import type { Rehearsal } from "../execution/protocol-rehearsal.ts";
+import type { Rehearsal } from "../execution/protocol-upgrade-rehearsal.ts";
+import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { DriverContext } from "../options.ts";
-import type { ChainReport, GovernanceOutcome } from "../services.ts";
+import type { ChainReport, GovernanceOutcome } from "../service-interfaces.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 
 /** Number of governance transactions whose outcome is remembered. */

@@ -1,6 +1,6 @@
 /** Reads messages of final blocks as they were signed, with their private payloads. */
 import { createCache } from "../../../lib/cache.ts";
-import { bytesEqual, toHex } from "../../../protocol/codec/bytes.ts";
+import { bytesEqual, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, hasPrivatePayload, type PrivateItem } from "../../../protocol/codec/private-payload.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";

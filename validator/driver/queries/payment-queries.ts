@@ -1,19 +1,19 @@
 /** Serves clients' queries for messages, payments, proofs and private payloads, from memory or the log. */
-import { bytesEqual } from "../../../protocol/codec/bytes.ts";
+import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditTransfer, entryLength } from "../../../protocol/codec/payment-message.ts";
 import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/bundle-entries.ts";
-import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/key-kinds.ts";
-import type { BlockOutcome } from "../../../protocol/ledger/outcome.ts";
+import type { BlockOutcome } from "../../../protocol/ledger/block-outcome.ts";
+import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/bundle-execution.ts";
+import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/executed-key-kinds.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
-import type { ChainView } from "../chain-view.ts";
-import type { Settlement } from "../execution/settlement.ts";
+import type { ChainView } from "../executed-state-view.ts";
+import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
-import type { MessageIndex } from "../mempool/message-index.ts";
+import type { MessageIndex } from "../mempool/pending-message-index.ts";
 import type { DriverContext } from "../options.ts";
-import type { MessageState, PaymentState, PrivateResult, ValidatorServices } from "../services.ts";
+import type { MessageState, PaymentState, PrivateResult, ValidatorServices } from "../service-interfaces.ts";
 import { createMessageReader } from "./message-reader.ts";
 import { createRecentPayments, recordAt } from "./recent-payments.ts";
 

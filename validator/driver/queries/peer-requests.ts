@@ -1,7 +1,7 @@
 /** Serves batches, blocks and checkpoints to other validators, each reply within a bound. */
 import { parseBatchInSteps } from "../../../protocol/codec/batch.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type BlockBytes, encodeBlock } from "../../../protocol/codec/block.ts";
-import { toHex } from "../../../protocol/codec/bytes.ts";
 import {
   type BatchPush,
   decodeFetchBatches,
@@ -18,12 +18,12 @@ import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
 import { encodeHandovers, handoversPart } from "../catch-up/handover-transfer.ts";
 import { certificatesOf } from "../catch-up/view-sync.ts";
-import type { ChainView } from "../chain-view.ts";
+import type { ChainView } from "../executed-state-view.ts";
+import type { PeerName, StreamProtocol } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { BatchReceiver } from "../mempool/batch-receiver.ts";
 import type { DriverContext } from "../options.ts";
-import type { PeerName, StreamProtocol } from "../ports.ts";
-import type { StaleStateCheck } from "../signing/stale-state-check.ts";
+import type { StaleStateCheck } from "../signing/stale-signing-record-check.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 
 export interface PeerRequestOptions extends Pick<DriverContext, "store" | "membership" | "state" | "runCooperatively"> {

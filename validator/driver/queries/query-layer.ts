@@ -8,16 +8,16 @@ import type { Height } from "../../../protocol/consensus/types.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
-import type { ValidatorServices } from "../services.ts";
-import type { Signing } from "../signing/signing.ts";
-import { createBackups } from "./backup.ts";
+import type { ValidatorServices } from "../service-interfaces.ts";
+import type { Signing } from "../signing/consensus-messaging.ts";
 import { createChainReports } from "./chain-report.ts";
+import { createBackups } from "./checkpoint-export.ts";
 import { createFinalityProver } from "./finality-proofs.ts";
+import { createReceivedPaymentLookup } from "./payment-lookup-by-receiver.ts";
 import { createQueries } from "./payment-queries.ts";
 import { createPeerRequestHandler } from "./peer-requests.ts";
-import { createReceivedPaymentLookup } from "./received-payments.ts";
 import { createProofs } from "./settlement-proofs.ts";
-import { createStatus } from "./status.ts";
+import { createStatus } from "./validator-status.ts";
 
 export interface QueryLayerOptions
   extends DriverContext,

@@ -1,10 +1,10 @@
 /** Finds payments in the batches that are still in memory. These are many megabytes, and any client may query often. */
 
-import { readEntry } from "../../../protocol/codec/bundle.ts";
-import { matchesAt } from "../../../protocol/codec/bytes.ts";
+import { matchesAt } from "../../../protocol/codec/binary-reader-writer.ts";
+import { readEntry } from "../../../protocol/codec/payment-bundle.ts";
 import { creditBundle, type PaymentMessage, recordLength, strideOf } from "../../../protocol/codec/payment-message.ts";
+import type { Clock } from "../io-interfaces.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
-import type { Clock } from "../ports.ts";
 
 interface FoundRecord {
   readonly messageKey: Uint8Array;

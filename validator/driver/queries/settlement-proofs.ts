@@ -7,18 +7,23 @@ import { creditTransfer } from "../../../protocol/codec/payment-message.ts";
 import type { Block, Certificate, Digest, Header, Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/handover.ts";
-import { type BlockOutcome, createOutcomeMatcher } from "../../../protocol/ledger/outcome.ts";
-import { buildProof, satisfiesCoverage } from "../../../protocol/ledger/proof.ts";
-import { decodeHandover, encodeHandover, type Handover, maxHandovers } from "../../../protocol/ledger/proof-codec.ts";
+import { type BlockOutcome, createOutcomeMatcher } from "../../../protocol/ledger/block-outcome.ts";
 import { type GovernanceReceipt, type ReceiptSource, receiptSource } from "../../../protocol/ledger/receipt-tree.ts";
+import { buildProof, satisfiesCoverage } from "../../../protocol/ledger/settlement-proof.ts";
+import {
+  decodeHandover,
+  encodeHandover,
+  type Handover,
+  maxHandovers,
+} from "../../../protocol/ledger/settlement-proof-codec.ts";
+import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/validator-set-handover.ts";
 import type { AuditLogger } from "../audit-logger.ts";
-import { readEraLeaves } from "../execution/history-eras.ts";
-import type { Settlement } from "../execution/settlement.ts";
+import { readEraLeaves } from "../execution/receipt-history-store.ts";
+import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
 import type { DriverContext } from "../options.ts";
-import type { ProofResult } from "../services.ts";
-import type { DiskGuard } from "../signing/disk-guard.ts";
+import type { ProofResult } from "../service-interfaces.ts";
+import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 
 export interface Proofs {
   /** Takes a finalization with its block, whether new or extended by late votes. */

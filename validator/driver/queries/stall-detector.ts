@@ -2,7 +2,7 @@
  * Detects that no blocks are produced, or that they omit messages accepted here. The validator then reports the stall
  * to clients and probes, and accepts no message.
  */
-import type { Clock } from "../ports.ts";
+import type { Clock } from "../io-interfaces.ts";
 
 export interface StallDetector {
   /** Describes the stall; "" while payments are being ordered. */

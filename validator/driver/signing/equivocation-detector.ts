@@ -4,9 +4,9 @@
  * that a certificate's signer cannot also have signed. A member that received the opposite can then prove the
  * equivocation.
  */
-import { bytesEqual } from "../../../protocol/codec/bytes.ts";
+import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
-import { SafetyViolationError } from "../../../protocol/consensus/certificates.ts";
+import { SafetyViolationError } from "../../../protocol/consensus/certificate-handling.ts";
 import { electLeader } from "../../../protocol/consensus/leader-election.ts";
 import { lateViews } from "../../../protocol/consensus/parameters.ts";
 import { earlyViews, type State } from "../../../protocol/consensus/state.ts";
@@ -20,9 +20,9 @@ import type {
   Vote,
 } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
-import { verifyStatement } from "../../../protocol/crypto/proposals.ts";
-import { areContradictory, statementOfProposal } from "../../../protocol/ledger/evidence.ts";
-import type { Clock, Network, PeerName } from "../ports.ts";
+import { verifyStatement } from "../../../protocol/crypto/proposal-verification.ts";
+import { areContradictory, statementOfProposal } from "../../../protocol/ledger/equivocation-evidence.ts";
+import type { Clock, Network, PeerName } from "../io-interfaces.ts";
 
 /** Two statements of one member, both genuine, that the rules never allow together. */
 export interface Equivocation {

@@ -6,9 +6,9 @@ import type {
   Member,
   SeatIndex,
 } from "../../../protocol/consensus/types.ts";
-import { buildEvidence, evidenceTransaction } from "../../../protocol/ledger/evidence.ts";
-import type { Membership } from "../membership.ts";
-import type { Observer } from "../services.ts";
+import { buildEvidence, evidenceTransaction } from "../../../protocol/ledger/equivocation-evidence.ts";
+import type { Membership } from "../seat-peer-mapping.ts";
+import type { Observer } from "../service-interfaces.ts";
 import type { Equivocation } from "./equivocation-detector.ts";
 import type { GovernancePool } from "./governance-pool.ts";
 

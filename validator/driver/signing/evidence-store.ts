@@ -2,10 +2,10 @@
  * Keeps evidence on the volume, because all members may restart before a block has it. The log stores it as a private
  * payload that belongs to no message, so that pruning removes it.
  */
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { Store } from "../../storage/types.ts";
-import type { DiskGuard } from "./disk-guard.ts";
+import type { DiskGuard } from "./disk-fault-guard.ts";
 
 export interface EvidenceStore {
   /** Writes the transaction to the disk, unless there is one against the same BLS key. */

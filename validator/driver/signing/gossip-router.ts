@@ -1,12 +1,12 @@
 /** Turns gossip into the core's inputs: decodes it, finds the sender's seat, checks signatures the core relies on. */
 import { decodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
-import { proposalIgnoreReason } from "../../../protocol/consensus/step.ts";
+import { proposalIgnoreReason } from "../../../protocol/consensus/state-machine-step.ts";
 import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
-import { verifyProposal } from "../../../protocol/crypto/proposals.ts";
-import { statementOfProposal } from "../../../protocol/ledger/evidence.ts";
+import { verifyProposal } from "../../../protocol/crypto/proposal-verification.ts";
+import { statementOfProposal } from "../../../protocol/ledger/equivocation-evidence.ts";
 import type { AuditLogger } from "../audit-logger.ts";
+import type { PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
-import type { PeerName } from "../ports.ts";
 import type { EquivocationDetector } from "./equivocation-detector.ts";
 import { measureSteps } from "./stage-timing.ts";
 

@@ -3,28 +3,28 @@
  * final block has them or no block can grant them any more. A leader that proposed a void one would lose its turn,
  * every time.
  */
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { addToPool } from "../../../protocol/consensus/governance-pool.ts";
+import { isEvidence, sameBytes } from "../../../protocol/consensus/governance-transaction-header.ts";
 import { ImmutableBoundedMap } from "../../../protocol/consensus/immutable-bounded-map.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
-import { isEvidence, sameBytes } from "../../../protocol/consensus/transaction-head.ts";
 import type { Block, GovernanceTransaction, Member } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { requestingSeats } from "../../../protocol/ledger/authorization.ts";
 import { accountableKeys } from "../../../protocol/ledger/chain-state.ts";
-import { parseEvidence } from "../../../protocol/ledger/evidence.ts";
+import { parseEvidence } from "../../../protocol/ledger/equivocation-evidence.ts";
 import {
   isObsoleteTransaction,
   isSlashedOrRemoved,
   offenderOf,
 } from "../../../protocol/ledger/governance-admission.ts";
+import { requestingSeats } from "../../../protocol/ledger/governance-authorization.ts";
 import { closesEpoch, parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
+import type { Network, PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
-import type { Network, PeerName } from "../ports.ts";
-import type { GovernanceResult } from "../services.ts";
+import type { GovernanceResult } from "../service-interfaces.ts";
 import type { EvidenceStore } from "./evidence-store.ts";
 
 export interface GovernancePoolOptions extends Pick<DriverContext, "ledger" | "state" | "feed"> {

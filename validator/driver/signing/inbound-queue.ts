@@ -2,7 +2,7 @@
  * Queues incoming gossip in one bounded queue per peer. Peers are served concurrently, one message each at a time,
  * within a shared time slice.
  */
-import type { Clock, PeerName } from "../ports.ts";
+import type { Clock, PeerName } from "../io-interfaces.ts";
 
 export interface InboundQueue {
   push(from: PeerName, bytes: Uint8Array): void;

@@ -1,7 +1,8 @@
 /** Tracks which members' votes arrived lately, as this validator's view of who is alive. */
-import type { Round } from "../../../protocol/consensus/round.ts";
+
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { SeatIndex } from "../../../protocol/consensus/types.ts";
+import type { Round } from "../../../protocol/consensus/view-state.ts";
 
 /** A member counts as live for this many views after its last vote. */
 const livenessWindowViews = 8;

@@ -1,5 +1,5 @@
-import type { Clock } from "../ports.ts";
-import type { Observer, Stage } from "../services.ts";
+import type { Clock } from "../io-interfaces.ts";
+import type { Observer, Stage } from "../service-interfaces.ts";
 
 /** Runs the work and reports how long it took as the stage's. */
 export function measureStage<T>(clock: Clock, observe: Observer, stage: Stage, work: () => T): T {

@@ -2,10 +2,10 @@
  * Combines the reasons, apart from the core's rules, for which this validator must not sign: a pending stale-state
  * check, a failed volume, a diverged state, or ledger rules that this release lacks. The core sees them as one flag.
  */
-import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { createDivergenceDetector, type DivergenceDetector } from "../execution/divergence-detector.ts";
 import type { DriverContext } from "../options.ts";
-import { createDiskGuard, type DiskGuard } from "./disk-guard.ts";
+import { createDiskGuard, type DiskGuard } from "./disk-fault-guard.ts";
 
 export interface VotingEligibility {
   readonly guard: DiskGuard;
@@ -17,7 +17,7 @@ export interface VotingEligibility {
   /** True once nothing more is executed, for any reason. */
   readonly ended: boolean;
   readonly shadow: DivergenceDetector;
-  /** Allows signing, once a quorum knows of no signature that the volume lacks (`stale-state-check.ts`). */
+  /** Allows signing, once a quorum knows of no signature that the volume lacks (`stale-signing-record-check.ts`). */
   confirmFreshState(): void;
   /** Ends voting for good. */
   disablePermanently(reason: string): void;

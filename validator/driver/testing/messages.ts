@@ -1,8 +1,8 @@
 /** Payment messages of a simulated swarm's institutions. Equal options give equal payments. */
 
 import type { Ed25519Signer } from "../../../lib/keys/ed25519.ts";
-import { buildBundle, messageToEntry } from "../../../protocol/codec/bundle.ts";
-import { concat } from "../../../protocol/codec/bytes.ts";
+import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
+import { buildBundle, messageToEntry } from "../../../protocol/codec/payment-bundle.ts";
 import {
   buildMessage,
   checkMessage,

@@ -1,8 +1,8 @@
 /** Helpers for tests of whole swarms. */
 import { expect } from "vitest";
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
-import type { Network, StreamProtocol } from "../ports.ts";
-import type { SubmitResult } from "../services.ts";
+import type { Network, StreamProtocol } from "../io-interfaces.ts";
+import type { SubmitResult } from "../service-interfaces.ts";
 import type { Swarm } from "./swarm.ts";
 
 export const allMembers = [0, 1, 2, 3] as const;

@@ -6,12 +6,12 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { type Ed25519Signer, ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import type { EpochConfig, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
-import { memberSigners, type Signers } from "../../../protocol/crypto/certificates.ts";
+import { memberSigners, type Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { type GenesisDocument, parseGenesis } from "../../../protocol/ledger/genesis.ts";
 import { type ActionDocument, buildTransaction } from "../../../protocol/ledger/governance-transaction.ts";
-import { createMemoryKeys } from "../../../protocol/ledger/memory-keys.ts";
-import type { RuleBook } from "../../../protocol/ledger/rules.ts";
-import { createSigningGuard, type SigningGuard } from "../../signing/signing-guard.ts";
+import { createMemoryKeys } from "../../../protocol/ledger/in-memory-executed-keys.ts";
+import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
+import { createSigningGuard, type SigningGuard } from "../../signing/double-sign-guard.ts";
 import { processDisk } from "../../simulator/ports/process-disk.ts";
 import {
   createSimClock,
@@ -27,9 +27,9 @@ import { openStore } from "../../storage/store.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Driver, startDriver } from "../driver.ts";
 import { type Chain, ledgerFromGenesis } from "../execution/open-ledger.ts";
+import type { Network } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
-import type { Network } from "../ports.ts";
-import type { DriverEvent, SettledBlock, SubmitResult, ValidatorStatus } from "../services.ts";
+import type { DriverEvent, SettledBlock, SubmitResult, ValidatorStatus } from "../service-interfaces.ts";
 import { createMessages, type MessageOptions, seeded } from "./messages.ts";
 import { trailOptions } from "./trail-options.ts";
 

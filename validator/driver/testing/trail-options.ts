@@ -2,7 +2,7 @@
 import type { Ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import type { StoreOptions } from "../../storage/store.ts";
 import type { Chain } from "../execution/open-ledger.ts";
-import type { Clock } from "../ports.ts";
+import type { Clock } from "../io-interfaces.ts";
 
 export const trailOptions = (
   { chainId }: Pick<Chain, "chainId">,

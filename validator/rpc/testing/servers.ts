@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
-import { buildBundle, writeEntry } from "../../../protocol/codec/bundle.ts";
-import { concat } from "../../../protocol/codec/bytes.ts";
+import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
+import { buildBundle, writeEntry } from "../../../protocol/codec/payment-bundle.ts";
 import {
   buildMessage,
   creditTransfer,
@@ -15,7 +15,7 @@ import {
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
 import { digest, height, zeroDigest } from "../../../protocol/consensus/types.ts";
-import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-entries.ts";
+import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-execution.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { parseConfig, type ValidatorConfig } from "../../config.ts";
@@ -27,14 +27,14 @@ import type {
   SubmitResult,
   ValidatorServices,
   ValidatorStatus,
-} from "../../driver/services.ts";
-import { BlockPrunedError } from "../../driver/services.ts";
-import type { Host } from "../host.ts";
+} from "../../driver/service-interfaces.ts";
+import { BlockPrunedError } from "../../driver/service-interfaces.ts";
+import type { Host } from "../host-process-interface.ts";
+import type { RpcServer } from "../http2-server.ts";
 import { createLog } from "../logging.ts";
 import { createMetrics, type Metrics } from "../metrics.ts";
-import { startRpc } from "../rpc.ts";
-import type { RpcServer } from "../server.ts";
-import { noTelemetry, type Telemetry } from "../telemetry.ts";
+import { noTelemetry, type Telemetry } from "../payment-tracing.ts";
+import { startRpc } from "../start-services.ts";
 
 export const sha256 = (bytes: Uint8Array): Uint8Array => createHash("sha256").update(bytes).digest();
 

@@ -1,5 +1,5 @@
 /** Checks safety as a reader of the chain sees it: one block, one root and one set of receipts at each height. */
-import { type Fact, type History, shortHash, type Violation } from "../history.ts";
+import { type Fact, type History, shortHash, type Violation } from "../run-history-types.ts";
 
 /** No two correct members commit, execute or settle differently at a height, and none finds its own state wrong. */
 export function checkAgreement({ facts }: History): readonly Violation[] {

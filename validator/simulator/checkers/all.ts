@@ -1,19 +1,19 @@
 /** Runs every checker. The most informative ones come first, so look at the first violation. */
-import type { History, Violation } from "../history.ts";
-import { checkAccusations } from "./accusations.ts";
+import type { History, Violation } from "../run-history-types.ts";
 import { checkAgreement } from "./agreement.ts";
-import { checkCheckpoints } from "./checkpoints.ts";
-import { checkConservation } from "./conservation.ts";
-import { checkConvictions } from "./convictions.ts";
-import { checkCoverage, checkPrivates } from "./coverage.ts";
 import { checkDeadlines } from "./deadlines.ts";
 import { checkDurability } from "./durability.ts";
-import { checkElectorates } from "./electorates.ts";
+import { checkConvictions } from "./equivocator-conviction.ts";
+import { checkPayments } from "./exactly-once-settlement.ts";
 import { checkLiveness } from "./liveness.ts";
 import { checkMemory } from "./memory.ts";
-import { checkPayments } from "./payments.ts";
+import { checkConservation } from "./money-conservation.ts";
+import { checkAccusations } from "./no-false-accusations.ts";
+import { checkCheckpoints } from "./no-needless-checkpoint-sync.ts";
 import { checkReadiness } from "./readiness.ts";
+import { checkCoverage, checkPrivates } from "./region-coverage.ts";
 import { checkSigningRules } from "./signing-rules.ts";
+import { checkElectorates } from "./validator-set-changes.ts";
 
 /** Returns violations of what must hold at any time, under any faults. */
 export function checkSafety(history: History): readonly Violation[] {

@@ -1,6 +1,6 @@
 /** Checks that no payment settles after its deadline. Members only know the chain's time, which may be an old one. */
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import { type History, shortHash, type Violation } from "../history.ts";
+import { type History, shortHash, type Violation } from "../run-history-types.ts";
 
 /**
  * How far a block's time may be behind when its leader makes it, ms. Clocks are slow by 1 s and 1 %, so by a few

@@ -1,5 +1,5 @@
 /** Checks that a power cut takes nothing that a member promised: neither its statements nor the payload of its votes. */
-import { type Fact, type History, shortHash, type Violation } from "../history.ts";
+import { type Fact, type History, shortHash, type Violation } from "../run-history-types.ts";
 
 /**
  * No member sends a vote or proposal that is not on its disk. No restarted member lacks a batch of a block that it

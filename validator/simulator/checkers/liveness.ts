@@ -1,5 +1,5 @@
 /** Checks that the swarm makes progress after everything but the Byzantine members has healed. */
-import { type History, shortHash, type Violation } from "../history.ts";
+import { type History, shortHash, type Violation } from "../run-history-types.ts";
 
 /** Every correct member settles the message submitted after healing within the bound (virtual milliseconds). */
 export function checkLiveness({ facts, correct }: History, boundMs: number): readonly Violation[] {

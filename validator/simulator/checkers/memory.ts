@@ -2,7 +2,7 @@
 import { lateViews } from "../../../protocol/consensus/parameters.ts";
 import { earlyViews } from "../../../protocol/consensus/state.ts";
 import { defaultLimits } from "../../driver/limits.ts";
-import type { History, Violation } from "../history.ts";
+import type { History, Violation } from "../run-history-types.ts";
 
 /** Blocks of late views, of early ones, and those of one answer being processed. */
 const maxBlocks = lateViews + earlyViews + defaultLimits.replyBlocks;

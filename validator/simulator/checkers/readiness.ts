@@ -1,5 +1,5 @@
 /** Checks that an up-to-date member reports itself ready, whatever others claim about the chain's height. */
-import type { History, Violation } from "../history.ts";
+import type { History, Violation } from "../run-history-types.ts";
 
 export function checkReadiness({ facts }: History): readonly Violation[] {
   return facts.flatMap((fact) =>

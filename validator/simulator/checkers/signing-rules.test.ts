@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { electorateOf } from "../electorate.ts";
+import { electorateOf } from "../epoch-voting-power.ts";
 import { checkSigningRules } from "./signing-rules.ts";
 import {
   block,

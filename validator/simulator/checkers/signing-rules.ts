@@ -1,8 +1,8 @@
 /** Checks every signature of a correct member against rules 0 to 5 (internals/consensus.md), across all its restarts. */
 import type { Ballot, Block, Digest, SeatIndex, VoteKind } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
-import { hasQuorum } from "../electorate.ts";
-import { type Fact, type History, shortHash, type Violation } from "../history.ts";
+import { hasQuorum } from "../epoch-voting-power.ts";
+import { type Fact, type History, shortHash, type Violation } from "../run-history-types.ts";
 
 /** Statements of a member in one view, across restarts. */
 interface SignedInView {

@@ -35,7 +35,7 @@ describe("mutants", () => {
   });
 
   test("a scenario imports nothing that is not copied with it", () => {
-    const files = new Set(["validator/simulator/mutants/scenario.ts"]);
+    const files = new Set(["validator/simulator/mutants/run-one-scenario.ts"]);
     for (const file of files)
       for (const [, name = ""] of read(file).matchAll(/^(?:import|export)\s[^;]*?from\s+"(\.[^"]+)"/gm))
         files.add(normalize(join(dirname(file), name)));

@@ -7,21 +7,21 @@ import type { Mutant } from "./types.ts";
 /** Changes with which the core forgets a rule of what it may sign. */
 const coreMutations = {
   "rule 0: a leader that comes back has forgotten what it proposed": [
-    { file: "protocol/consensus/recover.ts", search: "{ ...own, proposed: true }", replace: "own" },
+    { file: "protocol/consensus/restart-recovery.ts", search: "{ ...own, proposed: true }", replace: "own" },
     {
-      file: "protocol/consensus/recover.ts",
+      file: "protocol/consensus/restart-recovery.ts",
       search: "update(header.view, () => ({ proposal }));",
       replace: "update(header.view, () => ({}));",
     },
   ],
   "rule 1: a leader's second block replaces the first, and is voted for too": [
     {
-      file: "protocol/consensus/step.ts",
+      file: "protocol/consensus/state-machine-step.ts",
       search: "if (first && first.block.hash !== proposal.block.hash) {",
       replace: "if (first && first.block.header.proposer !== header.proposer) {",
     },
     {
-      file: "protocol/consensus/step.ts",
+      file: "protocol/consensus/state-machine-step.ts",
       search: 'if (first) return ignoreInput(draft, "proposal-duplicate");',
       replace: 'if (first?.block.hash === proposal.block.hash) return ignoreInput(draft, "proposal-duplicate");',
     },
@@ -31,14 +31,14 @@ const coreMutations = {
       replace: "if (!proposal || round.own.notarize === proposal.block.hash ||",
     },
     {
-      file: "protocol/consensus/round.ts",
+      file: "protocol/consensus/view-state.ts",
       search: "return own.notarize === undefined &&",
       replace: "return own.notarize !== ballot.block &&",
     },
   ],
   "rule 2: a view that this member voted to skip is finalized by it all the same": [
     {
-      file: "protocol/consensus/round.ts",
+      file: "protocol/consensus/view-state.ts",
       search: "return own.finalize === undefined && !own.nullify;",
       replace: "return own.finalize === undefined;",
     },
@@ -127,7 +127,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "the record is not read from the log: the others know better",
     edits: [
       {
-        file: "validator/signing/signing-guard.ts",
+        file: "validator/signing/double-sign-guard.ts",
         search: "[...log.ballots, ...log.proposals.map(proposalOf)]",
         replace: "[]",
       },
@@ -141,7 +141,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "a volume that was put back signs as if it were the newest",
     edits: [
       {
-        file: "validator/driver/signing/stale-state-check.ts",
+        file: "validator/driver/signing/stale-signing-record-check.ts",
         search: "if (ended) return;",
         replace: "if (!ended) return;",
       },
@@ -181,7 +181,13 @@ export const mutants: readonly Mutant[] = [
   {
     name: "send before persist",
     breaks: "durable before sent: votes and proposals leave while the disk still works on them",
-    edits: [{ file: "validator/driver/signing/outbox.ts", search: ".then(() => durable)", replace: ".then(() => {})" }],
+    edits: [
+      {
+        file: "validator/driver/signing/vote-signing-queue.ts",
+        search: ".then(() => durable)",
+        replace: ".then(() => {})",
+      },
+    ],
     scenario: "power-cut",
     seeds: 5,
     violates: ["durable before sent"],
@@ -191,7 +197,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "durable before sent: after a checkpoint a member repeats votes that the disk still works on",
     edits: [
       {
-        file: "validator/signing/signing-guard.ts",
+        file: "validator/signing/double-sign-guard.ts",
         search: "statementsIn(durable, config.epoch)",
         replace: "statementsIn(record, config.epoch)",
       },
@@ -206,7 +212,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Execution: one faulty leader makes correct members doubt their own state",
     edits: [
       {
-        file: "protocol/consensus/step.ts",
+        file: "protocol/consensus/state-machine-step.ts",
         search: "const { finalization } = proposal;",
         replace: "checkCertifiedRoot(draft, proposal.block.hash);\n  const { finalization } = proposal;",
       },
@@ -302,7 +308,7 @@ export const mutants: readonly Mutant[] = [
         replace: "vote.kind === undefined ? true :",
       },
       {
-        file: "protocol/consensus/certificates.ts",
+        file: "protocol/consensus/certificate-handling.ts",
         search: "if (more.length > 0) effects",
         replace: "if (more.length < 0) effects",
       },
@@ -316,7 +322,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Execution: the root commits to everything but what became of each payment",
     edits: [
       {
-        file: "protocol/ledger/execute.ts",
+        file: "protocol/ledger/block-execution.ts",
         search: "historyLeaf(receipts, ",
         replace: "historyLeaf(new Uint8Array(32), ",
       },
@@ -330,7 +336,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "rule 4: a member that missed more views than are resent never votes again",
     edits: [
       {
-        file: "protocol/consensus/certificates.ts",
+        file: "protocol/consensus/certificate-handling.ts",
         search: "if (state.fetchingViews) return;",
         replace: "if (state.view > 0) return;",
       },
@@ -344,7 +350,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Certificates: a finalization is taken as it comes, whatever votes are here that it lacks",
     edits: [
       {
-        file: "protocol/consensus/certificates.ts",
+        file: "protocol/consensus/certificate-handling.ts",
         search: "if (more.length > 0) effects",
         replace: "if (more.length < 0) effects",
       },

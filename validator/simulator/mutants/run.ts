@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { patch } from "../../../lib/testing/patch.ts";
 import { mutants } from "./mutants.ts";
-import type { ScenarioVerdict } from "./scenario.ts";
+import type { ScenarioVerdict } from "./run-one-scenario.ts";
 import type { Mutant } from "./types.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -108,7 +108,7 @@ function describe(verdict: Exclude<ScenarioVerdict, { kind: "held" }>): string {
 
 function runScenario(folder: string, { scenario, seeds }: Job): Promise<ScenarioVerdict> {
   return new Promise((resolve) => {
-    const script = join(folder, "validator/simulator/mutants/scenario.ts");
+    const script = join(folder, "validator/simulator/mutants/run-one-scenario.ts");
     const child = spawn(process.execPath, [...process.execArgv, script, scenario, String(seeds)], {
       cwd: folder,
       stdio: ["ignore", "pipe", "pipe"],

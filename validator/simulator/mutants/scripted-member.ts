@@ -4,7 +4,7 @@ import { decodeGossip, encodeGossip, type Gossip } from "../../../protocol/codec
 import { electLeader } from "../../../protocol/consensus/leader-election.ts";
 import type { Ballot, Block, Header, Proposal, SeatIndex, Vote } from "../../../protocol/consensus/types.ts";
 import { height, seatIndex, view as toView } from "../../../protocol/consensus/types.ts";
-import { signProposal } from "../../../protocol/crypto/proposals.ts";
+import { signProposal } from "../../../protocol/crypto/proposal-verification.ts";
 import type { Harness } from "./harness.ts";
 
 export interface ScriptedMember {

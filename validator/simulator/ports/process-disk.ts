@@ -1,5 +1,5 @@
 /** A process's view of its disk. Syncs take virtual time, and calls after the process died have no effect. */
-import { type Disk, DiskError, type DiskFile } from "../../storage/disk.ts";
+import { type Disk, DiskError, type DiskFile } from "../../storage/disk-interface.ts";
 import type { SimWorld } from "./sim-clock.ts";
 
 /** `delay`: returns the milliseconds before each sync. */

@@ -3,7 +3,7 @@
  * reproduces a run. Between two events all promises that can continue do so.
  */
 import { createRandom } from "../../../lib/random.ts";
-import type { Clock } from "../../driver/ports.ts";
+import type { Clock } from "../../driver/io-interfaces.ts";
 
 export interface SimWorld {
   /** Virtual milliseconds since the world began. */

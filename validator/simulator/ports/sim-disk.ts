@@ -2,8 +2,8 @@
  * A disk in memory that keeps synced data apart from data that was only written. `crash` decides from a seed how much
  * of the latter survives. The disk flips bytes, fills up and fails on demand, and behaves the same for the same seed.
  */
-import type { Disk, DiskFile } from "../../storage/disk.ts";
-import { DiskError } from "../../storage/disk.ts";
+import type { Disk, DiskFile } from "../../storage/disk-interface.ts";
+import { DiskError } from "../../storage/disk-interface.ts";
 
 const sector = 512;
 

@@ -2,7 +2,14 @@
  * A network in virtual time behind the driver's `Network` port. Each direction of a link has its own delay, loss,
  * duplication and cut. Gossip may arrive in any order. Requests succeed or fail as a whole, as on streams.
  */
-import type { Network, PeerEvent, PeerName, Reply, RequestFailure, StreamProtocol } from "../../driver/ports.ts";
+import type {
+  Network,
+  PeerEvent,
+  PeerName,
+  Reply,
+  RequestFailure,
+  StreamProtocol,
+} from "../../driver/io-interfaces.ts";
 import type { SimWorld } from "./sim-clock.ts";
 
 /** Address of a process on the network. By default it is the peer's name. */

@@ -1,6 +1,6 @@
 import { buildBatch, parseBatch } from "../../../protocol/codec/batch.ts";
-import { buildBundle } from "../../../protocol/codec/bundle.ts";
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { buildBundle } from "../../../protocol/codec/payment-bundle.ts";
 import { checkMessage, creditBundle, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { decodeBatchPush, decodeFetchBatches, encodeBatches } from "../../../protocol/codec/peer-requests.ts";
 import { type Digest, digest } from "../../../protocol/consensus/types.ts";

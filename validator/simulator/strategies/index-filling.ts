@@ -1,4 +1,4 @@
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { alterProposal, type Strategy, substituteProposals } from "./strategy.ts";

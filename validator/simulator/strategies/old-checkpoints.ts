@@ -1,4 +1,4 @@
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { rewriteBlockReplies } from "./false-heights.ts";
 import type { Strategy } from "./strategy.ts";
 

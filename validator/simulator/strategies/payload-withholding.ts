@@ -1,4 +1,4 @@
-import { toHex } from "../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { decodeBatchPush, encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
 import type { BatchReference } from "../../../protocol/consensus/types.ts";
 import { digest } from "../../../protocol/consensus/types.ts";

@@ -1,7 +1,7 @@
 import type { Certificate, SeatIndex, Vote } from "../../../protocol/consensus/types.ts";
 import { computeThresholds, powerOf } from "../../../protocol/consensus/voting-power.ts";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
-import { assembleCertificate } from "../../../protocol/crypto/certificates.ts";
+import { assembleCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import type { ByzantineMember, Misbehaviour, Strategy } from "./strategy.ts";
 
 /**

@@ -214,7 +214,7 @@ export declare type MessageOutcome = Message<"validator.v1.MessageOutcome"> & {
   rejected: number;
 
   /**
-   * One reason byte per payment in order (protocol/ledger/receipts.ts; 0 = settled); empty when all are settled.
+   * One reason byte per payment in order (protocol/ledger/receipt-codes.ts; 0 = settled); empty when all are settled.
    *
    * @generated from field: bytes reasons = 6;
    */

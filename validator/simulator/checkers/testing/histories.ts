@@ -2,8 +2,8 @@
 import { sealBlock } from "../../../../protocol/codec/block.ts";
 import type { Block, Digest, SeatIndex, VoteKind } from "../../../../protocol/consensus/types.ts";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../../../protocol/consensus/types.ts";
-import { electorateOf } from "../../electorate.ts";
-import type { Fact, History } from "../../history.ts";
+import { electorateOf } from "../../epoch-voting-power.ts";
+import type { Fact, History } from "../../run-history-types.ts";
 
 export const named = (name: string): Digest => digest(Buffer.from(name.padEnd(32, ".")).toString("hex"));
 

@@ -2,7 +2,7 @@
  * A member joins a residency zone while the zone's last payment is not settled yet. It stored the payment before, without
  * the private payload, and may sign finalize only once it has that, too.
  */
-import { toHex } from "../../../../protocol/codec/bytes.ts";
+import { toHex } from "../../../../protocol/codec/binary-reader-writer.ts";
 import { messageHash } from "../../../../protocol/codec/payment-message.ts";
 import { createHarness } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";

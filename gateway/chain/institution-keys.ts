@@ -1,0 +1,154 @@
+/** The institutions' ed25519 keys, and the salts of private payloads, which must be reproducible. */
+import { createCipheriv, createHmac, createSecretKey } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { sha256 } from "@noble/hashes/sha2.js";
+import type { Logger } from "pino";
+import { type KeyReference, parseReference } from "../../lib/keys/key-reference-parser.ts";
+import type { Keyring } from "../../lib/keys/keyring.ts";
+import type { Signer } from "../../lib/keys/signer.ts";
+import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
+import { domain } from "../../protocol/codec/certificate.ts";
+
+/** An institution's signing key, with the salts that are derived from it. */
+export interface InstitutionKey {
+  readonly signer: Signer;
+  readonly salts: Salts;
+}
+
+/** Makes the salts of a message's private payload: secret, and always the same for the same message. */
+export interface Salts {
+  /** Returns 16 bytes for each payment, one after the other. */
+  for(institution: number, messageKey: Uint8Array, count: number): Uint8Array;
+}
+
+/** Derives salts deterministically from a secret. */
+export function deriveSalts(secret: Uint8Array): Salts {
+  const own = createSecretKey(createHmac("sha256", secret).update("salts of private payloads").digest());
+  return {
+    for(institution, messageKey, count) {
+      const key = createHmac("sha256", own).update(`${institution}:`).update(messageKey).digest();
+      // Importing the key from plain bytes takes three times as long.
+      const cipher = createCipheriv("aes-256-ctr", createSecretKey(key), Buffer.alloc(16));
+      return cipher.update(Buffer.alloc(16 * count));
+    },
+  };
+}
+
+/** A device signs these bytes to derive the salt secret. They are not a payment, and the signature is never sent. */
+const saltsBytes = sha256(domain("salts"));
+
+/** Keys retained per key file: a retry needs the key that signed the first attempt. */
+const KEPT_KEYS = 4;
+/** Intervals between checks of a key, and of one that cannot be used. */
+const KEY_CHECK_INTERVALS = { checkMs: 60_000, retryMs: 5_000 };
+
+export interface Keys {
+  /** Returns the last keys that the file named, newest first; none until a device has shown its key. */
+  readonly all: () => readonly InstitutionKey[];
+  /** False while the newest key's device is unreachable or refuses its use; the log says why. */
+  readonly usable: () => boolean;
+  readonly close: () => void;
+}
+
+type InvalidFile = { readonly kind: "invalid"; readonly message: string };
+export type KeysResult = { readonly kind: "ok"; readonly keys: Keys } | InvalidFile;
+type FileRead = { readonly kind: "ok"; readonly reference: KeyReference } | InvalidFile;
+
+async function readKeyFile(file: string): Promise<FileRead> {
+  const text = await readFile(file, "utf8").catch(() => undefined);
+  if (text === undefined) return { kind: "invalid", message: `${file}: cannot be read` };
+  const read = parseReference(text);
+  return read.kind === "ok" ? read : { kind: "invalid", message: `${file}: ${read.reason}` };
+}
+
+/**
+ * Watches a key file, so that replacing it rotates the institution's key. An invalid file is logged and leaves the old
+ * key in use. An unreachable device is retried in the background.
+ */
+export async function watchKeyFile(
+  file: string,
+  keyring: Keyring,
+  log: Logger,
+  intervals = KEY_CHECK_INTERVALS,
+): Promise<KeysResult> {
+  const first = await readKeyFile(file);
+  if (first.kind === "invalid") return first;
+  let keys: readonly InstitutionKey[] = [];
+  let usable = false;
+  let lastReason = "";
+  let timer: NodeJS.Timeout | undefined;
+  let closed = false;
+
+  const logTransition = (reason: string) => {
+    if (reason !== lastReason && reason !== "") log.warn({ file, reason }, "an institution's key cannot be used");
+    if (reason === "" && lastReason !== "") log.info({ file }, "an institution's key can be used again");
+    lastReason = reason;
+  };
+  /** Updates `usable` when the newest key signs or fails to, without waiting for the next check. */
+  const withHealthTracking = (signer: Signer): Signer => ({
+    ...signer,
+    async sign(bytes) {
+      const signed = await signer.sign(bytes);
+      const works = signed.kind === "signed";
+      if (keys[0]?.signer.publicKey === signer.publicKey && usable !== works) {
+        usable = works;
+        logTransition(works ? "" : signed.reason);
+      }
+      return signed;
+    },
+  });
+  const loadKey = async (reference: KeyReference): Promise<string> => {
+    const opened = await keyring.open(reference);
+    if (opened.kind === "failed") return opened.reason;
+    const same = ({ signer }: InstitutionKey) => bytesEqual(signer.publicKey, opened.signer.publicKey);
+    if (keys[0] && same(keys[0])) return "";
+    const salts = await saltsOf(reference, opened.signer);
+    if (salts.kind === "failed") return salts.reason;
+    if (keys.length > 0) log.info({ file }, "an institution signs with another key");
+    const newest = { signer: withHealthTracking(opened.signer), salts: salts.salts };
+    keys = [newest, ...keys.filter((key) => !same(key))].slice(0, KEPT_KEYS);
+    return "";
+  };
+  const checkKey = async (read: FileRead) => {
+    if (closed) return;
+    const reason = read.kind === "invalid" ? read.message : await loadKey(read.reference);
+    if (closed) return;
+    // After an invalid file the previous key continues to sign.
+    if (read.kind === "ok") usable = reason === "";
+    logTransition(reason);
+    const delayMs = reason === "" ? intervals.checkMs : intervals.retryMs;
+    timer = setTimeout(async () => checkKey(await readKeyFile(file)), delayMs);
+  };
+  const firstCheck = checkKey(first);
+  if (first.reference.kind === "seed") await firstCheck;
+  return {
+    kind: "ok",
+    keys: {
+      all: () => keys,
+      usable: () => usable,
+      close() {
+        closed = true;
+        clearTimeout(timer);
+      },
+    },
+  };
+}
+
+type SaltsResult =
+  | { readonly kind: "ok"; readonly salts: Salts }
+  | { readonly kind: "failed"; readonly reason: string };
+
+/**
+ * Derives salts from the institution's key, so that all its gateways build the same messages for a file. A device with
+ * non-deterministic signatures is refused, because a retried file would yield different messages.
+ */
+async function saltsOf(reference: KeyReference, { sign }: Signer): Promise<SaltsResult> {
+  if (reference.kind === "seed") return { kind: "ok", salts: deriveSalts(reference.seed) };
+  const signed = await sign(saltsBytes);
+  const again = await sign(saltsBytes);
+  if (signed.kind === "failed") return signed;
+  if (again.kind === "failed") return again;
+  return bytesEqual(signed.signature, again.signature)
+    ? { kind: "ok", salts: deriveSalts(signed.signature) }
+    : { kind: "failed", reason: "the device gives the same bytes another signature each time, against RFC 8032" };
+}

@@ -1,0 +1,71 @@
+/** Polls validators for the chain's directory, and detects when they have moved to another chain. */
+import type { Logger } from "pino";
+import { sleep } from "../../lib/async/sleep.ts";
+import type { ChainFolders } from "../store/chain-folders.ts";
+import type { Directory } from "./participant-directory.ts";
+import { fetchDirectory, type Validator } from "./validator-client.ts";
+
+export interface DirectoryWatch {
+  /** The newest directory that enough validators agreed on; undefined until then. */
+  readonly newest: Directory | undefined;
+  /** The same, but undefined once validators are on another chain: stale records must not be served. */
+  readonly served: Directory | undefined;
+  /** True when enough validators agreed at the last request. */
+  readonly isReachable: boolean;
+  /** Resolves when the validators are on a different chain than the records. */
+  readonly outdated: Promise<void>;
+  readonly running: Promise<void>;
+}
+
+export interface DirectoryWatchOptions {
+  readonly validators: readonly Validator[];
+  readonly records: Pick<ChainFolders, "accept">;
+  readonly log: Logger;
+  /** Timeout of one request, ms. */
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+  /** Called after each request. */
+  readonly onPoll: () => void;
+}
+
+const POLL_INTERVAL_MS = 5_000;
+const RETRY_DELAY_MS = 300;
+
+export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
+  const { validators, records, log, timeoutMs, signal } = options;
+  const outdated = Promise.withResolvers<void>();
+  let newest: Directory | undefined;
+  let isReachable = false;
+  let isOutdated = false;
+  const run = async (): Promise<void> => {
+    while (!signal.aborted) {
+      const found = await fetchDirectory(validators, timeoutMs);
+      if (found && !(await records.accept(found))) {
+        log.warn(
+          { restored: found.restored?.height },
+          "the validators are on a different chain than the records in use",
+        );
+        isOutdated = true;
+        return outdated.resolve();
+      }
+      if (found && !newest) log.info({ institutions: found.institutions.size }, "directory agreed");
+      isReachable = found !== undefined;
+      newest = found ?? newest;
+      options.onPoll();
+      await sleep(isReachable ? POLL_INTERVAL_MS : RETRY_DELAY_MS, signal);
+    }
+  };
+  return {
+    get newest() {
+      return newest;
+    },
+    get served() {
+      return isOutdated ? undefined : newest;
+    },
+    get isReachable() {
+      return isReachable;
+    },
+    outdated: outdated.promise,
+    running: run(),
+  };
+}

@@ -1,0 +1,164 @@
+/** The chain's directory, as agreed by more than F voting power. */
+
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { GetDirectoryResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { normalizeBic } from "../iso20022/field-validation.ts";
+import type { Participants } from "../iso20022/pacs008-validation.ts";
+
+interface DirectoryInstitution {
+  readonly index: number;
+  /** Eleven letters. */
+  readonly bic: string;
+  readonly key: Uint8Array;
+  readonly certificateSubject: string;
+  readonly suspended: boolean;
+  /** The key that signs bundles for the institution, and the largest payment it may sign, in minor units by currency. */
+  readonly delegate: { readonly key: Uint8Array; readonly limits: ReadonlyMap<string, bigint> } | undefined;
+  /** Agents that are paid through the institution: BICs, and members of clearing systems such as `USABA/021000021`. */
+  readonly reachableParties: readonly string[];
+}
+
+interface DirectoryAccount {
+  readonly institution: number;
+  /** ISO 4217 alphabetic code. */
+  readonly currency: string;
+}
+
+export interface Directory extends Participants {
+  readonly chainId: Uint8Array;
+  readonly institutions: ReadonlyMap<number, DirectoryInstitution>;
+  readonly accounts: ReadonlyMap<number, DirectoryAccount>;
+  readonly zones: readonly string[];
+  /** How far ahead of block time a message may expire, ms. */
+  readonly expiryWindow: number;
+  /** Voting power by seat. */
+  readonly powers: ReadonlyMap<string, number>;
+  /** Residency zones by seat: a payment of a zone goes to validators of that zone only. */
+  readonly zonesOf: ReadonlyMap<string, readonly string[]>;
+  /** Voting power that may be faulty (F): a reply is trusted when more than this agrees on it. */
+  readonly faultPower: number;
+  /** The chain that this one continues, and the newest block that both have; undefined if it began empty. */
+  readonly restored: { readonly chainId: Uint8Array; readonly height: number } | undefined;
+}
+
+/** Returns an error if the chain lacks the residency zone; undefined if it has it, or none is requested. */
+export function missingZoneError({ zones }: Pick<Directory, "zones">, zone: string | undefined): string | undefined {
+  if (zone === undefined || zones.includes(zone)) return undefined;
+  return `the chain has no residency zone ${zone}, which the gateway's configuration names`;
+}
+
+export interface DirectoryReply {
+  readonly seat: string;
+  readonly response: GetDirectoryResponse;
+}
+
+/**
+ * Returns the directory on which more than F voting power agrees; undefined without a quorum. The directory itself
+ * states the powers, so a Byzantine validator could claim all power and name other keys and chains. The agreeing seats
+ * must therefore also hold more than a third of the power in the gateway's configuration (`configured`); of several
+ * such directories, the one with the most wins. Without configured powers all seats weigh the same. That is safe if
+ * their real powers are equal; otherwise many low-power seats with less than F in total could agree on a forgery.
+ */
+export function agreeOnDirectory(
+  answers: readonly DirectoryReply[],
+  configured: ReadonlyMap<string, number>,
+): Directory | undefined {
+  const groups = Map.groupBy(answers, ({ response }) => identityOf(response));
+  const total = powerOf(configured.keys(), configured);
+  let bestPower = total / 3;
+  let agreed: Directory | undefined;
+  for (const group of groups.values()) {
+    const directory = readDirectory(group[0]!.response);
+    const seats = new Set(group.map(({ seat }) => seat));
+    const power = powerOf(seats, configured);
+    if (power <= bestPower || powerOf(seats, directory.powers) <= directory.faultPower) continue;
+    bestPower = power;
+    agreed = directory;
+  }
+  return agreed;
+}
+
+function powerOf(seats: Iterable<string>, powers: ReadonlyMap<string, number>): number {
+  return Iterator.from(seats).reduce((sum, seat) => sum + (powers.get(seat) ?? 0), 0);
+}
+
+/** Returns a string that is equal for equal directories. */
+function identityOf(response: GetDirectoryResponse): string {
+  return JSON.stringify([
+    toHex(response.chainId),
+    response.institutions.map((one) => [
+      one.index,
+      one.bic,
+      toHex(one.key),
+      one.certificateSubject,
+      one.suspended,
+      one.reachableParties,
+      one.delegate && [
+        toHex(one.delegate.key),
+        one.delegate.limits.map(({ currency, payment }) => [currency, String(payment)]),
+      ],
+    ]),
+    response.accounts.map((one) => [one.index, one.institution, one.currency]),
+    response.zones,
+    response.members.map((one) => [one.seat, String(one.power), one.zones]),
+    String(response.faultPower),
+    String(response.expiryWindow),
+    response.restored && [toHex(response.restored.chainId), String(response.restored.height)],
+  ]);
+}
+
+/** Converts one validator's reply, without verifying it. */
+export function readDirectory(response: GetDirectoryResponse): Directory {
+  const institutions = new Map<number, DirectoryInstitution>();
+  const byBic = new Map<string, number>();
+  const byParty = new Map<string, number>();
+  for (const institution of response.institutions) {
+    const { index, bic, key, certificateSubject, suspended, reachableParties, delegate: by } = institution;
+    const normal = normalizeBic(bic) ?? bic;
+    const delegate = by && {
+      key: by.key,
+      limits: new Map(by.limits.map(({ currency, payment }) => [currency, payment])),
+    };
+    institutions.set(index, { index, bic: normal, key, certificateSubject, suspended, reachableParties, delegate });
+    byBic.set(normal, index);
+    for (const party of [...reachableParties, normal]) byParty.set(party, index);
+  }
+  const accounts = new Map<number, DirectoryAccount>();
+  const byOwner = new Map<string, number>();
+  for (const { index, institution, currency } of response.accounts) {
+    accounts.set(index, { institution, currency });
+    const owner = `${institution}/${currency}`;
+    if (!byOwner.has(owner)) byOwner.set(owner, index);
+  }
+  return {
+    chainId: response.chainId,
+    institutions,
+    accounts,
+    zones: response.zones,
+    expiryWindow: Number(response.expiryWindow),
+    powers: new Map(response.members.map(({ seat, power }) => [seat, Number(power)])),
+    zonesOf: new Map(response.members.map(({ seat, zones }) => [seat, zones])),
+    faultPower: Number(response.faultPower),
+    restored: response.restored && { chainId: response.restored.chainId, height: Number(response.restored.height) },
+    institution: (bic) => byBic.get(bic),
+    agent: (name) => (name.includes("/") ? findMember(byParty, name) : findBank(byParty, name)),
+    account: (institution, currency) => byOwner.get(`${institution}/${currency}`),
+  };
+}
+
+/** Finds a bank by BIC. A branch without an entry of its own belongs to its head office, whose BIC ends in `XXX`. */
+function findBank(parties: ReadonlyMap<string, number>, name: string): number | undefined {
+  const bic = normalizeBic(name);
+  return bic === undefined ? undefined : (parties.get(bic) ?? parties.get(`${bic.slice(0, 8)}XXX`));
+}
+
+/** Finds a clearing system's member by its number, else by the longest entry that matches its beginning. */
+function findMember(parties: ReadonlyMap<string, number>, name: string): number | undefined {
+  const exact = parties.get(name);
+  if (exact !== undefined) return exact;
+  for (let length = name.length; length > name.indexOf("/") + 1; length--) {
+    const found = parties.get(`${name.slice(0, length)}*`);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}

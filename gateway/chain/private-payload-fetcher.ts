@@ -1,0 +1,114 @@
+/** Fetches settled messages with their private payloads from validators' vaults, and checks them. */
+import { Code, ConnectError } from "@connectrpc/connect";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { entryToMessage, hashEntry } from "../../protocol/codec/payment-bundle.ts";
+import {
+  checkMessage,
+  entryLength,
+  messageHash,
+  type PaymentMessage,
+  readRecord,
+} from "../../protocol/codec/payment-message.ts";
+import {
+  decodePrivatePayload,
+  matchesMessage,
+  type PrivateItem,
+  privateLeaf,
+} from "../../protocol/codec/private-payload.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { runCooperatively } from "../runtime/scheduler.ts";
+import { failoverOrder, markUnresponsive, type Validator } from "./validator-client.ts";
+
+/** A settled message with its private payload, checked against the hash that validators agreed on. */
+export interface MessageWithPayload {
+  readonly message: PaymentMessage;
+  /** Undefined when the message commits to no private payload. */
+  readonly items: readonly PrivateItem[] | undefined;
+}
+
+/** Maximum messages per request. */
+export const MAX_FETCH_MESSAGES = 100;
+
+export interface FetchResult {
+  /** Messages by their name in settlements, hexadecimal. */
+  readonly opened: ReadonlyMap<string, MessageWithPayload>;
+  /** Seats of which every validator says that it has none of the missing messages. */
+  readonly absentAt: ReadonlySet<string>;
+}
+
+/** Fetches messages of the block at this height, each from the first validator that serves it correctly. */
+export async function fetchMessages(
+  validators: readonly Validator[],
+  outcomes: readonly Pick<MessageOutcome, "message">[],
+  height: bigint,
+  timeoutMs: number,
+): Promise<FetchResult> {
+  const opened = new Map<string, MessageWithPayload>();
+  const [absentAt, othersAt] = [new Set<string>(), new Set<string>()];
+  const missing = new Map(outcomes.map(({ message }) => [toHex(message), message]));
+  for (const { seat, client } of failoverOrder(validators)) {
+    let isAbsent = false;
+    try {
+      // Messages that do not fit into one answer come with the next.
+      for (let requested = Number.POSITIVE_INFINITY; missing.size > 0 && missing.size < requested; ) {
+        requested = missing.size;
+        const answer = await client.getPrivate({ messages: [...missing.values()], height }, { timeoutMs });
+        for (const [at, signed] of answer.signed.entries()) {
+          const one = await runCooperatively(verifyServedMessage(signed, answer.contents[at] ?? new Uint8Array()));
+          if (one !== undefined && missing.delete(one.name)) opened.set(one.name, one.opened);
+        }
+      }
+    } catch (error) {
+      const { code } = ConnectError.from(error);
+      isAbsent = code === Code.NotFound;
+      if (code === Code.DeadlineExceeded) markUnresponsive(client);
+    }
+    (isAbsent ? absentAt : othersAt).add(seat);
+  }
+  return { opened, absentAt: absentAt.difference(othersAt) };
+}
+
+/** Fetches one message; undefined when no validator serves it now. */
+export async function fetchMessage(
+  validators: readonly Validator[],
+  outcome: Pick<MessageOutcome, "message">,
+  height: bigint,
+  timeoutMs: number,
+): Promise<MessageWithPayload | undefined> {
+  const { opened } = await fetchMessages(validators, [outcome], height, timeoutMs);
+  return opened.get(toHex(outcome.message));
+}
+
+interface NamedMessage {
+  /** Name of the message in settlements, hexadecimal. */
+  readonly name: string;
+  readonly opened: MessageWithPayload;
+}
+
+/** Decodes a served message, computes its name from its bytes, and checks that the private payload belongs to it. */
+function* verifyServedMessage(signed: Uint8Array, content: Uint8Array): Generator<void, NamedMessage | undefined> {
+  if (signed.length === entryLength) return verifyServedEntry(signed, content);
+  const checked = checkMessage(signed);
+  if (checked.kind === "refused") return undefined;
+  const message = checked.value;
+  const name = toHex(messageHash(signed));
+  if (message.header.privateRoot.every((byte) => byte === 0)) return { name, opened: { message, items: undefined } };
+  yield;
+  const items = decodePrivatePayload(content);
+  if (items.kind === "refused" || !(yield* matchesMessage(message, items.value, sha256))) return undefined;
+  return { name, opened: { message, items: items.value } };
+}
+
+/** Does the same for a bundle entry, whose name also comes from its bytes. */
+function verifyServedEntry(entry: Uint8Array, content: Uint8Array): NamedMessage | undefined {
+  const message = entryToMessage(entry);
+  const { commitment } = readRecord(message.records, 0);
+  const name = toHex(hashEntry(entry));
+  if (commitment.every((byte) => byte === 0)) return { name, opened: { message, items: undefined } };
+  const items = decodePrivatePayload(content);
+  const [item, ...others] = items.kind === "ok" ? items.value : [];
+  if (item === undefined || others.length > 0) return undefined;
+  const matches = Buffer.compare(privateLeaf(item, sha256).subarray(0, commitment.length), commitment) === 0;
+  return matches ? { name, opened: { message, items: [item] } } : undefined;
+}

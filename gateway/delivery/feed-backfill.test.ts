@@ -1,0 +1,121 @@
+/** A bank that is added to an existing gateway, or returns to it, misses no payment. */
+import { symlink } from "node:fs/promises";
+import { join } from "node:path";
+import { Code } from "@connectrpc/connect";
+import { expect, test } from "vitest";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { parseStoredMessage } from "../testing/fake-ledger.ts";
+import { BANKS, failWith } from "../testing/fake-swarm.ts";
+import { harness, until } from "../testing/harness.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+
+const it = harness();
+const newcomer = "QSWDSESSXXX";
+const others = BANKS.filter((bic) => bic !== newcomer);
+
+const unavailable = failWith("not now", Code.Unavailable);
+
+const serve = (bics: readonly string[]) => it.serve(bics, { dataDir: join(it.folder, "other") });
+
+const heights = async (bic: string, feed?: "reports") => (await it.feedOf(bic, "", feed)).map(({ height }) => height);
+
+/** Pays the new bank in a block of its own, which is processed at once. */
+async function pay(height: number): Promise<void> {
+  const file = writeFile({ messageId: `FILE-${height}`, payments: [{ uetr: uetrAt(height) }] });
+  expect((await it.post(file)).status).toBe(202);
+  it.swarm.settle();
+  await until(() => it.settledHeight() === height);
+}
+
+/** Has the new bank send a file that validators accept and no block ever includes. */
+async function sendDroppedFile(): Promise<void> {
+  const isTheirs = (message: Uint8Array) => BANKS[parseStoredMessage(message).header.institution] === newcomer;
+  it.swarm.scriptAll({ submit: (message) => (isTheirs(message) ? { outcome: Outcome.ACCEPTED, message } : undefined) });
+  const payments = [{ uetr: uetrAt(0), debtorAgent: newcomer, creditorAgent: "QSWCSGSGXXX" }];
+  const file = writeFile({ messageId: "IN-VAIN", instructingAgent: newcomer, payments });
+  expect((await it.post(file, { "x-institution": newcomer })).status).toBe(202);
+}
+
+/** Adds a block without messages in which everything that was sent before has expired. */
+async function expire(height: number): Promise<void> {
+  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await until(() => it.settledHeight() === height);
+}
+
+test("a new bank gets earlier payments once and in order, and the others get no duplicates", async () => {
+  await serve(others);
+  await pay(1);
+  await serve(BANKS);
+  await pay(2);
+  await serve(others);
+  await pay(3);
+  await serve(BANKS);
+  await pay(4);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 3, 4]);
+  expect(await heights("QSWADEFFXXX", "reports")).toEqual([1, 2, 3, 4]);
+});
+
+test("without a backfill, a gateway starts on a full volume and serves reads", async () => {
+  await pay(1);
+  await it.stop();
+  await symlink("/dev/full", join(it.folder, "data", "served.json.new"));
+  await it.start();
+  expect(await it.feedOf(newcomer)).toHaveLength(1);
+});
+
+test("an interrupted backfill starts over", async () => {
+  await serve(others);
+  await pay(1);
+  await pay(2);
+  it.swarm.forgePrivate = unavailable;
+  await serve(BANKS);
+  await serve(BANKS);
+  it.swarm.forgePrivate = undefined;
+  await pay(3);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 3]);
+});
+
+test("a stalled backfill blocks no other bank, and later delivers payments and gateway-local reports", async () => {
+  await serve(others);
+  await pay(1);
+  it.swarm.forgePrivate = unavailable;
+  await serve(BANKS);
+  await pay(2);
+  await sendDroppedFile();
+  await expire(3);
+  expect(await heights(newcomer)).toEqual([]);
+  it.swarm.forgePrivate = undefined;
+  await serve(BANKS);
+  await pay(4);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 4]);
+  await pay(5);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 4, 5]);
+  expect(await heights(newcomer, "reports")).toEqual([3]);
+});
+
+test("a returning bank is notified of a gap if no validator has all the blocks since", async () => {
+  await serve(BANKS);
+  await pay(1);
+  const [last] = await it.feedOf(newcomer);
+  await serve(others);
+  await pay(2);
+  await pay(3);
+  it.swarm.keptFrom = 3;
+  await serve(BANKS);
+  const readOn = () => it.get(`/institutions/${newcomer}/feed?from=${last!.cursor}`, newcomer);
+  await expect.poll(async () => (await readOn()).status).toBe(410);
+  // The feed knows it after a restart, too.
+  await serve(BANKS);
+  const problem: { readonly detail: string; readonly from: string } = JSON.parse(await (await readOn()).text());
+  expect(problem.detail).toContain("blocks 1 to 2");
+  expect(await it.feedOf(newcomer, `?from=${problem.from}`)).toMatchObject([{ height: 3 }]);
+});
+
+test("a returning bank gets reports for files that expired meanwhile", async () => {
+  await serve(BANKS);
+  await sendDroppedFile();
+  await serve(others);
+  await expire(1);
+  await serve(BANKS);
+  await expect.poll(() => heights(newcomer, "reports")).toEqual([1]);
+});

@@ -1,0 +1,84 @@
+/** Turns a settled message into a feed entry: the payments credited to one institution, as a pacs.008 of its own. */
+import { createHash } from "node:crypto";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import type { MessageOutcome, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { Directory } from "../chain/participant-directory.ts";
+import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
+import { messageNameOf } from "../iso20022/pacs008-types.ts";
+import { type SettledPayment, writeDelivery } from "../iso20022/pacs008-writer.ts";
+import { readPrivateFields } from "../iso20022/private-fields.ts";
+import { uuidFromBytes } from "../iso20022/uetr.ts";
+import type { FeedEntry } from "./feed.ts";
+
+/** A message's position in the chain. */
+export interface ChainPosition {
+  readonly block: Pick<SettledBlock, "height" | "time">;
+  /** Position of the message in its block; expiries caused by the block's time come after its messages. */
+  readonly position: number;
+}
+
+/** Makes the feed entry of one credited institution, in the version of pacs.008 that the payments came in. */
+export function* buildDeliveryEntry(
+  outcome: MessageOutcome,
+  opened: MessageWithPayload,
+  creditor: number,
+  location: ChainPosition,
+  directory: Directory,
+): Generator<void, FeedEntry | undefined> {
+  const payments = yield* paymentsTo(outcome, opened, creditor, directory);
+  if (payments.length === 0) return undefined;
+  const bicOf = (institution: number): string => directory.institutions.get(institution)?.bic ?? "";
+  const messageId = deliveryId(outcome.message, creditor);
+  const version = payments[0]?.fields?.version ?? 8;
+  const time = Number(location.block.time);
+  const xml = writeDelivery({
+    messageId,
+    time,
+    version,
+    instructingAgent: bicOf(outcome.institution),
+    instructedAgent: bicOf(creditor),
+    payments,
+  });
+  return {
+    kind: "pacs.008",
+    height: Number(location.block.height),
+    position: location.position,
+    name: messageNameOf(version),
+    messageId,
+    from: bicOf(outcome.institution),
+    settled: new Date(time).toISOString(),
+    uetrs: payments.map(({ uetr }) => uetr),
+    xml,
+  };
+}
+
+function* paymentsTo(
+  outcome: MessageOutcome,
+  { message, items }: MessageWithPayload,
+  creditor: number,
+  directory: Directory,
+): Generator<void, readonly SettledPayment[]> {
+  const payments: SettledPayment[] = [];
+  for (let at = 0; at < message.header.count; at++) {
+    yield;
+    if ((outcome.reasons[at] ?? 0) !== 0) continue;
+    const record = readRecord(message.records, at);
+    if (directory.accounts.get(record.creditor)?.institution !== creditor) continue;
+    const item = items?.[at];
+    payments.push({
+      uetr: uuidFromBytes(record.uetr),
+      amount: BigInt(record.amount),
+      currency: currencyByNumber(record.currency) ?? { code: "XXX", digits: 0 },
+      valueDate: record.valueDate,
+      fields: item === undefined ? undefined : readPrivateFields(item.content),
+    });
+  }
+  return payments;
+}
+
+/** Derives the delivery's MsgId: always the same for one message and institution. */
+function deliveryId(message: Uint8Array, creditor: number): string {
+  const id = createHash("sha256").update("delivery").update(message).update(String(creditor)).digest("hex");
+  return `D${id.slice(0, 34)}`;
+}

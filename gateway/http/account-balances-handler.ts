@@ -1,0 +1,26 @@
+/** An institution's balances and limits, by quorum read. */
+import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { readAccounts } from "../chain/account-lookup.ts";
+import { formatMinorUnits } from "../iso20022/money.ts";
+import { type HttpResponse, retryLater } from "../runtime/http-responses.ts";
+import type { GatewayContext } from "./handler-context.ts";
+
+export async function getAccountsResponse(gateway: GatewayContext, institution: number): Promise<HttpResponse> {
+  const states = await readAccounts(gateway.validators, gateway.directory, institution);
+  if (states === undefined) return retryLater(503, 1000, "too few validators agree on these accounts");
+  const accounts = states.accounts.map(({ currency, balance, debitCap, paymentLimit, dayLimit, paidToday }) => {
+    const digits = currencyOf(currency)?.digits ?? 0;
+    const money = (amount: bigint) => formatMinorUnits(amount, digits);
+    return {
+      currency,
+      balance: money(balance),
+      debitCap: money(debitCap),
+      available: money(balance + debitCap),
+      paymentLimit: paymentLimit === undefined ? null : money(paymentLimit),
+      dayLimit: dayLimit === undefined ? null : money(dayLimit),
+      paidToday: money(paidToday),
+    };
+  });
+  const body = { height: Number(states.height), time: new Date(Number(states.time)).toISOString(), accounts };
+  return { status: 200, type: "application/json", body: `${JSON.stringify(body)}\n` };
+}

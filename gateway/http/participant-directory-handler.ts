@@ -1,0 +1,26 @@
+/** The chain's directory as banks read it: the participants, and the agents that are paid through each. */
+import type { Directory } from "../chain/participant-directory.ts";
+import { type HttpResponse, problem } from "../runtime/http-responses.ts";
+import { encodeChunks, runCooperatively } from "../runtime/scheduler.ts";
+
+export async function getInstitutionsResponse(directory: Directory | undefined): Promise<HttpResponse> {
+  if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
+  const body = await runCooperatively(encodeChunks(serializeInstitutions(directory)));
+  return { status: 200, type: "application/json", body };
+}
+
+function* serializeInstitutions({ institutions, accounts }: Directory): Generator<string> {
+  const currencies = new Map<number, string[]>();
+  for (const { institution, currency } of accounts.values()) {
+    const own = currencies.get(institution);
+    if (own === undefined) currencies.set(institution, [currency]);
+    else own.push(currency);
+    yield "";
+  }
+  let before = '{"institutions":[';
+  for (const { index, bic, suspended, reachableParties } of institutions.values()) {
+    yield before + JSON.stringify({ bic, currencies: currencies.get(index) ?? [], suspended, reachableParties });
+    before = ",";
+  }
+  yield "]}\n";
+}

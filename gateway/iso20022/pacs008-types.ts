@@ -1,0 +1,172 @@
+/** A pacs.008 as read: fields for what settlement needs, XML for everything else, which is delivered unchanged. */
+import type { Finding } from "./reason-codes.ts";
+
+/** `pacs.008.001.NN`: 2 … 13. */
+export type Version = number;
+
+/** The fields of a business application header that matter here. */
+export interface Header {
+  messageDefinition: string | undefined;
+  /** `COPY`, `CODU` or `DUPL`. */
+  copy: string | undefined;
+}
+
+/** The group header, as written. */
+export interface GroupHeader {
+  messageId: string | undefined;
+  creationTime: string | undefined;
+  expiry: string | undefined;
+  numberOfTransactions: string | undefined;
+  controlSum: string | undefined;
+  totalAmount: string | undefined;
+  totalCurrency: string | undefined;
+  settlementDate: string | undefined;
+  settlementMethod: string | undefined;
+  /** Agents are given as a BIC, or as a clearing system's code, `/` and the member's number there. */
+  instructingAgent: string | undefined;
+  instructedAgent: string | undefined;
+  /** XML of the group's `PmtTpInf`, which applies to every payment without one of its own. */
+  paymentType: string;
+}
+
+/** One `CdtTrfTxInf`, as written. */
+export interface Transaction {
+  instructionId: string | undefined;
+  endToEndId: string | undefined;
+  transactionId: string | undefined;
+  uetr: string | undefined;
+  clearingSystemReference: string | undefined;
+  amount: string | undefined;
+  currency: string | undefined;
+  settlementDate: string | undefined;
+  /** Times of day on the settlement date before which the payment must not settle, and after which it is rejected. */
+  earliestTime: string | undefined;
+  rejectionTime: string | undefined;
+  /** When the debtor's agent accepted the order of an instant payment. */
+  acceptanceTime: string | undefined;
+  expiry: string | undefined;
+  instructedCurrency: string | undefined;
+  chargeBearer: string | undefined;
+  instructingAgent: string | undefined;
+  instructedAgent: string | undefined;
+  debtorName: string | undefined;
+  debtorIban: string | undefined;
+  debtorAgent: string | undefined;
+  creditorAgent: string | undefined;
+  creditorName: string | undefined;
+  creditorIban: string | undefined;
+  /** Number of an account without an IBAN, and the name that stands for an account. */
+  creditorNumber: string | undefined;
+  creditorProxy: string | undefined;
+  /** XML of `PmtTpInf`, without namespace prefixes. */
+  paymentType: string;
+  /** XML of the elements between the settlement date and the instructing agent: priorities, instructed amount, charges. */
+  terms: string;
+  /** XML of the elements after the instructed agent: intermediaries, parties, accounts, purpose, remittance. */
+  parties: string;
+  /** Children that were given, as bits of `PRESENT`. */
+  present: number;
+  /** Violations of the schema. */
+  findings: Finding[];
+}
+
+/** One bit for each child of `CdtTrfTxInf` that the rules of the message refer to. */
+export const PRESENT: Readonly<Record<string, number>> = Object.fromEntries(
+  [
+    "InstdAmt",
+    "XchgRate",
+    "ChrgsInf",
+    "PrvsInstgAgt",
+    "PrvsInstgAgtAcct",
+    "PrvsInstgAgt1",
+    "PrvsInstgAgt1Acct",
+    "PrvsInstgAgt2",
+    "PrvsInstgAgt2Acct",
+    "PrvsInstgAgt3",
+    "PrvsInstgAgt3Acct",
+    "IntrmyAgt1",
+    "IntrmyAgt1Acct",
+    "IntrmyAgt2",
+    "IntrmyAgt2Acct",
+    "IntrmyAgt3",
+    "IntrmyAgt3Acct",
+    "CdtrAcct",
+    "InstrForCdtrAgt",
+  ].map((name, at) => [name, 1 << at]),
+);
+
+/** A file with well-formed XML. */
+export interface CreditTransfer {
+  readonly version: Version;
+  readonly header: Header;
+  readonly group: GroupHeader;
+  readonly transactions: readonly Transaction[];
+  /** SHA-256 of the payments' references, parties and amounts, hexadecimal: independent of envelope and version. */
+  readonly content: string;
+  /** Violations of the schema in the headers, for which the whole file is refused. */
+  readonly findings: readonly Finding[];
+}
+
+/** Returns the namespace of a version of pacs.008. */
+export function namespaceOf(version: Version): string {
+  return `urn:iso:std:iso:20022:tech:xsd:${messageNameOf(version)}`;
+}
+
+/** Returns the message name of a version, e.g. `pacs.008.001.08`. */
+export function messageNameOf(version: Version): string {
+  return `pacs.008.001.${String(version).padStart(2, "0")}`;
+}
+
+/** The first version whose payments carry a UETR. */
+export const FIRST_VERSION_WITH_UETR = 8;
+
+export function emptyGroup(): GroupHeader {
+  return {
+    messageId: undefined,
+    creationTime: undefined,
+    expiry: undefined,
+    numberOfTransactions: undefined,
+    controlSum: undefined,
+    totalAmount: undefined,
+    totalCurrency: undefined,
+    settlementDate: undefined,
+    settlementMethod: undefined,
+    instructingAgent: undefined,
+    instructedAgent: undefined,
+    paymentType: "",
+  };
+}
+
+export function emptyTransaction(): Transaction {
+  return {
+    instructionId: undefined,
+    endToEndId: undefined,
+    transactionId: undefined,
+    uetr: undefined,
+    clearingSystemReference: undefined,
+    amount: undefined,
+    currency: undefined,
+    settlementDate: undefined,
+    earliestTime: undefined,
+    rejectionTime: undefined,
+    acceptanceTime: undefined,
+    expiry: undefined,
+    instructedCurrency: undefined,
+    chargeBearer: undefined,
+    instructingAgent: undefined,
+    instructedAgent: undefined,
+    debtorName: undefined,
+    debtorIban: undefined,
+    debtorAgent: undefined,
+    creditorAgent: undefined,
+    creditorName: undefined,
+    creditorIban: undefined,
+    creditorNumber: undefined,
+    creditorProxy: undefined,
+    paymentType: "",
+    terms: "",
+    parties: "",
+    present: 0,
+    findings: [],
+  };
+}

@@ -1,0 +1,363 @@
+/**
+ * Validates a file before anything is signed (docs/integration/gateway.md). A fault in the group header refuses the file; a fault
+ * in a payment refuses that payment only.
+ */
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import { type Currency, currencyOf } from "../../protocol/ledger/currencies.ts";
+import { checkCrossElementRules } from "./cross-element-rules.ts";
+import { daysOf, formatDate, parseDate, parseDateTime } from "./field-validation.ts";
+import { checkProfile, profileOf } from "./market-profiles.ts";
+import { parseDecimal, type Scaled, toMinorUnits } from "./money.ts";
+import type { CreditTransfer, GroupHeader, Transaction } from "./pacs008-types.ts";
+import type { Finding, ReasonCode } from "./reason-codes.ts";
+import { deriveUetr, isUetr } from "./uetr.ts";
+
+/** The participants and their settlement accounts, from the chain's directory. */
+export interface Participants {
+  /** Returns an institution's index by its eleven-letter BIC. */
+  institution(bic: string): number | undefined;
+  /**
+   * Returns the index of the institution through which an agent pays and is paid: itself, or its direct participant.
+   */
+  agent(name: string): number | undefined;
+  /** Returns the index of an institution's settlement account in a currency. */
+  account(institution: number, currency: string): number | undefined;
+}
+
+/** A payment that may be signed. */
+export interface Payment {
+  /** Position in the file, from 0. */
+  readonly index: number;
+  readonly uetr: string;
+  readonly debtorAccount: number;
+  readonly creditorAccount: number;
+  /** Minor units. */
+  readonly amount: bigint;
+  /** ISO 4217 numeric. */
+  readonly currency: number;
+  /** yyyymmdd. */
+  readonly valueDate: number;
+  /** ms since the Unix epoch, after which the payment may not settle; undefined when only the file's expiry applies. */
+  readonly expiry: number | undefined;
+  readonly transaction: Transaction;
+}
+
+/** A payment that is refused, with its first fault. */
+export interface RefusedPayment {
+  readonly index: number;
+  readonly finding: Finding;
+  /** Deadline of a payment that came too late, ms since the Unix epoch. */
+  readonly deadline?: number;
+}
+
+export type ValidationResult =
+  | { readonly kind: "refused"; readonly findings: readonly Finding[] }
+  | { readonly kind: "checked"; readonly payments: readonly Payment[]; readonly refused: readonly RefusedPayment[] };
+
+/**
+ * Validates a file that the institution with the BIC `sender` sent. `fits` says whether a payment's details fit a
+ * private payload. Dates are checked against `now` (ms since the Unix epoch), or not at all without it. `findUetr`
+ * returns the reference of an earlier payment of the sender by its TxId and its debtor's agent.
+ */
+export function validateTransfer(...file: Parameters<typeof validateIncrementally>): ValidationResult {
+  return runToCompletion(validateIncrementally(...file));
+}
+
+/** Like `validateTransfer`, but yields for cooperative scheduling. */
+export function* validateIncrementally(
+  transfer: CreditTransfer,
+  sender: string,
+  participants: Participants,
+  fits: (transaction: Transaction) => boolean = () => true,
+  now?: number,
+  findUetr: Context["findUetr"] = () => undefined,
+): Generator<void, ValidationResult> {
+  const { group } = transfer;
+  const context: Context = {
+    transfer,
+    group,
+    senderBic: sender,
+    sender: participants.institution(sender),
+    participants,
+    fits,
+    groupDate: group.settlementDate === undefined ? undefined : parseDate(group.settlementDate),
+    uetrs: new Set(),
+    dates: new Map(),
+    now: now ?? 0,
+    latest: now === undefined ? Number.POSITIVE_INFINITY : now + MAX_CLOCK_SKEW_MS,
+    days: now === undefined ? [0, Number.POSITIVE_INFINITY] : daysOf(now),
+    sums: [],
+    unreadableAmounts: 0,
+    findUetr,
+  };
+  const payments: Payment[] = [];
+  const refused: RefusedPayment[] = [];
+  for (const [index, transaction] of transfer.transactions.entries()) {
+    const outcome = checkTransaction(context, transaction, index);
+    if ("finding" in outcome) refused.push(outcome);
+    else payments.push(outcome);
+    yield;
+  }
+  const findings = transfer.findings.length > 0 ? transfer.findings : checkGroup(context);
+  if (findings.length > 0) return { kind: "refused", findings };
+  return { kind: "checked", payments, refused };
+}
+
+interface Sum {
+  readonly currency: string;
+  total: Scaled;
+}
+
+interface Context {
+  readonly transfer: CreditTransfer;
+  readonly group: GroupHeader;
+  readonly senderBic: string;
+  readonly sender: number | undefined;
+  readonly participants: Participants;
+  readonly fits: (transaction: Transaction) => boolean;
+  readonly groupDate: number | undefined;
+  readonly findUetr: (transactionId: string, debtorAgent: string | undefined) => string | undefined;
+  readonly uetrs: Set<string>;
+  readonly dates: Map<string, number | undefined>;
+  readonly now: number;
+  /** The latest time that an acceptance may name, ms: a later one comes from a wrong clock or a missing time zone. */
+  readonly latest: number;
+  /** The days on which a payment may settle, yyyymmdd. */
+  readonly days: readonly [first: number, last: number];
+  readonly sums: Sum[];
+  /** Number of payments with unreadable amounts; with any, the sums cannot be checked. */
+  unreadableAmounts: number;
+}
+
+/** Allowed difference between a bank's clock and this one, ms. */
+const MAX_CLOCK_SKEW_MS = 5_000;
+
+/** Checks what the schema cannot express about a group header; all its required elements are present. */
+function checkGroup(context: Context): Finding[] {
+  const { group, transfer } = context;
+  const findings: Finding[] = [];
+  const addFinding = (code: ReasonCode, element: string, message: string): void => {
+    findings.push({ code, element: `GrpHdr/${element}`, message });
+  };
+
+  if (group.messageId?.trim() === "") addFinding("CH16", "MsgId", "the message id is empty");
+  if (group.settlementMethod !== "CLRG")
+    addFinding(
+      "AG03",
+      "SttlmInf/SttlmMtd",
+      `${group.settlementMethod} is not supported here as a settlement method, only CLRG`,
+    );
+  if (group.expiry !== undefined && (parseDateTime(group.expiry) ?? 0) <= context.now)
+    addFinding("TM01", "XpryDtTm", "the expiry has passed");
+  const [declared, count] = [Number(group.numberOfTransactions), transfer.transactions.length];
+  if (declared !== count) addFinding("AM18", "NbOfTxs", `the header says ${declared}, the file has ${count} payments`);
+  checkSums(context, addFinding);
+  if (group.instructingAgent !== undefined && context.participants.agent(group.instructingAgent) !== context.sender)
+    addFinding("AGNT", "InstgAgt/FinInstnId", "the instructing agent is not the institution that sent the file");
+  return findings;
+}
+
+type AddFinding = (code: ReasonCode, element: string, message: string) => void;
+
+function checkSums(context: Context, addFinding: AddFinding): void {
+  const { group, sums } = context;
+  // Payments with unreadable amounts are refused by themselves, but the correct sums are unknown then.
+  if (context.unreadableAmounts > 0) return;
+
+  const sum = sums.reduce((all, { total: one }) => all + one, 0n);
+  if (group.controlSum !== undefined && parseDecimal(group.controlSum) !== sum)
+    addFinding("AM10", "CtrlSum", "the control sum is not the sum of the payments");
+  if (group.totalAmount === undefined) return;
+  if (sums.length !== 1 || sums[0]!.currency !== group.totalCurrency) {
+    addFinding("AM03", "TtlIntrBkSttlmAmt", "the total is not in the currency of the payments");
+  } else if (parseDecimal(group.totalAmount) !== sum) {
+    addFinding("AM09", "TtlIntrBkSttlmAmt", "the total is not the sum of the payments");
+  }
+}
+
+type Amount = { readonly minor: bigint; readonly currency: Currency };
+
+/** Checks one payment; the first fault is the one reported. */
+function checkTransaction(context: Context, transaction: Transaction, index: number): Payment | RefusedPayment {
+  const refuse = (code: ReasonCode, element: string, message: string): RefusedPayment => ({
+    index,
+    finding: { code, element: `CdtTrfTxInf[${index + 1}]/${element}`, message },
+  });
+  const amount = readAmount(context, transaction, refuse);
+  const [schemaFinding] = transaction.findings;
+  if (schemaFinding !== undefined) return { index, finding: schemaFinding };
+
+  if ("finding" in amount) return amount;
+  const { group, transfer } = context;
+  const profile = profileOf(transaction.paymentType || group.paymentType);
+  const rule = checkCrossElementRules(transaction) ?? checkProfile(profile, transaction, transfer.transactions.length);
+  if (rule !== undefined) return refuse(rule.code, rule.element, rule.message);
+  if (!context.fits(transaction)) return refuse("CH16", "RmtInf", "the payment's details are too long");
+
+  const { transactionId, debtorAgent } = transaction;
+  const knownUetr = transactionId === undefined ? undefined : context.findUetr(transactionId, debtorAgent);
+  // Two payments are compared by UETR if both have one, otherwise by TxId, to prevent double payment.
+  if (transaction.uetr !== undefined && knownUetr !== undefined && !isUetr(knownUetr))
+    return refuse("DU03", "PmtId/TxId", "sent before without a UETR; if it was rejected, send it without one again");
+  const valueDate = dateOf(context, transaction.settlementDate);
+  const uetr = transaction.uetr ?? knownUetr ?? derivedUetr(context, transaction);
+  if (uetr === undefined) return refuse("CH21", "PmtId/UETR", "the element is missing, and TxId too");
+  if (context.uetrs.has(uetr)) return refuse("DU03", "PmtId/UETR", "another payment of this file has this UETR");
+  context.uetrs.add(uetr);
+
+  if (valueDate === undefined)
+    return refuse("CH21", "IntrBkSttlmDt", "neither the payment nor the group has a settlement date");
+  const [first, last] = context.days;
+  if (valueDate > last)
+    return refuse("DT04", "IntrBkSttlmDt", "the date is in the future, and payments are not kept until then");
+  if (valueDate < first) return refuse("DT05", "IntrBkSttlmDt", "the date has passed");
+  const { earliestTime } = transaction;
+  if (earliestTime !== undefined && timeOn(valueDate, earliestTime) > context.latest)
+    return refuse("DT04", "SttlmTmReq/FrTm", "the time is in the future, and payments are not kept until then");
+  const deadline = deadlineOf(context, transaction, profile?.timeLimit, valueDate);
+  if (deadline !== undefined && deadline.time <= context.now)
+    return { ...refuse("TM01", deadline.element, deadline.passed), deadline: deadline.time };
+  const accounts = readAccounts(context, transaction, amount.currency, refuse);
+  if ("finding" in accounts) return accounts;
+  return {
+    index,
+    uetr,
+    debtorAccount: accounts.debtor,
+    creditorAccount: accounts.creditor,
+    amount: amount.minor,
+    currency: amount.currency.numeric,
+    valueDate,
+    expiry: deadline?.time,
+    transaction,
+  };
+}
+
+type Refuse = (code: ReasonCode, element: string, message: string) => RefusedPayment;
+
+const MAX_MINOR_UNITS = 2n ** 53n - 1n;
+
+function readAmount(context: Context, transaction: Transaction, refuse: Refuse): Amount | RefusedPayment {
+  const scaled = transaction.amount === undefined ? undefined : parseDecimal(transaction.amount);
+  if (scaled === undefined) {
+    context.unreadableAmounts += 1;
+    return refuse("AM12", "IntrBkSttlmAmt", "the amount cannot be read");
+  }
+  addToSums(context.sums, transaction.currency ?? "", scaled);
+  const currency = currencyOf(transaction.currency ?? "");
+  if (currency === undefined || currency.isFormer)
+    return refuse("AM03", "IntrBkSttlmAmt/@Ccy", "there is no such currency");
+  const minor = toMinorUnits(scaled, currency);
+  if (minor === undefined)
+    return refuse("CH20", "IntrBkSttlmAmt", `the amount is finer than the minor unit of ${currency.code}`);
+  if (minor === 0n) return refuse("AM01", "IntrBkSttlmAmt", "the amount is zero");
+  if (minor > MAX_MINOR_UNITS)
+    return refuse("AM02", "IntrBkSttlmAmt", "the amount is above what can be settled at once");
+  return { minor, currency };
+}
+
+function addToSums(sums: Sum[], currency: string, amount: Scaled): void {
+  for (const sum of sums) {
+    if (sum.currency !== currency) continue;
+    sum.total += amount;
+    return;
+  }
+  // Real files have a handful of currencies; in a hostile one, those beyond the 63rd share a slot.
+  if (sums.length < 64) sums.push({ currency, total: amount });
+  else sums[63]!.total += amount;
+}
+
+/** Derives the reference of a payment without a UETR from its TxId. */
+function derivedUetr({ senderBic }: Context, { transactionId, debtorAgent }: Transaction): string | undefined {
+  return transactionId === undefined ? undefined : deriveUetr(senderBic, transactionId, debtorAgent);
+}
+
+interface Deadline {
+  /** ms since the Unix epoch. */
+  readonly time: number;
+  /** The element that sets the deadline. */
+  readonly element: string;
+  readonly passed: string;
+}
+
+/** Returns a time of day on a date (yyyymmdd) in ms since the Unix epoch. */
+const timeOn = (date: number, time: string): number => parseDateTime(`${formatDate(date)}T${time}`) ?? 0;
+
+/** Returns the earliest of the times after which a payment may not settle. */
+function deadlineOf(
+  context: Context,
+  transaction: Transaction,
+  limit: number | undefined,
+  valueDate: number,
+): Deadline | undefined {
+  const { expiry, rejectionTime } = transaction;
+  const deadlines: Deadline[] = [];
+  const add = (element: string, time: number, passed = "the time has passed") =>
+    void deadlines.push({ element, time, passed });
+  if (expiry !== undefined) add("XpryDtTm", parseDateTime(expiry) ?? 0);
+  if (rejectionTime !== undefined) add("SttlmTmReq/RjctTm", timeOn(valueDate, rejectionTime));
+  if (limit !== undefined)
+    add(
+      "AccptncDtTm",
+      acceptedAt(context, transaction) + limit,
+      `an instant payment must settle within ${limit / 1_000} s of this time, and that has passed`,
+    );
+  return deadlines.sort((one, other) => one.time - other.time)[0];
+}
+
+/** Returns when the debtor's agent accepted an instant payment; times in the future are skipped as mistakes. */
+function acceptedAt({ group, now, latest }: Context, { acceptanceTime }: Transaction): number {
+  for (const text of [acceptanceTime, group.creationTime]) {
+    const time = text === undefined ? undefined : parseDateTime(text);
+    if (time !== undefined && time <= latest) return time;
+  }
+  return now;
+}
+
+function dateOf(context: Context, text: string | undefined): number | undefined {
+  if (text === undefined) return context.groupDate;
+  const { dates } = context;
+  if (dates.has(text)) return dates.get(text);
+  const date = parseDate(text);
+  if (dates.size < 1024) dates.set(text, date);
+  return date;
+}
+
+type Accounts = { readonly debtor: number; readonly creditor: number };
+
+/** Returns the sender's settlement account, and that of the institution through which the creditor's agent is paid. */
+function readAccounts(
+  context: Context,
+  transaction: Transaction,
+  currency: Currency,
+  refuse: Refuse,
+): Accounts | RefusedPayment {
+  const { participants, sender, group } = context;
+  const { debtorAgent, creditorAgent, instructingAgent, instructedAgent = group.instructedAgent } = transaction;
+  if (debtorAgent === undefined) return refuse("CH21", "DbtrAgt/FinInstnId/BICFI", "the element is missing");
+  if (creditorAgent === undefined) return refuse("CH21", "CdtrAgt/FinInstnId/BICFI", "the element is missing");
+  if (sender === undefined) return refuse("AGNT", "DbtrAgt/FinInstnId", "the sender is not a participant");
+  if (instructingAgent !== undefined && participants.agent(instructingAgent) !== sender)
+    return refuse("AGNT", "InstgAgt/FinInstnId", "the instructing agent is not the institution that sent the file");
+  if (participants.agent(debtorAgent) !== sender)
+    return refuse(
+      "AGNT",
+      "DbtrAgt/FinInstnId",
+      "the debtor agent is neither the institution that sent the file nor a bank behind it",
+    );
+  const payee = participants.agent(creditorAgent);
+  if (payee === undefined)
+    return refuse("AGNT", "CdtrAgt/FinInstnId", "the creditor agent is neither a participant nor paid through one");
+  if (instructedAgent !== undefined && participants.agent(instructedAgent) !== payee)
+    return refuse(
+      "AGNT",
+      "InstdAgt/FinInstnId",
+      "the instructed agent is not the one that the creditor agent is paid through",
+    );
+  const debtor = participants.account(sender, currency.code);
+  const creditor = participants.account(payee, currency.code);
+  if (debtor === undefined)
+    return refuse("AM03", "IntrBkSttlmAmt/@Ccy", `the debtor agent has no settlement account in ${currency.code}`);
+  if (creditor === undefined)
+    return refuse("AM03", "IntrBkSttlmAmt/@Ccy", `the creditor agent has no settlement account in ${currency.code}`);
+  return { debtor, creditor };
+}

@@ -1,0 +1,471 @@
+/** Checks the events of an XML parser against the official schemas and turns them into a message. */
+import { createHash } from "node:crypto";
+import { type SaxesAttributeNS, SaxesParser, type SaxesTagNS } from "saxes";
+import { ChildOrderChecker } from "./element-order-checker.ts";
+import { escapeXml } from "./escape.ts";
+import { normalizeBic } from "./field-validation.ts";
+import { type Binding, createForeignElement, type ForeignElement, XSI } from "./foreign-elements.ts";
+import { isIban } from "./iban.ts";
+import { isoNamespaceOf } from "./market-profiles.ts";
+import { isFinerThan } from "./money.ts";
+import {
+  type CreditTransfer,
+  emptyGroup,
+  emptyTransaction,
+  type GroupHeader,
+  type Header,
+  messageNameOf,
+  type Transaction,
+  type Version,
+} from "./pacs008-types.ts";
+import type { Finding, ReasonCode } from "./reason-codes.ts";
+import { collapse } from "./schema/simple-type-validation.ts";
+import { type Element, type Part, treeOf, UNKNOWN } from "./schema-element-tree.ts";
+import { MAX_DETAILS, XmlBuffer } from "./xml-buffer.ts";
+
+/** Deeper than any ISO 20022 message, supplementary data included. */
+const MAX_DEPTH = 48;
+const MAX_FINDINGS = 6;
+/** UTF-16 units that are hashed at once. */
+const HASH_BATCH_LENGTH = 8 * 1024;
+/** Maximum UTF-16 units between two tags: the parser would keep them all in memory. */
+const MAX_LENGTH_BETWEEN_TAGS = 64 * 1024;
+/** Longest namespace in UTF-16 units: the parser compares each attribute with its namespace in full. */
+const MAX_NAMESPACE = 1024;
+/** Maximum namespaces in scope: every prefix lookup scans them. */
+const MAX_BINDINGS = 64;
+/** Thrown through the parser once the document is refused: it would otherwise read on to the end of its slice. */
+const STOP = new Error("the document is refused");
+
+const NAMESPACE = /^urn:iso:std:iso:20022:tech:xsd:([a-z]{4}\.\d{3}\.\d{3}\.\d{2})$/;
+/** References that are needed to answer a message of another kind. */
+const REFERENCES = new Set(["MsgId", "OrgnlMsgId", "OrgnlUETR"]);
+
+export interface ParseLimits {
+  readonly maxBytes: number;
+  readonly maxTransactions: number;
+}
+
+/** The outcome of parsing. A refusal keeps what was read of the group header, for the answer. */
+export type ParseResult =
+  | { readonly kind: "parsed"; readonly transfer: CreditTransfer }
+  | {
+      readonly kind: "refused";
+      readonly finding: Finding;
+      readonly version: Version | undefined;
+      readonly group: GroupHeader;
+    }
+  /**
+   * Another message, e.g. `pacs.004.001.10`, with the references found in it by element name. One to an original message
+   * or payment is empty when there are several.
+   */
+  | { readonly kind: "other"; readonly name: string; readonly references: ReadonlyMap<string, string> };
+
+/** Handles the parser's events for one document. This is a class because every tag calls back into shared state. */
+export class Reader {
+  private readonly limits: ParseLimits;
+  private readonly sax = new SaxesParser({ xmlns: true, position: false });
+  private readonly elements: Element[] = [];
+  private readonly names: string[] = [];
+  private readonly siblings = new ChildOrderChecker();
+  private depth = 0;
+  /** Depth of the header or document being read; 0 outside both. */
+  private scope = 0;
+  private namespace = "";
+  private version: Version | undefined;
+  /** Message name of a document that is not pacs.008. */
+  private other: string | undefined;
+  private documents = 0;
+  private readonly references = new Map<string, string>();
+  private text = "";
+  /** True when the current tag has attributes. */
+  private hasAttributes = false;
+  private readonly bindings: Binding[] = [];
+  /** Depth of the newest namespace binding. */
+  private boundDepth = 0;
+  private foreign: ForeignElement | undefined;
+  private foreignDepth = 0;
+  private readonly kept = new XmlBuffer();
+  private part: Part | "group" | undefined;
+  /** Depth of the element whose XML is being kept; 0 when none is. */
+  private partDepth = 0;
+  private currency = "";
+  /** Code of the clearing system of the current agent. */
+  private clearingSystem = "";
+  private encoding: string | undefined;
+  private lengthSinceTag = 0;
+  private finding: Finding | undefined;
+  private readonly header: Header = { messageDefinition: undefined, copy: undefined };
+  private readonly group = emptyGroup();
+  private readonly groupFindings: Finding[] = [];
+  private transaction: Transaction | undefined;
+  private readonly transactions: Transaction[] = [];
+  private readonly content = createHash("sha256");
+  /** Payments still to be hashed: hashing few characters at once costs more in calls than in hashing. */
+  private identities = "";
+
+  constructor(limits: ParseLimits) {
+    this.limits = limits;
+    const { sax } = this;
+    // At most six handlers: a seventh would push the parser's object into V8's slow dictionary mode. Errors are thrown.
+    sax.on("doctype", () => this.refuse("FF01", "", "a document type declaration is not allowed"));
+    sax.on("attribute", ({ name, prefix, value }) => {
+      this.hasAttributes = true;
+      if (value.length <= MAX_NAMESPACE || (prefix !== "xmlns" && name !== "xmlns")) return;
+      this.refuse("FF01", "", `a namespace is longer than ${MAX_NAMESPACE} characters`);
+      throw STOP;
+    });
+    sax.on("opentag", (tag) => this.onOpenTag(tag));
+    sax.on("closetag", (tag) => this.onCloseTag(tag));
+    sax.on("text", (text) => this.onText(text));
+    sax.on("cdata", (text) => this.onText(text));
+  }
+
+  get open(): boolean {
+    return this.finding === undefined;
+  }
+
+  write(text: string, encoding: string | undefined): void {
+    this.encoding = encoding;
+    this.lengthSinceTag += text.length;
+    this.advance(() => this.sax.write(text));
+    if (this.lengthSinceTag > MAX_LENGTH_BETWEEN_TAGS)
+      this.refuse("FF01", "", `something is longer than ${MAX_LENGTH_BETWEEN_TAGS} characters without an element`);
+    const { xmlDecl } = this.sax;
+    this.checkDeclaration(xmlDecl.version, xmlDecl.encoding);
+  }
+
+  private advance(parse: () => void): void {
+    try {
+      parse();
+    } catch (error) {
+      if (error === STOP) return;
+      // The parser throws plain `Error`s; any other class is a bug.
+      if (!(error instanceof Error) || error.constructor !== Error) throw error;
+      this.refuse("FF01", "", `the XML is not well-formed: ${describe(error.message)}`);
+    }
+  }
+
+  /** Refuses the document; the first fault is the one reported. */
+  refuse(code: ReasonCode, element: string, message: string): void {
+    this.finding ??= { code, element, message };
+  }
+
+  finish(): ParseResult {
+    if (this.open) this.advance(() => this.sax.close());
+    const { version, header, group, transactions, groupFindings: findings, references } = this;
+    if (this.open && this.other !== undefined) return { kind: "other", name: this.other, references };
+    if (version === undefined) this.refuse("FF01", "", "there is no pacs.008 Document in the file");
+    else if ((header.messageDefinition ?? messageNameOf(version)) !== messageNameOf(version))
+      this.refuse(
+        "FF01",
+        "AppHdr/MsgDefIdr",
+        "the business application header names another message than the document",
+      );
+    if (this.finding !== undefined || version === undefined)
+      return { kind: "refused", finding: this.finding!, version, group };
+    const content = this.content.update(this.identities).digest("hex");
+    return { kind: "parsed", transfer: { version, header, group, transactions, content, findings } };
+  }
+
+  private checkDeclaration(version: string | undefined, encoding: string | undefined): void {
+    if (version !== undefined && version !== "1.0") this.refuse("FF01", "", "only XML 1.0 is understood");
+    const name = encoding?.toLowerCase();
+    const fits =
+      name === undefined ||
+      name === this.encoding ||
+      (name === "utf-16" && this.encoding !== "utf-8") ||
+      (name === "us-ascii" && this.encoding === "utf-8");
+    if (!fits)
+      this.refuse("FF01", "", "the declared encoding is not the one of the bytes; UTF-8 and UTF-16 are understood");
+  }
+
+  private onText(text: string): void {
+    this.text = this.text === "" ? text : this.text + text;
+  }
+
+  private onOpenTag(tag: SaxesTagNS): void {
+    this.lengthSinceTag = 0;
+    if (this.finding !== undefined) throw STOP;
+    const attributes = this.hasAttributes ? Object.values(tag.attributes) : NONE;
+    this.hasAttributes = false;
+    // Text between the parent's tag and this one is not the parent's value.
+    if (this.depth > 0) this.betweenElements();
+    const depth = ++this.depth;
+    if (depth > MAX_DEPTH) return this.refuse("FF01", "", `elements are nested deeper than ${MAX_DEPTH}`);
+    if (attributes.length > 0) this.bind(attributes, depth);
+    if (this.foreign !== undefined) return this.foreign.open(tag, attributes);
+    this.names[depth] = tag.local;
+    this.elements[depth] = UNKNOWN;
+    this.siblings.open(depth);
+    if (this.scope === 0) this.openEnvelopeElement(tag, depth);
+    else this.openSchemaElement(tag, attributes, depth);
+  }
+
+  /** Handles an element of the envelope, the header's root, or the document's root. */
+  private openEnvelopeElement(tag: SaxesTagNS, depth: number): void {
+    if (tag.local === "AppHdr") return this.enterScope(tag.uri, depth);
+    if (tag.local !== "Document") return;
+    const namespace = isoNamespaceOf(tag.uri);
+    const name = NAMESPACE.exec(namespace)?.[1];
+    if (++this.documents > 1) return this.refuse("FF01", "Document", "there is more than one document in the file");
+    if (name === undefined || name.startsWith("pacs.008.")) {
+      if (name === undefined || treeOf(namespace) === undefined)
+        return this.refuse("FF01", "Document", "the document is not a pacs.008.001 of version 02 to 13");
+      this.version = Number(name.slice(-2));
+    } else this.other = name;
+    this.enterScope(tag.uri, depth);
+  }
+
+  private enterScope(namespace: string, depth: number): void {
+    const tree = treeOf(isoNamespaceOf(namespace));
+    if (tree === undefined && this.other === undefined) return;
+    this.scope = depth;
+    this.namespace = namespace;
+    this.elements[depth] = tree ?? UNKNOWN;
+  }
+
+  private openSchemaElement(tag: SaxesTagNS, attributes: readonly SaxesAttributeNS[], depth: number): void {
+    const parent = this.elements[depth - 1]!;
+    if (parent === UNKNOWN) return;
+    if (parent.content.isOpen) return this.enterForeign(tag, attributes, depth);
+    const known = tag.uri === this.namespace ? parent.content.children.get(tag.local) : undefined;
+    if (known === undefined) return this.addFinding("CH17", depth, "the element is not admitted here");
+    const misplaced = this.siblings.checkChild(parent, known, depth - 1);
+    if (misplaced !== undefined) this.addFinding("CH17", depth - 1, misplaced.message, `/${misplaced.name}`);
+    this.elements[depth] = known;
+    if (known.use.role !== "other") this.enter(known.use.role);
+    if (known.use.part !== undefined && this.transaction !== undefined) {
+      if (this.part !== known.use.part) this.flushPart();
+      this.part = known.use.part;
+      this.partDepth = depth;
+      this.transaction.present |= known.use.present;
+    }
+    const currency = attributes.length > 0 ? this.readAttributes(attributes, known, depth) : undefined;
+    if (known.content.currency !== undefined) this.storeCurrency(currency, known, depth);
+    else if (this.partDepth > 0) this.kept.push(known.start);
+  }
+
+  private enter(role: Element["use"]["role"]): void {
+    if (role === "group-payment-type") {
+      this.part = "group";
+      this.partDepth = this.depth;
+    } else if (role === "transaction") {
+      if (this.transactions.length >= this.limits.maxTransactions)
+        return this.refuse("AM18", "CdtTrfTxInf", `the file has more than ${this.limits.maxTransactions} payments`);
+      this.transaction = emptyTransaction();
+      this.transactions.push(this.transaction);
+      this.kept.begin();
+    }
+  }
+
+  /** Returns the value of `Ccy`. No other attributes are allowed, except those that XML Schema allows anywhere. */
+  private readAttributes(
+    attributes: readonly SaxesAttributeNS[],
+    { content }: Element,
+    depth: number,
+  ): string | undefined {
+    let currency: string | undefined;
+    for (const { name, prefix, local, uri, value } of attributes) {
+      if (prefix === "xmlns" || name === "xmlns" || (uri === XSI && local !== "nil")) continue;
+      if (name === "Ccy" && content.currency !== undefined) currency = value;
+      else this.addFinding("CH17", depth, "the attribute is not admitted here", `/@${local.slice(0, 35)}`);
+    }
+    return currency;
+  }
+
+  private storeCurrency(currency: string | undefined, { name, content, use }: Element, depth: number): void {
+    if (currency === undefined) this.addFinding("CH21", depth, "the currency is missing", "/@Ccy");
+    else if (!content.currency!.admits(currency))
+      this.addFinding("AM03", depth, "the currency is not three capital letters", "/@Ccy");
+    else {
+      this.currency = currency;
+      if (use.groupCurrency !== undefined) this.group[use.groupCurrency] = currency;
+      else if (use.transactionCurrency !== undefined && this.transaction !== undefined)
+        this.transaction[use.transactionCurrency] = currency;
+      if (this.partDepth > 0) this.kept.push(`<${name} Ccy="${currency}">`);
+    }
+  }
+
+  private onCloseTag(tag: SaxesTagNS): void {
+    this.lengthSinceTag = 0;
+    if (this.finding !== undefined) throw STOP;
+    const depth = this.depth--;
+    if (this.foreign !== undefined) return this.closeForeign(this.foreign, tag, depth);
+    if (depth <= this.boundDepth) this.unbind(depth);
+    const element = this.elements[depth]!;
+    if (element === UNKNOWN) this.storeReference(tag.local, depth);
+    else if (element.content.value !== undefined) this.storeValue(element, depth);
+    else this.checkComplete(element, depth);
+    if (this.partDepth > 0) this.kept.push(element.end);
+    if (depth === this.partDepth) this.endPart();
+    if (element.use.role === "transaction") this.endTransaction(depth);
+    if (depth === this.scope) this.scope = 0;
+    this.text = "";
+  }
+
+  /** Stores the value of an element. Values that the schema does not allow are never stored, and so never quoted. */
+  private storeValue(element: Element, depth: number): void {
+    const { content, use, code } = element;
+    const value = content.value!;
+    const { text } = this;
+    if (!value.admits(text)) return this.addFinding(code, depth, value.fault);
+    if (code === "AC01" && !isIban(text)) this.addFinding(code, depth, "the IBAN is wrong");
+    if (code === "RC01" && normalizeBic(text) === undefined) this.addFinding(code, depth, "the BIC is wrong");
+    if (content.currency !== undefined && isFinerThan(text, this.currency))
+      this.addFinding("CH20", depth, `the amount is finer than the minor unit of ${this.currency}`);
+    if (this.partDepth > 0) this.kept.push(escapeXml(text));
+    const read = value.kind === "text" ? text : collapse(text);
+    if (use.role !== "other") this.storeClearingMember(use, read);
+    else if (use.transactionField !== undefined && this.transaction !== undefined)
+      this.transaction[use.transactionField] = read;
+    else if (use.groupField !== undefined) this.group[use.groupField] = read;
+    else if (use.headerField !== undefined) this.header[use.headerField] = read;
+  }
+
+  /** Names an agent by its number in a clearing system, e.g. `USABA/021000021`, unless it gave a BIC before. */
+  private storeClearingMember({ role, transactionField, groupField }: Element["use"], read: string): void {
+    const member = `${this.clearingSystem}/${read}`;
+    this.clearingSystem = role === "clearing-system" ? read : "";
+    if (role !== "clearing-member") return;
+    if (transactionField !== undefined && this.transaction !== undefined) this.transaction[transactionField] ??= member;
+    else if (groupField !== undefined) this.group[groupField] ??= member;
+  }
+
+  /** Checks at its end that an element has everything it must have. */
+  private checkComplete(element: Element, depth: number): void {
+    // The element is closed, but text after its last child is still its own.
+    if (!isSpace(this.text)) this.addFinding("CH17", depth, "text is not admitted between elements");
+    const missing = this.siblings.missing(element, depth);
+    if (missing === undefined) return;
+    if (!element.content.isChoice) return this.addFinding("CH21", depth, "the element is missing", `/${missing}`);
+    const names = element.content.inOrder.map(({ name }) => name).join(", ");
+    this.addFinding("CH21", depth, `one of ${names} is missing`);
+  }
+
+  /** Reads fields of headers without a known schema, and references of other messages. */
+  private storeReference(name: string, depth: number): void {
+    if (this.names[depth - 1] === "AppHdr" && this.scope === 0) {
+      if (name === "MsgDefIdr") this.header.messageDefinition = collapse(this.text);
+      if (name === "CpyDplct") this.header.copy = collapse(this.text);
+    } else if (this.other !== undefined && REFERENCES.has(name) && this.text.length <= 36) {
+      const first = this.references.get(name) ?? this.text;
+      this.references.set(name, first === this.text || name === "MsgId" ? first : "");
+    }
+  }
+
+  /** Checks that text between elements is only white space. */
+  private betweenElements(): void {
+    const { text } = this;
+    if (text === "") return;
+    this.text = "";
+    if (this.foreign !== undefined) this.foreign.text(text);
+    else if (this.scope > 0 && this.elements[this.depth] !== UNKNOWN && !isSpace(text))
+      this.addFinding("CH17", this.depth, "text is not admitted between elements");
+  }
+
+  private endTransaction(depth: number): void {
+    this.flushPart();
+    if (this.kept.isTooLong)
+      this.addFinding("CH16", depth, `the payment's details are longer than ${MAX_DETAILS} characters`);
+    if (this.transaction !== undefined) this.identities += identityOf(this.transaction);
+    if (this.identities.length > HASH_BATCH_LENGTH) {
+      this.content.update(this.identities);
+      this.identities = "";
+    }
+    this.transaction = undefined;
+  }
+
+  private bind(attributes: readonly SaxesAttributeNS[], depth: number): void {
+    for (const { name, prefix, local, value } of attributes) {
+      if (prefix !== "xmlns" && name !== "xmlns") continue;
+      this.bindings.push({ depth, prefix: prefix === "xmlns" ? local : "", uri: value.trim() });
+      this.boundDepth = depth;
+    }
+    if (this.bindings.length > MAX_BINDINGS)
+      this.refuse("FF01", "", `more than ${MAX_BINDINGS} namespaces are declared at one place`);
+  }
+
+  private unbind(depth: number): void {
+    while (this.bindings.at(-1)?.depth === depth) this.bindings.pop();
+    this.boundDepth = this.bindings.at(-1)?.depth ?? 0;
+  }
+
+  private enterForeign(tag: SaxesTagNS, attributes: readonly SaxesAttributeNS[], depth: number): void {
+    const isOnly = this.siblings.checkForeignChild(depth - 1);
+    if (!isOnly) this.addFinding("CH17", depth, "there is more than one element");
+    // Only elements inside a payment are delivered, and no payment with findings is.
+    const kept = isOnly && this.partDepth > 0 ? this.kept : new XmlBuffer();
+    this.foreign = createForeignElement(kept, this.bindings, depth, isoNamespaceOf(this.namespace));
+    this.foreignDepth = depth;
+    this.foreign.open(tag, attributes);
+  }
+
+  private closeForeign(foreign: ForeignElement, tag: SaxesTagNS, depth: number): void {
+    if (this.text !== "") foreign.text(this.text);
+    this.text = "";
+    foreign.close(tag);
+    if (depth <= this.boundDepth) this.unbind(depth);
+    if (depth !== this.foreignDepth) return;
+    foreign.end();
+    this.foreign = undefined;
+  }
+
+  private endPart(): void {
+    this.partDepth = 0;
+    if (this.part !== "group") return;
+    this.group.paymentType = this.kept.drain();
+    this.part = undefined;
+  }
+
+  /** Joins what was kept of a part. Called when another part begins or the payment ends. */
+  private flushPart(): void {
+    const { part, transaction } = this;
+    if (part === undefined || part === "group" || transaction === undefined) return;
+    transaction[part] += this.kept.drain();
+    this.part = undefined;
+  }
+
+  /** Adds a finding to the current payment, or to the file outside of any payment. */
+  private addFinding(code: ReasonCode, depth: number, message: string, below = ""): void {
+    const findings = this.transaction?.findings ?? this.groupFindings;
+    if (findings.length >= MAX_FINDINGS) return;
+    findings.push({ code, element: `${this.path(depth)}${below}`.replace(/^\//, ""), message });
+  }
+
+  /** Returns an element's path for error messages: below the message's root, or from `AppHdr` for headers. */
+  private path(depth: number): string {
+    const steps: string[] = [];
+    const first = this.elements[this.scope]?.name === "AppHdr" ? this.scope : this.scope + 2;
+    for (let at = first; at <= depth && at <= first + 12; at++) {
+      const name = (this.names[at] ?? "").slice(0, 35);
+      steps.push(this.elements[at]?.use.role === "transaction" ? `${name}[${this.transactions.length}]` : name);
+    }
+    return steps.join("/");
+  }
+}
+
+/** Returns a payment's parties, amount and references, equal in every version and envelope, separated by NUL. */
+function identityOf(transaction: Transaction): string {
+  const { instructionId, endToEndId, transactionId, uetr, amount, currency, findings } = transaction;
+  const { debtorIban, creditorAgent, creditorIban, creditorNumber, creditorProxy, creditorName } = transaction;
+  const account = creditorIban ?? creditorNumber ?? creditorProxy;
+  return `${instructionId}\0${endToEndId}\0${transactionId}\0${uetr}\0${amount}\0${currency}\0${debtorIban}\0${creditorAgent}\0${account}\0${creditorName}\0${findings[0]?.element}\0`;
+}
+
+const NONE: readonly SaxesAttributeNS[] = [];
+
+/** True for white space only: XML allows no other characters up to code 32. */
+function isSpace(text: string): boolean {
+  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 32) return false;
+  return true;
+}
+
+/** Shortens a parser's message to its beginning without quotes, because the rest quotes the document. */
+function describe(message: string): string {
+  return message
+    .replace(/^\d+:\d+: /, "")
+    .split(/[:"'`]/, 1)[0]!
+    .slice(0, 60)
+    .trim();
+}

@@ -1,0 +1,58 @@
+import { once } from "node:events";
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pino } from "pino";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { connectValidators } from "../chain/validator-client.ts";
+import { createMetrics } from "./metrics.ts";
+import { certificateRenewalDeadline, readTls, type TlsMaterial, watchTlsFiles } from "./tls-certificate-reload.ts";
+
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "gateway-certificates-"));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const put = (name: string, text: string) => {
+  writeFileSync(join(folder, `${name}.new`), text);
+  renameSync(join(folder, `${name}.new`), join(folder, name));
+  return join(folder, name);
+};
+
+test("a complete renewal is applied; a partial one is not", async () => {
+  const root = await makeAuthority();
+  const [first, second] = [await issueCertificate(root, "CN=first"), await issueCertificate(root, "CN=second")];
+  const files = { cert: put("cert", first.cert), key: put("key", first.key), ca: put("ca", root.cert) };
+  const reloaded = Promise.withResolvers<TlsMaterial>();
+  const logged: string[] = [];
+  const warned = new EventTarget();
+  const write = (line: string) => {
+    logged.push(line);
+    warned.dispatchEvent(new Event("line"));
+  };
+  const log = pino({}, { write });
+  const stop = watchTlsFiles(files, reloaded.resolve, log, 5);
+  try {
+    const half = once(warned, "line");
+    put("cert", second.cert);
+    await half;
+    expect(logged[0]).toContain("cannot be used");
+    put("key", second.key);
+    expect(await reloaded.promise).toEqual(readTls(files));
+    expect(logged.join("")).not.toContain("PRIVATE KEY");
+  } finally {
+    stop();
+  }
+});
+
+test("metrics report when renewal of the client certificate for validators is overdue", async () => {
+  const root = await makeAuthority();
+  const { cert, key } = await issueCertificate(root, "CN=gateway");
+  const validatorTls = { cert: put("cert", cert), key: put("key", key), ca: put("ca", root.cert) };
+  const metrics = createMetrics();
+  connectValidators({ validators: [], validatorTls }, pino({ level: "silent" }), metrics).close();
+  const { values } = await metrics.overdue.get();
+  expect(values).toEqual([{ labels: { file: "validators" }, value: certificateRenewalDeadline(cert) }]);
+});

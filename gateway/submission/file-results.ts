@@ -1,0 +1,116 @@
+/** Results of submitting a file, and the rejections that are issued before anything is signed. */
+import type { MessageReject } from "../iso20022/admi002-reject-writer.ts";
+import type { StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
+import type { CreditTransfer } from "../iso20022/pacs008-types.ts";
+import type { RefusedPayment } from "../iso20022/pacs008-validation.ts";
+import type { Finding, ReasonCode } from "../iso20022/reason-codes.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import { runCooperatively } from "../runtime/scheduler.ts";
+import { buildRejectionReport } from "./status-report-builder.ts";
+
+export type FileResult =
+  /** Every message of the file was accepted, or was refused by a validator and has its payments rejected. */
+  | { readonly kind: "accepted"; readonly messageId: string; readonly report: StatusReport; readonly repeated?: true }
+  | { readonly kind: "rejected"; readonly report: StatusReport; readonly repeated?: true }
+  /** The file is not a payment order: nothing was executed, and the response has no status for its payments. */
+  | { readonly kind: "declined"; readonly reject: MessageReject }
+  | { readonly kind: "busy"; readonly retryAfterMs: number }
+  | { readonly kind: "unavailable"; readonly reason: string };
+
+/** Wraps a report as a result; `repeated` marks an idempotent replay. */
+export function toFileResult(messageId: string, report: StatusReport, repeated = false): FileResult {
+  const more = repeated ? ({ repeated } as const) : {};
+  return report.status === "RJCT"
+    ? { kind: "rejected", report, ...more }
+    : { kind: "accepted", messageId, report, ...more };
+}
+
+export const COPY_REASON = {
+  reason: "COPY",
+  description:
+    "the header marks the file as a copy for information, so nothing was executed; mark a repeated order DUPL",
+};
+
+export const unsupportedReason = (name: string) => ({
+  reason: "NOTSUPPORTED",
+  description: `${name} is not supported here, and nothing was executed: orders are pacs.008.001, status requests pacs.028.001`,
+});
+
+type DeclineReason = { readonly reason: string; readonly description: string };
+
+export function declineFile(time: number, reference: string | undefined, cause: DeclineReason): FileResult {
+  return { kind: "declined", reject: { reference, ...cause, time } };
+}
+
+export function rejectDuplicate(time: number, { group, version }: CreditTransfer): FileResult {
+  return rejectFile(time, group, version, [
+    { code: "DU01", element: "GrpHdr/MsgId", message: "this message id was used before with other content" },
+  ]);
+}
+
+export function rejectAtomicFile(
+  time: number,
+  transfer: CreditTransfer,
+  refused: readonly RefusedPayment[],
+): FileResult {
+  const message = "settling all payments or none is only possible if the file fits into one message";
+  const finding = refused[0]?.finding ?? { code: "AM18", element: "GrpHdr/NbOfTxs", message };
+  return rejectFile(time, transfer.group, transfer.version, [finding]);
+}
+
+/** Rejects a file whose payments are all invalid, with the reason for each. */
+export async function rejectAllPayments(
+  time: number,
+  transfer: CreditTransfer,
+  refused: readonly RefusedPayment[],
+): Promise<FileResult> {
+  return rejectFile(time, transfer.group, transfer.version, [], await runCooperatively(statusesOf(transfer, refused)));
+}
+
+function* statusesOf(
+  { transactions }: CreditTransfer,
+  refused: readonly RefusedPayment[],
+): Generator<void, readonly TransactionStatus[]> {
+  const statuses: TransactionStatus[] = [];
+  for (const { index, finding } of refused) {
+    const { instructionId, endToEndId, transactionId, uetr } = transactions[index]!;
+    statuses.push({ instructionId, endToEndId, transactionId, uetr, status: "RJCT", reason: reasonOfFinding(finding) });
+    yield;
+  }
+  return statuses;
+}
+
+export function rejectFile(
+  time: number,
+  group: StatusReport["original"],
+  version: number | undefined,
+  findings: readonly Finding[],
+  transactions: readonly TransactionStatus[] = [],
+): FileResult {
+  const { messageId, creationTime, numberOfTransactions, controlSum } = group;
+  const original = { messageId, creationTime, numberOfTransactions, controlSum };
+  const report = buildRejectionReport(original, version, findings.map(reasonOfFinding), transactions, time);
+  return { kind: "rejected", report };
+}
+
+/** Counts a file once, when its result is final: a file that must be retried is counted on the retry. */
+export function* recordFileMetrics(metrics: Metrics, answer: FileResult): Generator<void, void> {
+  if (answer.kind === "declined") metrics.files.inc({ result: "declined" });
+  if (answer.kind !== "accepted" && answer.kind !== "rejected") return;
+  const { report, repeated } = answer;
+  if (repeated) return metrics.files.inc({ result: "repeated" });
+  metrics.files.inc({
+    result: report.status === "RJCT" ? "rejected" : report.status === "PART" ? "partial" : "accepted",
+  });
+  for (const { code } of report.reasons) metrics.reasons.inc({ code });
+  for (const { status, reason } of report.transactions) {
+    metrics.payments.inc({ result: status === "RJCT" ? "rejected" : "accepted" });
+    if (reason !== undefined) metrics.reasons.inc({ code: reason.code });
+    yield;
+  }
+}
+
+/** Puts the element first, which is what a reader searches for. */
+export function reasonOfFinding({ code, element, message }: Finding): { code: ReasonCode; message: string } {
+  return { code, message: element === "" ? message : `${element}: ${message}` };
+}

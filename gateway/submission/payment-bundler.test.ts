@@ -1,0 +1,195 @@
+/** Single payments are signed by the key that banks named as their delegate. */
+import { readdir, writeFile as writeToDisk } from "node:fs/promises";
+import { join } from "node:path";
+import { Code } from "@connectrpc/connect";
+import { beforeEach, expect, test, vi } from "vitest";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { seedSigner } from "../../lib/keys/signer.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { readEntry } from "../../protocol/codec/payment-bundle.ts";
+import {
+  checkMessage,
+  creditBundle,
+  creditTransfer,
+  messageSignedBytes,
+} from "../../protocol/codec/payment-message.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import {
+  SubmitResponse_Outcome as Outcome,
+  GetMessageResponse_State as State,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import { failWith } from "../testing/fake-swarm.ts";
+import { harness, until } from "../testing/harness.ts";
+import { type TestFile, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+
+const it = harness();
+const seed = new Uint8Array(32).fill(7);
+
+const start = (more = {}) => it.start({ delegateKeyFile: join(it.folder, "delegate"), ...more });
+
+beforeEach(async () => {
+  await writeToDisk(join(it.folder, "delegate"), Buffer.from(seed).toString("hex"));
+  await it.stop();
+  it.swarm.delegate = seedSigner(seed).publicKey;
+  await start();
+});
+
+const isBundle = (message: Uint8Array): boolean => {
+  const checked = checkMessage(message);
+  return checked.kind === "ok" && checked.value.header.kind === creditBundle;
+};
+const notDelegated = { outcome: Outcome.REFUSED, reasonCode: "DS0H", reason: "no" };
+const usedBefore = { outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "another message has this message id" };
+const submitted = () =>
+  it.swarm.submissions.map(({ message }) => {
+    const checked = checkMessage(message);
+    if (checked.kind === "refused") throw new Error(checked.error.reason);
+    return checked.value;
+  });
+
+/** Each file has another payment, of another bank. */
+const files: readonly (TestFile & { readonly sender: string })[] = [
+  { sender: "QSWADEFFXXX", messageId: "ONE", payments: [{}] },
+  { sender: "QSWBUS33XXX", messageId: "TWO", payments: [{ uetr: uetrAt(2), amount: "20.00" }] },
+  { sender: "QSWCSGSGXXX", messageId: "THREE", payments: [{ uetr: uetrAt(3), amount: "30.00" }] },
+].map(({ sender, payments, ...file }) => ({
+  ...file,
+  sender,
+  instructingAgent: sender,
+  payments: payments.map((payment) => ({ ...payment, debtorAgent: sender })),
+}));
+
+test("many banks' payments share one signature, and each is settled, delivered and reported as if sent unbundled", async () => {
+  const answers = await Promise.all(files.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
+  expect(answers.map(({ status }) => status)).toEqual([202, 202, 202]);
+  const bundles = submitted();
+  expect(bundles.reduce((sum, { header }) => sum + header.count, 0)).toBe(3);
+  const { publicKey } = seedSigner(seed);
+  for (const { bytes, header } of bundles) {
+    expect([header.kind, header.messageKey]).toEqual([creditBundle, new Uint8Array(publicKey)]);
+    expect(verifyEd25519(publicKey, messageSignedBytes(bytes), header.signature)).toBe(true);
+  }
+
+  await it.settle((_, message) => (message === 1 ? receiptCode("insufficient-funds") : 0));
+  const delivered = await it.feedOf("QSWDSESSXXX");
+  expect(delivered).toHaveLength(2);
+  for (const { xml } of delivered) expect(xml).toContain("Erika Mustermann");
+  const reports = await Promise.all(files.map(({ sender }) => it.feedOf(sender, "", "reports")));
+  const statuses = reports.map(([report]) => /<GrpSts>(\w+)/.exec(report?.xml ?? "")?.[1]);
+  expect(statuses.toSorted()).toEqual(["ACSC", "ACSC", "RJCT"]);
+  // The same file again gets its first answer and is not submitted.
+  const [first] = files;
+  expect((await it.post(writeFile(first), { "x-institution": first!.sender })).status).toBe(202);
+  expect(submitted()).toHaveLength(bundles.length);
+});
+
+test("hundreds of concurrent single payments are accepted, and sent in few bundles", async () => {
+  const many = Array.from({ length: 400 }, (_, i) => {
+    const bank = files[i % files.length]!;
+    const payments = bank.payments!.map((payment) => ({ ...payment, uetr: uetrAt(100 + i) }));
+    return { ...bank, messageId: `M-${i}`, payments };
+  });
+  const answers = await Promise.all(many.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
+  expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([202]));
+  // On a busy machine a second validator may also get a bundle, or a payment may go into a second bundle.
+  const bundles = new Map(submitted().map((bundle) => [toHex(bundle.header.privateRoot), bundle]));
+  const payments = bundles.values().flatMap(({ header, records }) => {
+    return Array.from({ length: header.count }, (_, entry) => toHex(readEntry(records, entry).messageKey));
+  });
+  expect(new Set(payments).size).toBe(400);
+  expect(bundles.size).toBeLessThan(200);
+});
+
+test("a bank's own key signs payments above the delegate's limit, and multi-payment files", async () => {
+  await it.post(writeFile({ payments: [{ amount: "1000.01" }] }));
+  await it.post(writeFile({ messageId: "DOLLARS", payments: [{ uetr: uetrAt(5), currency: "USD" }] }));
+  await it.post(writeFile({ messageId: "MANY", payments: [{ uetr: uetrAt(6) }, { uetr: uetrAt(7) }] }));
+  expect(submitted().map(({ header }) => header.kind)).toEqual([creditTransfer, creditTransfer, creditTransfer]);
+});
+
+test("a bundle that no validator accepts falls back to each bank's own key", async () => {
+  it.swarm.scriptAll({ submit: (message) => (isBundle(message) ? notDelegated : undefined) });
+  expect((await it.post(writeFile())).status).toBe(202);
+  await it.settle();
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+  const bundles = it.swarm.validators.map(() => creditBundle);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([...bundles, creditTransfer]);
+});
+
+test("payments are not signed one by one because one validator says that their bundle's id was used, while others are busy", async () => {
+  it.swarm.scriptAll({ submit: failWith("full", Code.ResourceExhausted) });
+  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => usedBefore });
+  expect((await it.post(writeFile())).status).toBe(429);
+  expect(new Set(submitted().map(({ header }) => header.kind))).toEqual(new Set([creditBundle]));
+});
+
+test.each([
+  { says: "its id was used", answer: usedBefore },
+  { says: "a block has it", answer: { outcome: Outcome.ACCEPTED, height: 1n } },
+])("no payment of a new bundle is looked up because one validator says that $says", async ({ answer }) => {
+  it.swarm.pass(Date.now());
+  await until(() => it.settledHeight() === 1);
+  const message = vi.fn(() => ({ state: State.UNKNOWN }));
+  it.swarm.scriptAll({ message });
+  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer, message });
+  expect((await it.post(writeFile())).status).toBe(202);
+  expect([it.swarm.submissions.length, message.mock.calls.length]).toEqual([2, 0]);
+});
+
+test("a bundle that one validator drops, and no other accepts any more, falls back to each bank's own key", async () => {
+  const [byzantine, ...others] = it.swarm.validators.map(({ seat }) => seat);
+  it.swarm.scripts.set(byzantine!, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
+  for (const seat of others)
+    it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? notDelegated : undefined) });
+  expect((await it.post(writeFile())).status).toBe(202);
+  it.swarm.scripts.delete(byzantine!);
+  it.swarm.pass(Date.now() + 5_000);
+  await expect.poll(() => submitted().at(-1)?.header.kind, { timeout: 4_000 }).toBe(creditTransfer);
+  await it.settle();
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+});
+
+test("a payment above the delegate's daily limit is paid with the bank's own key, and no rejection is reported", async () => {
+  expect((await it.post(writeFile())).status).toBe(202);
+  it.swarm.settle(() => receiptCode("delegate-limit"));
+  await until(() => it.swarm.submissions.length === 2);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
+  await it.settle();
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+  const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
+  expect(reports.map(({ xml }) => /<GrpSts>(\w+)/.exec(xml)?.[1])).toEqual(["ACSC"]);
+});
+
+test("after a restart, too, the bank's own key pays what the delegate may not, and the status is what the chain decides then", async () => {
+  expect((await it.post(writeFile())).status).toBe(202);
+  const folder = join(it.folder, "data", "open-messages");
+  expect(await readdir(folder)).toHaveLength(1);
+  await it.stop();
+  it.swarm.settle(() => receiptCode("delegate-limit"));
+  await start();
+  await until(() => it.swarm.submissions.length === 2);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
+  await it.settle(() => receiptCode("insufficient-funds"));
+  expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
+  const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
+  expect(report?.xml).toContain("<Cd>AM04</Cd>");
+  // Private payloads stay no longer than they are needed.
+  while ((await readdir(folder)).length > 0);
+});
+
+test("a payment that another gateway settled long ago gets that outcome, though its new bundle leaves none", async () => {
+  await it.post(writeFile());
+  it.swarm.settle();
+  await it.stop();
+  const other = { dataDir: join(it.folder, "other") };
+  await start(other);
+  await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
+  await it.settle();
+  // From here on the gateway relies on its record of blocks, which has nothing of other gateways' files.
+  await it.stop();
+  await start(other);
+  it.swarm.scriptAll({ submit: (message) => (isBundle(message) ? undefined : usedBefore) });
+  expect((await it.post(writeFile())).status).toBe(202);
+  it.swarm.settle(undefined, Date.now() + 20_000);
+  await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_500 }).toBe("ACSC");
+});

@@ -1,0 +1,284 @@
+/** Checks before signing: message type, idempotency, and validation of each payment. */
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
+import { isFileSettled, type LookupScope } from "../chain/message-lookup.ts";
+import { type Directory, missingZoneError } from "../chain/participant-directory.ts";
+import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/payment-message-builder.ts";
+import type { Validator } from "../chain/validator-client.ts";
+import { parseDateTime } from "../iso20022/field-validation.ts";
+import type { CreditTransfer } from "../iso20022/pacs008-types.ts";
+import { type ValidationResult, validateIncrementally } from "../iso20022/pacs008-validation.ts";
+import type { ParseResult } from "../iso20022/xml-event-reader.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import { runCooperatively } from "../runtime/scheduler.ts";
+import type { FileState } from "../store/file-states.ts";
+import type { Store } from "../store/idempotency-store.ts";
+import type { FilePayment, FileRecord } from "../store/journal-record-types.ts";
+import { isDone } from "../store/message-state.ts";
+import { markLateDuplicates, OutcomePendingError } from "./duplicate-detection.ts";
+import {
+  COPY_REASON,
+  declineFile,
+  type FileResult,
+  reasonOfFinding,
+  rejectAllPayments,
+  rejectDuplicate,
+  rejectFile,
+  toFileResult,
+  unsupportedReason,
+} from "./file-results.ts";
+import type { Bundles } from "./payment-bundler.ts";
+import { reconcileAbandoned } from "./reconciliation.ts";
+import type { Resubmitter } from "./resubmission.ts";
+import { buildStatusReport } from "./status-report-builder.ts";
+
+/** A file as received. */
+export interface ReceivedFile {
+  readonly parsed: ParseResult;
+  /** SHA-256 of the file's bytes, hexadecimal. */
+  readonly digest: string;
+  /** All payments or none, which is possible only for a file that fits one message. */
+  readonly atomic: boolean;
+}
+
+/** An institution that this gateway signs for. */
+export interface ClientInstitution {
+  readonly bic: string;
+  readonly keys: Keys;
+  readonly zone: string | undefined;
+}
+
+export interface SubmissionOptions {
+  readonly validators: readonly Validator[];
+  readonly directory: () => Directory | undefined;
+  readonly store: Store;
+  readonly metrics: Metrics;
+  readonly bundles: Bundles;
+  readonly resubmitter: Resubmitter;
+  readonly messageLifetimeMs: number;
+  readonly submitTimeoutMs: number;
+  readonly now: () => number;
+}
+
+/** An institution that the chain knows, and for which this gateway submits messages. */
+export interface Sender {
+  readonly options: SubmissionOptions;
+  readonly client: ClientInstitution;
+  readonly directory: Directory;
+  readonly institution: number;
+}
+
+export function lookupScopeOf({ options, directory, institution }: Sender): LookupScope {
+  return { validators: options.validators, directory, institution, timeoutMs: options.submitTimeoutMs };
+}
+
+/** One attempt of such an institution to submit a payment order. */
+export interface SubmissionAttempt extends Sender {
+  readonly kind: "attempt";
+  readonly messageId: string;
+  readonly transfer: CreditTransfer;
+  readonly file: ReceivedFile;
+}
+
+/** Starts an attempt, or returns the result for a file that cannot be submitted. */
+export function beginAttempt(
+  options: SubmissionOptions,
+  client: ClientInstitution,
+  file: ReceivedFile,
+): SubmissionAttempt | FileResult {
+  const directory = options.directory();
+  const institution = directory?.institution(client.bic);
+  if (directory === undefined) return { kind: "unavailable", reason: "the chain's directory is not known yet" };
+  if (institution === undefined)
+    return { kind: "unavailable", reason: "the institution is not in the chain's directory yet" };
+  const order = extractPaymentOrder(file.parsed, options.now());
+  if (order.kind !== "order") return order;
+  const { transfer } = order;
+  const messageId = transfer.group.messageId ?? "";
+  return { kind: "attempt", options, client, directory, institution, messageId, transfer, file };
+}
+
+/** Returns the payment order in a file, or the rejection (dated `now`) of a file without one. */
+export function extractPaymentOrder(
+  parsed: ParseResult,
+  now: number,
+): { readonly kind: "order"; readonly transfer: CreditTransfer } | FileResult {
+  if (parsed.kind === "other") return declineFile(now, parsed.references.get("MsgId"), unsupportedReason(parsed.name));
+  if (parsed.kind === "refused") return rejectFile(now, parsed.group, parsed.version, [parsed.finding]);
+  const { transfer } = parsed;
+  const { header, group } = transfer;
+  if (header.copy === "COPY" || header.copy === "CODU") return declineFile(now, group.messageId, COPY_REASON);
+  return { kind: "order", transfer };
+}
+
+/** Idempotency fingerprint: digests of a file's bytes and of its payments. */
+export interface FileFingerprint {
+  readonly digest: string;
+  readonly content: string | undefined;
+}
+
+export function fingerprintOf({ file, transfer }: SubmissionAttempt): FileFingerprint {
+  return { digest: file.digest, content: transfer.content };
+}
+
+/** True for the same bytes, or the same payments in another envelope, version, copy mark or creation time. */
+export function isSameFile(first: FileFingerprint, retry: FileFingerprint): boolean {
+  return first.digest === retry.digest || first.content === retry.content;
+}
+
+/** A file with payments that may be signed. */
+export interface PreparedFile {
+  readonly kind: "prepared";
+  readonly checked: ValidationResult & { readonly kind: "checked" };
+  /** ms since the Unix epoch. */
+  readonly expiry: number;
+  /** Record of an earlier attempt that got no answer. */
+  readonly record: FileRecord | undefined;
+  /** True when another gateway has settled the file, and its dates have passed since. */
+  readonly isRepeated: boolean;
+}
+
+/** Runs the idempotency check against earlier attempts, then validates the file. */
+export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedFile | FileResult> {
+  const { options, client, directory, institution, messageId, transfer } = attempt;
+  const existing = await options.store.find(institution, messageId);
+  if (existing !== undefined && !isSameFile(existing, fingerprintOf(attempt)))
+    return rejectDuplicate(options.now(), transfer);
+  // A part may have settled although the rest was never submitted.
+  if (existing !== undefined && (existing.answered || isDone(existing.parts))) return replayResult(attempt, existing);
+  // Its messages would have no zone, and recording them would block the file after the configuration is fixed.
+  const zoneError = missingZoneError(directory, client.zone);
+  if (zoneError !== undefined) return { kind: "unavailable", reason: zoneError };
+
+  const record = existing && (await options.store.loadRecord(existing));
+  // Dates are validated as of the first attempt.
+  const withDates = await validateFile(attempt, record?.received ?? options.now());
+  // A file that another gateway settled in time is not refused as late here.
+  const late = isLate(withDates);
+  const isRepeated = record === undefined && late && (await isFileSettled(lookupScopeOf(attempt), messageId));
+  const withoutDates = late ? await validateFile(attempt) : withDates;
+  const checked =
+    isRepeated || !late
+      ? withoutDates
+      : await markLateDuplicates(attempt, withDates, withoutDates).catch(toUnavailable);
+  if (checked.kind === "unavailable") return checked;
+  if (checked.kind === "refused") return rejectFile(options.now(), transfer.group, transfer.version, checked.findings);
+  if (checked.payments.length === 0) return rejectAllPayments(options.now(), transfer, checked.refused);
+  const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
+  const expiry = record?.expiry ?? expiryOf(transfer, lifetime, options.now());
+  return { kind: "prepared", checked, expiry, record, isRepeated };
+}
+
+/** Validates the file. Dates are checked against `now` (ms since the Unix epoch), or not at all without it. */
+function validateFile(attempt: SubmissionAttempt, now?: number): Promise<ValidationResult> {
+  const { options, client, directory, institution, messageId, transfer } = attempt;
+  const fits = (transaction: CreditTransfer["transactions"][number]): boolean =>
+    fitsPrivateContent(transfer.version, messageId, transfer.group.paymentType, transaction);
+  const findUetr = (transactionId: string, debtorAgent: string | undefined) =>
+    options.store.findUetr(institution, transactionId, debtorAgent);
+  return runCooperatively(validateIncrementally(transfer, client.bic, directory, fits, now, findUetr));
+}
+
+function toUnavailable(error: unknown): FileResult & { readonly kind: "unavailable" } {
+  if (!(error instanceof OutcomePendingError)) throw error;
+  return { kind: "unavailable", reason: "whether it has settled in time is not known yet" };
+}
+
+/**
+ * Idempotent replay: returns the first response verbatim. A file that expired before acceptance is reported as expired.
+ */
+async function replayResult(attempt: SubmissionAttempt, existing: FileState): Promise<FileResult> {
+  const { options, messageId, transfer, file } = attempt;
+  const state = await reconcileAbandoned(options, existing, options.now());
+  if (state === undefined) return { kind: "unavailable", reason: "whether it has settled is not known yet" };
+  const record = await options.store.loadRecord(state);
+  if (record === undefined) return { kind: "unavailable", reason: "the file's record is no longer kept" };
+  if (existing.digest !== file.digest && (await isCorrected(attempt, record)))
+    return rejectDuplicate(options.now(), transfer);
+  const moment = state.answered || state.parts.every(({ kind }) => kind === "settled") ? "accepted" : "now";
+  return toFileResult(messageId, await runCooperatively(buildStatusReport(record, state, moment)), true);
+}
+
+/** True if the file was corrected: a payment that was rejected at the first attempt is now valid. */
+async function isCorrected(attempt: SubmissionAttempt, { payments, received }: FileRecord): Promise<boolean> {
+  if (payments.every(({ refused }) => refused === undefined)) return false;
+  const checked = await validateFile(attempt, received);
+  return checked.kind === "checked" && checked.payments.some(({ index }) => payments[index]?.refused !== undefined);
+}
+
+function isLate(checked: ValidationResult): boolean {
+  const findings = checked.kind === "refused" ? checked.findings : checked.refused.map(({ finding }) => finding);
+  return findings.some(({ code }) => code === "DT05" || code === "TM01");
+}
+
+/**
+ * The lifetime counts from the file's creation time, so that a retry at another gateway makes the same messages. It
+ * counts from now when the creation time is older than half a lifetime or too far in the future.
+ */
+function expiryOf({ group }: CreditTransfer, lifetime: number, now: number): number {
+  const created = Date.parse(group.creationTime ?? "");
+  const isRecent = created >= now - lifetime / 2 && created <= now + lifetime / 20;
+  const deadline = group.expiry === undefined ? undefined : parseDateTime(group.expiry);
+  return Math.min((isRecent ? created : now) + lifetime, deadline ?? Number.POSITIVE_INFINITY);
+}
+
+/** Returns the keys, the one registered on chain first: the key file may name the next key already, or an old one. */
+export function signingKeysOf({ client, directory, institution }: Sender): readonly InstitutionKey[] {
+  const known = directory.institutions.get(institution)?.key;
+  const isKnown = ({ signer }: InstitutionKey) => known !== undefined && bytesEqual(signer.publicKey, known);
+  const keys = client.keys.all();
+  return [...keys.filter(isKnown), ...keys.filter((key) => !isKnown(key))];
+}
+
+/** Builds a file's messages deterministically: every gateway of the institution gets the same bytes. */
+export function buildUnsignedMessages(
+  { client: { zone }, directory, institution, messageId, transfer, file: { atomic } }: SubmissionAttempt,
+  { checked, expiry }: PreparedFile,
+  { salts }: InstitutionKey,
+): Generator<void, readonly UnsignedMessage[]> {
+  return buildMessages(transfer, messageId, checked.payments, { institution, directory, zone, atomic, expiry, salts });
+}
+
+type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transfer"> & {
+  readonly options: Pick<SubmissionOptions, "now">;
+  readonly file: Pick<ReceivedFile, "digest">;
+};
+
+/** Builds a file's record for the store. */
+export function* buildFileRecord(
+  { options, institution, messageId, transfer, file }: RecordInput,
+  { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
+  messages: readonly (UnsignedMessage & { readonly hash: Uint8Array })[],
+): Generator<void, FileRecord> {
+  const { group, transactions, version } = transfer;
+  const { creationTime, numberOfTransactions, controlSum } = group;
+  const payments: FilePayment[] = [];
+  // `checked` lists valid and refused payments separately, each in the order of the file.
+  let valid = 0;
+  let refused = 0;
+  for (const [index, transaction] of transactions.entries()) {
+    const finding = checked.refused[refused]?.index === index ? checked.refused[refused++]?.finding : undefined;
+    const uetr = finding === undefined ? checked.payments[valid++]?.uetr : transaction.uetr;
+    const { instructionId, endToEndId, transactionId, debtorAgent } = transaction;
+    const reason = finding && reasonOfFinding(finding);
+    payments.push({ instructionId, endToEndId, transactionId, debtorAgent, uetr, refused: reason });
+    yield;
+  }
+  const hashed: FileRecord["messages"][number][] = [];
+  for (const { key, hash, count, paid, expiry } of messages) {
+    hashed.push({ key: toHex(key), hash: toHex(hash), count, paid, expiry });
+    yield;
+  }
+  return {
+    institution,
+    messageId,
+    digest: file.digest,
+    content: transfer.content,
+    version,
+    received: options.now(),
+    expiry,
+    original: { creationTime, numberOfTransactions, controlSum },
+    payments,
+    messages: hashed,
+  };
+}

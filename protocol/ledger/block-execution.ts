@@ -1,0 +1,263 @@
+/** Executes final blocks in order on accounts and chain state, and computes the state root after each. */
+import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
+import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
+import { epoch, height as toHeight, zeroDigest } from "../consensus/types.ts";
+import { type Accounts, createAccounts } from "./accounts.ts";
+import type { CertifiedComponents } from "./chain-report-verification.ts";
+import { type ChainState, changeCoverage, initialChainState } from "./chain-state.ts";
+import { currencyOf } from "./currencies.ts";
+import { receiptsRootKind } from "./executed-key-kinds.ts";
+import type { Genesis } from "./genesis.ts";
+import { anchorHash } from "./genesis-anchor.ts";
+import { buildAccountFields } from "./governance-actions.ts";
+import { createGovernanceAdmission, type GovernanceAdmission } from "./governance-admission.ts";
+import { executeGovernance, type LedgerCrypto } from "./governance-execution.ts";
+import { checkCounts, checkInvariants } from "./invariants.ts";
+import { advanceBeacon, mixReveal } from "./leader-election-beacon.ts";
+import { openPayments, type Payments } from "./payment-message-execution.ts";
+import { versionAt } from "./protocol-version.ts";
+import { createHistory, eraBlocks, type History, historyLeaf } from "./receipt-history-tree.ts";
+import { keysDigest, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
+import { createRecentStates } from "./recent-states.ts";
+import { type RuleBook, type Rules, ruleBook } from "./rules-by-version.ts";
+import type { StateProof } from "./settlement-proof-codec.ts";
+import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot-codec.ts";
+import { rootOf, stateTree } from "./state-root.ts";
+import type { ExecutedBlock, ExecutedKeys, Ledger } from "./types.ts";
+import { pruneFormerKeys, slashAndTrackRotations } from "./validator-set-changes.ts";
+
+/** The ledger's interface to drivers, services and proofs, in addition to executing. */
+export interface SettlementLedger extends Ledger, GovernanceAdmission {
+  readonly state: ChainState;
+  readonly accounts: Accounts;
+  readonly history: History;
+  /** The current epoch, which began with the chain's first block or after the newest executed closing block. */
+  readonly epochConfig: EpochConfig;
+  /**
+   * Returns the path from a block's receipts to the root at a later, recent height; undefined if memory does not reach
+   * that far. `leaves`: leaves of the block's era.
+   */
+  stateProof(height: number, rootHeight: number, leaves?: Uint8Array): StateProof | undefined;
+  /** Returns governance and coverage under the root at a recent height; undefined if memory no longer reaches it. */
+  components(rootHeight: number): CertifiedComponents | undefined;
+  /** Rules that this release lacks and the chain has, or will have from this height on; undefined if none. */
+  readonly unknownRules: { readonly version: number; readonly height: number } | undefined;
+  /** Keys of blocks up to this height may be forgotten. A multiple of `eraBlocks`. */
+  readonly forgotten: number;
+}
+
+/** Number of (height, time) pairs recorded in one window, from which `forget` gets its height. */
+const timeSamplesPerWindow = 256;
+
+export interface LedgerOptions {
+  readonly genesis: Genesis;
+  readonly chainId: Digest;
+  readonly keys: ExecutedKeys;
+  readonly crypto: LedgerCrypto;
+  /** Absent: the rules of this release. */
+  readonly rules?: RuleBook | undefined;
+}
+
+export function createLedger(options: LedgerOptions): SettlementLedger {
+  const { genesis, chainId } = options;
+  const state = initialChainState(genesis, chainId);
+  const accounts = genesis.accounts.map((account) => {
+    const institution = genesis.institutions.findIndex(({ bic }) => bic === account.institution);
+    return buildAccountFields(account, institution, currencyOf(account.currency)?.numeric ?? 0);
+  });
+  const { time } = genesis;
+  const anchor = { hash: anchorHash(chainId), height: toHeight(0), time, rootHeight: toHeight(0), root: zeroDigest };
+  return openLedger(options, { state, accounts, history: createHistory(), height: 0, time, times: [], anchor });
+}
+
+/**
+ * Restores a ledger from a snapshot's parts. Refused if they are no snapshot or do not have this root. The keys must be
+ * of the same height.
+ */
+export function restoreLedger(
+  options: LedgerOptions,
+  parts: readonly Uint8Array[],
+  root: Digest,
+): Decoded<SettlementLedger> {
+  const content = decodeSnapshot(parts);
+  if (content.kind === "refused") return content;
+  const ledger = openLedger(options, content.value);
+  return ledger.executed.root === root
+    ? decoded(ledger)
+    : refused("snapshot: its root is not the one that was asked for");
+}
+
+/** Opens a ledger at the point of a snapshot. The keys must be of the same point. */
+export function openLedger(
+  { chainId, keys, crypto, rules: book = ruleBook }: LedgerOptions,
+  content: SnapshotContent,
+): SettlementLedger {
+  const accounts = createAccounts(content.accounts);
+  const { history } = content;
+  let { state, height, time, times, anchor } = content;
+  const recent = createRecentStates(history);
+  function computeRoot(): Digest {
+    const tree = stateTree(state, { height, time, times, anchor }, accounts.root(), history.root());
+    recent.record(height, tree, state);
+    return rootOf(tree);
+  }
+  const executedNow = (): Ledger["executed"] => {
+    const { coverage, governance } = state;
+    return { height: toHeight(height), root: computeRoot(), coverage, sequence: governance.sequence };
+  };
+  let executed = executedNow();
+  // The anchor contains the root of its own height, which cannot be part of that root.
+  if (anchor.height === height) anchor = { ...anchor, root: executed.root };
+  let config: EpochConfig = buildEpochConfig(state, anchor);
+
+  /** The block being executed. */
+  let current: { readonly block: Block; readonly rules: Rules; readonly payments: Payments } | undefined;
+
+  function requireCurrent() {
+    if (!current) throw new Error("no block is being executed");
+    return current;
+  }
+
+  function begin(next: Block): void {
+    if (current) throw new Error(`block ${current.block.header.height} is not ended`);
+    if (next.header.height !== executed.height + 1)
+      throw new Error(`block ${next.header.height} does not follow ${executed.height}`);
+    const { header } = next;
+    const rules = activateRules(header.height);
+    // Only an executing ledger prunes keys, and does so again after a restart. Others are opened to check a peer's
+    // state.
+    const forgotten = computePruneHeight(times, time, state.expiryWindow);
+    if (forgotten > 0) keys.forget(forgotten);
+    current = { block: next, rules, payments: openPayments({ header, rules, state, accounts, keys }) };
+  }
+
+  /** Returns the rules in force at the height. Throws if this release lacks them: the root would be wrong. */
+  function activateRules(at: number): Rules {
+    const version = versionAt(state.governance.protocol, at);
+    const rules = book.get(version);
+    if (!rules) throw new Error(`the rules of protocol version ${version} are not known to this release`);
+    if (version !== state.governance.protocol.version)
+      state = { ...state, governance: { ...state.governance, protocol: { version } } };
+    return rules;
+  }
+
+  function end(): ExecutedBlock {
+    const { block, rules, payments } = requireCurrent();
+    const { header, body, hash } = block;
+    const { sources, outcomes } = payments;
+    const { set } = state;
+    const context = { chainId, accounts, rules, crypto, header, before: set };
+    const governance = body.governance.map((transaction) => {
+      const executed = executeGovernance(state, transaction, context);
+      ({ state } = executed);
+      return executed.receipt;
+    });
+    for (const change of body.coverage) state = { ...state, coverage: changeCoverage(state, change) ?? state.coverage };
+    state = { ...state, beacon: mixReveal(state.beacon, header) };
+    if (header.closing) {
+      const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
+      const next = pruneFormerKeys(slashAndTrackRotations(state.set, set, header.height));
+      state = { ...state, beacon, set: { ...next, epoch: set.epoch + 1 } };
+    }
+    const settled = outcomes.reduce((sum, outcome) => sum + outcome.settled, 0);
+    state = { ...state, settledPayments: state.settledPayments + settled };
+    const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
+    history.append(historyLeaf(receipts, keysDigest(sources)));
+    if (sources.length + governance.length > 0)
+      for (const half of [0, 1]) keys.add(receiptsRootKind, 0, receipts, 16 * half, header.height, half);
+    ({ height, time } = header);
+    times = recordBlockTime(times, { height, time }, state.expiryWindow);
+    checkInvariants(state, accounts);
+    checkCounts(body.batches, sources, outcomes);
+    if (header.closing) anchor = { hash, height: header.height, time, rootHeight: header.height, root: zeroDigest };
+    executed = executedNow();
+    if (header.closing) {
+      anchor = { ...anchor, root: executed.root };
+      config = buildEpochConfig(state, anchor);
+    }
+    current = undefined;
+    return { ...executed, receiptsRoot: receipts, messages: outcomes, governance };
+  }
+
+  return {
+    ...createGovernanceAdmission({ book, accounts, crypto, state: () => state, height: () => executed.height }),
+    get executed() {
+      return executed;
+    },
+    get state() {
+      return state;
+    },
+    get epochConfig() {
+      return config;
+    },
+    get unknownRules() {
+      const { version, next } = state.governance.protocol;
+      return [{ version, height: 0 }, ...(next ? [next] : [])].find((each) => !book.has(each.version));
+    },
+    get forgotten() {
+      return computePruneHeight(times, time, state.expiryWindow);
+    },
+    accounts,
+    history,
+    begin,
+    apply: (batch, authentic) => requireCurrent().payments.apply(batch, authentic),
+    end,
+    nextEpoch(closing) {
+      if (config.anchor.hash !== closing.hash)
+        throw new Error(`block ${closing.hash} is not the closing block executed last`);
+      return config;
+    },
+    stateProof: recent.stateProof,
+    components: recent.components,
+    snapshot: () => {
+      if (current) throw new Error("a snapshot is taken between blocks");
+      const fields = Array.from({ length: accounts.count }, (_, i) => accounts.fields(i));
+      const storedAnchor = anchor.height === height ? { ...anchor, root: zeroDigest } : anchor;
+      return encodeSnapshot({ state, accounts: fields, history, height, time, times, anchor: storedAnchor });
+    },
+  };
+}
+
+/** Adds the time of this height, and drops entries that the window has left behind. */
+function recordBlockTime(
+  times: SnapshotContent["times"],
+  { height, time }: SnapshotContent["times"][number],
+  window: number,
+): SnapshotContent["times"] {
+  const last = times.at(-1);
+  const noted = !last || time >= last.time + window / timeSamplesPerWindow ? [...times, { height, time }] : times;
+  const from = noted.findIndex((note) => note.time >= time - window);
+  // The newest entry outside the window stays, because the state itself must say what may be forgotten.
+  return from > 1 ? noted.slice(from - 1) : noted;
+}
+
+/**
+ * Returns the height up to which keys may be forgotten: all messages with such keys have expired. Whole eras of the
+ * history are forgotten together, so that the remaining keys can always be checked against the eras' roots.
+ */
+function computePruneHeight(times: SnapshotContent["times"], time: number, window: number): number {
+  const [oldest] = times;
+  if (!oldest || oldest.time >= time - window) return 0;
+  return Math.floor(oldest.height / eraBlocks) * eraBlocks;
+}
+
+/** Largest set in which checking a quorum's ed25519 signatures one by one costs less than one sum of BLS signatures. */
+const maxPeerVoters = 16;
+
+function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"]): EpochConfig {
+  const { members, faultModel, requiredRegions, parameters } = state.set;
+  const { current: beacon, drawn } = state.beacon;
+  const peerVotes = members.length <= maxPeerVoters;
+  return {
+    chainId: state.chainId,
+    epoch: epoch(state.set.epoch),
+    members,
+    faultModel,
+    coverage: { requiredRegions },
+    parameters,
+    ...(peerVotes && { peerVotes }),
+    beacon,
+    ...(drawn > 0 && { drawn }),
+    anchor,
+  };
+}

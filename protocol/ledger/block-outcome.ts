@@ -1,0 +1,117 @@
+/** The outcome of executing a block, as kept on disk for settlement streams. */
+
+import {
+  bytesEqual,
+  createReader,
+  createWriter,
+  isZero,
+  type Reader,
+  toHex,
+  type Writer,
+} from "../codec/binary-reader-writer.ts";
+import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
+import type { Digest, Height } from "../consensus/types.ts";
+import { height as toHeight } from "../consensus/types.ts";
+import { entryOutcomeLength, isUndecided } from "./bundle-execution.ts";
+import type { MessageOutcome } from "./types.ts";
+
+/** Results of one executed block. */
+export interface BlockOutcome {
+  readonly height: Height;
+  readonly root: Digest;
+  /** 32 bytes. */
+  readonly receiptsRoot: Uint8Array;
+  readonly messages: readonly MessageOutcome[];
+  /** True for each granted governance transaction of the block, in order. */
+  readonly granted: readonly boolean[];
+}
+
+/** Returns the hashes, hexadecimal, of the messages whose outcome in this block stands. Clients ask only for these. */
+export const decidedMessages = ({ messages }: Pick<BlockOutcome, "messages">): readonly string[] =>
+  messages.filter((message) => !isUndecided(message)).map(({ messageHash }) => toHex(messageHash));
+
+/**
+ * Returns a function that has to be called with the hash of each message that the block ordered, in order. It returns
+ * the message's outcome; undefined if the message was executed earlier, in this block or one before.
+ */
+export function createOutcomeMatcher(messages: readonly MessageOutcome[]) {
+  let at = 0;
+  return (hash: Uint8Array): MessageOutcome | undefined => {
+    const next = messages[at];
+    if (!next || !bytesEqual(next.messageHash, hash)) return undefined;
+    at += 1;
+    return next;
+  };
+}
+
+const magic = 0x314f5356;
+
+const hasCodes = 1;
+const hasEntries = 2;
+
+/** Encodes an outcome. Codes are written only if one of them is not 0, so settled payments take no space. */
+export function encodeOutcome(outcome: BlockOutcome): Uint8Array {
+  const { messages, granted } = outcome;
+  const out = createWriter(messages.reduce((sum, message) => sum + messageLength(message), 82 + granted.length));
+  out.u32(magic);
+  out.u64(outcome.height);
+  out.digest(outcome.root);
+  out.bytes(outcome.receiptsRoot);
+  out.u16(granted.length);
+  for (const each of granted) out.u8(each ? 1 : 0);
+  out.u32(messages.length);
+  for (const message of messages) writeMessage(out, message);
+  return out.finish();
+}
+
+const messageLength = ({ codes, entries, creditors }: MessageOutcome): number =>
+  81 + (isZero(codes) ? 0 : codes.length) + (entries?.length ?? 0) + 4 * creditors.length;
+
+function writeMessage(out: Writer, message: MessageOutcome): void {
+  out.u32(message.institution);
+  out.bytes(message.messageKey);
+  out.bytes(message.messageHash);
+  out.u32(message.payments);
+  out.u32(message.settled);
+  const plain = isZero(message.codes);
+  out.u8((plain ? 0 : hasCodes) | (message.entries ? hasEntries : 0));
+  if (!plain) out.bytes(message.codes);
+  if (message.entries) out.bytes(message.entries);
+  out.u32(message.creditors.length);
+  for (const creditor of message.creditors) out.u32(creditor);
+}
+
+export function decodeOutcome(bytes: Uint8Array): Decoded<BlockOutcome> {
+  const input = createReader(bytes);
+  if (input.u32() !== magic) return refused("outcome: magic");
+  const height = toHeight(input.u64());
+  const root = input.digest();
+  const receiptsRoot = input.bytes(32);
+  const transactions = input.u16();
+  const granted: boolean[] = [];
+  for (let i = 0; i < transactions && !input.failed; i++) granted.push(input.u8() === 1);
+  const count = input.u32();
+  const messages: MessageOutcome[] = [];
+  for (let i = 0; i < count && !input.failed; i++) messages.push(readMessage(input));
+  if (input.failed || input.remaining > 0) return refused("outcome: invalid layout");
+  return decoded({ height, root, receiptsRoot, messages, granted });
+}
+
+function readMessage(input: Reader): MessageOutcome {
+  const institution = input.u32();
+  const messageKey = input.bytes(32);
+  const messageHash = input.bytes(32);
+  const payments = input.u32();
+  const settled = input.u32();
+  const has = input.u8();
+  const plain = (has & hasCodes) === 0;
+  // If the bytes cannot hold this many codes, the read below fails before anything of that size is allocated.
+  const codes = plain ? new Uint8Array(input.failed || payments > maxPayments ? 0 : payments) : input.bytes(payments);
+  const entries = has & hasEntries ? input.bytes(entryOutcomeLength * payments) : undefined;
+  const creditors: number[] = [];
+  const count = input.u32();
+  for (let i = 0; i < count && !input.failed; i++) creditors.push(input.u32());
+  return { institution, messageKey, messageHash, payments, settled, codes, creditors, ...(entries && { entries }) };
+}
+
+const maxPayments = 8_000;

@@ -1,0 +1,269 @@
+/**
+ * Executes bundles. Each entry is a message with one payment, signed by the delegate of its institution. It has the
+ * same result as that message would, adds the same executed keys, and does not affect other entries. This is on the hot
+ * path, like `transfers.ts`.
+ */
+
+import { bytesEqual, copyWords, toHex, viewOf } from "../codec/binary-reader-writer.ts";
+import { entryOffset, readEntry } from "../codec/payment-bundle.ts";
+import {
+  creditTransfer,
+  entryHashesOf,
+  entryLength,
+  multipleInstitutions,
+  type PaymentMessage,
+} from "../codec/payment-message.ts";
+import type { InstitutionState } from "./chain-state.ts";
+import { currencyOf } from "./currencies.ts";
+import { messageHashKind, messageKeyKind } from "./executed-key-kinds.ts";
+import { openKeyColumn } from "./executed-key-lookup.ts";
+import { consumesNoKey, receiptCode } from "./receipt-codes.ts";
+import {
+  amountAt,
+  applyTransfer,
+  creditorWord,
+  currencyAt,
+  debtorWord,
+  recordWords,
+  type TransferContext,
+  toValidationInputs,
+  type ValidationInputs,
+  validatePayment,
+} from "./transfers.ts";
+import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "./types.ts";
+
+const settled = receiptCode("settled");
+const unknownInstitution = receiptCode("unknown-institution");
+const repeatedMessage = receiptCode("repeated-message");
+const badSignature = receiptCode("bad-signature");
+const suspended = receiptCode("suspended");
+const expired = receiptCode("expired");
+const delegateLimit = receiptCode("delegate-limit");
+const duplicatePayment = receiptCode("duplicate-payment");
+
+/** The payments that an institution lets its delegate sign: limits in minor units, by ISO 4217 number. */
+interface Delegation {
+  /** Key of the delegate, hexadecimal. */
+  readonly key: string;
+  /** Bundles signed before this time are void, ms: naming a key again must not revive refused payments. */
+  readonly since: number;
+  readonly limits: ReadonlyMap<number, { readonly payment: number; readonly day: number }>;
+}
+
+/** Delegations by the institution's index; undefined if it has no delegate. */
+export type Delegations = readonly (Delegation | undefined)[];
+
+export function delegationsOf(institutions: readonly InstitutionState[]): Delegations {
+  return institutions.map(({ delegate, delegatedAt = 0 }) => {
+    if (!delegate) return undefined;
+    const limits = delegate.limits.map(({ currency, perPaymentLimit, perDayLimit = Number.POSITIVE_INFINITY }) => {
+      return [currencyOf(currency)?.numeric ?? 0, { payment: perPaymentLimit, day: perDayLimit }] as const;
+    });
+    return { key: delegate.key, since: delegatedAt, limits: new Map(limits) };
+  });
+}
+
+export interface EntriesContext extends TransferContext {
+  /** Time of the block, ms. `expiryWindow`: how long after it an entry may expire. */
+  readonly time: number;
+  readonly expiryWindow: number;
+  readonly delegations: Delegations;
+}
+
+const words = entryLength / 4;
+const institutionWord = entryOffset.institution / 4;
+const expiryWord = entryOffset.expiry / 4;
+/** Entries in one step, about a millisecond. */
+const entriesPerStep = 256;
+
+/**
+ * Executes the entries of a bundle whose signature is valid, and writes a code for each. `entryHashes`: 32 bytes each.
+ * `position`: that of the first entry in its block. Yields between steps, so that votes do not wait for a whole bundle.
+ */
+export function* transferEntries(
+  context: EntriesContext,
+  message: PaymentMessage,
+  entryHashes: Uint8Array,
+  position: number,
+  codes: Uint8Array,
+): Generator<void, void> {
+  const { keys, height } = context;
+  const entry = recordWords(message);
+  const rules = toValidationInputs(context);
+  const signed = { by: toHex(message.header.messageKey), at: message.header.expiry };
+  const known = keysOf(keys, message.records, entry, entryHashes);
+  const transferEntry = (i: number) => {
+    const at = i * words;
+    const isKnown = (entry[at + institutionWord] as number) < context.delegations.length;
+    let code =
+      isKnown && wasEntryExecuted(known, i) ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
+    // A payment's key comes last, because only an executed payment may consume it.
+    if (code === settled && !known.payments.add(i, height, position + i)) code = duplicatePayment;
+    if (code === settled) {
+      applyTransfer(rules, context, entry, at);
+      const debtor = entry[at + debtorWord] as number;
+      rules.columns.dayDelegated[debtor] = (rules.columns.dayDelegated[debtor] as number) + amountAt(entry, at);
+      known.ids.add(i, height, position + i);
+    } else if (!consumesNoKey(code)) known.rejections.add(i, height, position + i);
+    codes[i] = code;
+  };
+  for (let i = 0; i < codes.length; i++) {
+    if (i > 0 && i % entriesPerStep === 0) yield;
+    transferEntry(i);
+  }
+}
+
+interface EntryKeys {
+  readonly payments: ColumnKeys;
+  readonly ids: ColumnKeys;
+  /** Hashes of rejected entries. */
+  readonly rejections: ColumnKeys;
+}
+
+function keysOf(keys: ExecutedKeys, entries: Uint8Array, entry: Uint32Array, entryHashes: Uint8Array): EntryKeys {
+  const institutions = new Uint32Array(entry.length / words);
+  for (let i = 0; i < institutions.length; i++) institutions[i] = entry[i * words + institutionWord] as number;
+  const inEntries = { institutions, source: entries, stride: entryLength };
+  const inHashes = { institutions, source: entryHashes, stride: 32 };
+  return {
+    payments: openKeyColumn(keys, { kind: creditTransfer, ...inEntries, offset: 0 }),
+    ids: openKeyColumn(keys, { kind: creditTransfer | messageKeyKind, ...inEntries, offset: entryOffset.messageKey }),
+    rejections: openKeyColumn(keys, { kind: creditTransfer | messageHashKind, ...inHashes, offset: 0 }),
+  };
+}
+
+/** Returns whether the entry was executed before, in another bundle or as a message signed by its institution. */
+const wasEntryExecuted = ({ ids, rejections }: EntryKeys, i: number): boolean =>
+  ids.find(i) !== undefined || rejections.find(i) !== undefined;
+
+/** Returns whether every entry is in a block up to the keys' height, or has expired at this time. */
+export function areEntriesExecutedOrExpired(keys: ExecutedKeys, message: PaymentMessage, time: number): boolean {
+  const { header, records } = message;
+  const known = keysOf(keys, records, recordWords(message), entryHashesOf(message));
+  for (let i = 0; i < header.count; i++)
+    if (readEntry(records, i).expiry > time && !wasEntryExecuted(known, i)) return false;
+  return true;
+}
+
+function validateEntry(
+  context: EntriesContext,
+  rules: ValidationInputs,
+  signed: { readonly by: string; readonly at: number },
+  entry: Uint32Array,
+  at: number,
+): number {
+  const { delegations, time, expiryWindow } = context;
+  const institution = entry[at + institutionWord] as number;
+  if (institution >= delegations.length) return unknownInstitution;
+  const delegation = delegations[institution];
+  if (delegation?.key !== signed.by || signed.at < delegation.since) return badSignature;
+  const expiry = (entry[at + expiryWord + 1] as number) * 0x1_0000_0000 + (entry[at + expiryWord] as number);
+  if (expiry <= time || expiry > time + expiryWindow) return expired;
+  if (context.suspended[institution] === 1) return suspended;
+  const code = validatePayment(rules, institution, entry, at);
+  return code === settled && isAboveLimits(delegation, rules, entry, at) ? delegateLimit : code;
+}
+
+function isAboveLimits(
+  { limits }: Delegation,
+  { columns, day }: ValidationInputs,
+  entry: Uint32Array,
+  at: number,
+): boolean {
+  const limit = limits.get(currencyAt(entry, at));
+  const amount = amountAt(entry, at);
+  if (!limit || amount > limit.payment) return true;
+  const debtor = entry[at + debtorWord] as number;
+  const signed = columns.day[debtor] === day ? (columns.dayDelegated[debtor] as number) : 0;
+  return signed + amount > limit.day;
+}
+
+/** Length of an entry's outcome in bytes. */
+export const entryOutcomeLength = 72;
+/** Offsets in an entry's outcome, after its institution. */
+export const outcomeOffset = { credited: 4, messageKey: 8, name: 40 } as const;
+
+/**
+ * Encodes each entry's institution and creditor, for readers of settlements: institution u32, credited institution u32
+ * (0xffffffff: none), messageKey 32, the entry's hash 32.
+ */
+export function encodeEntryOutcomes(
+  message: PaymentMessage,
+  entryHashes: Uint8Array,
+  codes: Uint8Array,
+  institutionOf: (account: number) => number,
+): Uint8Array {
+  const entry = recordWords(message);
+  const outcomes = new Uint8Array(entryOutcomeLength * codes.length);
+  const [view, records, hashes] = [viewOf(outcomes), viewOf(message.records), viewOf(entryHashes)];
+  for (let i = 0; i < codes.length; i++) {
+    const at = entryOutcomeLength * i;
+    const credited =
+      codes[i] === settled ? institutionOf(entry[i * words + creditorWord] as number) : multipleInstitutions;
+    view.setUint32(at, entry[i * words + institutionWord] as number, true);
+    view.setUint32(at + outcomeOffset.credited, credited, true);
+    copyWords(records, i * entryLength + entryOffset.messageKey, view, at + outcomeOffset.messageKey, 8);
+    copyWords(hashes, 32 * i, view, at + outcomeOffset.name, 8);
+  }
+  return outcomes;
+}
+
+/** Returns the outcome of the message that entry `i` of a bundle stands for. */
+export function readEntryOutcome(entries: Uint8Array, codes: Uint8Array, i: number): MessageOutcome {
+  const bytes = entries.subarray(i * entryOutcomeLength, (i + 1) * entryOutcomeLength);
+  const view = viewOf(bytes);
+  const credited = view.getUint32(outcomeOffset.credited, true);
+  return {
+    institution: view.getUint32(0, true),
+    messageKey: bytes.subarray(outcomeOffset.messageKey, outcomeOffset.name),
+    messageHash: bytes.subarray(outcomeOffset.name),
+    payments: 1,
+    settled: codes[i] === settled ? 1 : 0,
+    codes: codes.subarray(i, i + 1),
+    creditors: credited === multipleInstitutions ? [] : [credited],
+  };
+}
+
+/**
+ * Returns whether an entry with this code leaves its message undecided: any sender could have submitted the entry, or
+ * the institution has to sign the payment itself.
+ */
+export const isInconclusiveCode = (code: number): boolean => consumesNoKey(code) || code === delegateLimit;
+
+/**
+ * Returns whether a block leaves a message other than a bundle undecided: any member could have included a copy with a
+ * bad signature, and the institution's own may follow.
+ */
+export const isUndecided = ({ entries, codes }: Pick<MessageOutcome, "entries" | "codes">): boolean =>
+  !entries && consumesNoKey(codes[0] as number);
+
+/** Returns the outcomes of the messages that a block's message decides: itself, or those that its entries stand for. */
+export function outcomesOf(message: MessageOutcome): readonly MessageOutcome[] {
+  const { entries, codes } = message;
+  if (!entries) return isUndecided(message) ? [] : [message];
+  const outcomes: MessageOutcome[] = [];
+  for (let i = 0; i < codes.length; i++)
+    if (!isInconclusiveCode(codes[i] as number)) outcomes.push(readEntryOutcome(entries, codes, i));
+  return outcomes;
+}
+
+/** Returns the index of the entry with this hash (`name`), or else this message key; −1 if none decides its outcome. */
+export function findEntryOutcome(
+  { entries, codes }: Pick<MessageOutcome, "entries" | "codes">,
+  sought: { readonly institution?: number; readonly messageKey?: Uint8Array; readonly name?: Uint8Array },
+): number {
+  if (!entries) return -1;
+  const view = viewOf(entries);
+  const { institution, messageKey, name } = sought;
+  const at = name ? outcomeOffset.name : outcomeOffset.messageKey;
+  const bytes = name ?? messageKey;
+  if (!bytes) return -1;
+  const first = viewOf(bytes).getUint32(0, true);
+  for (let i = 0; i < codes.length; i++) {
+    const start = i * entryOutcomeLength;
+    if (view.getUint32(start + at, true) !== first || isInconclusiveCode(codes[i] as number)) continue;
+    if (institution !== undefined && view.getUint32(start, true) !== institution) continue;
+    if (bytesEqual(entries.subarray(start + at, start + at + 32), bytes)) return i;
+  }
+  return -1;
+}

@@ -1,0 +1,175 @@
+/**
+ * Verifies a chain report (docs/reference/formats.md, Chain report): a validator set that follows from a trusted one, a header
+ * that it finalized, and the components under the root which that header names.
+ */
+import { sha256 } from "@noble/hashes/sha2.js";
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { z } from "zod";
+import { bytesEqual, createReader, createWriter } from "../codec/binary-reader-writer.ts";
+import { decodeHeader } from "../codec/block.ts";
+import { decodeCertificate } from "../codec/certificate.ts";
+import { buildMerkleTree, merklePath, mixedRoot, rootFromPath, verifyMerklePath } from "../codec/merkle.ts";
+import type { Certificate, CoverageState, Digest, EpochConfig, Header } from "../consensus/types.ts";
+import { initialChainState, type ValidatorSet } from "./chain-state.ts";
+import { type Genesis, genesisSchema, parseCanonicalJson } from "./genesis.ts";
+import type { Governance } from "./governance-transaction.ts";
+import { protocolSchema } from "./protocol-version.ts";
+import { type HistoryPath, historyLeaf, historyRootOf } from "./receipt-history-tree.ts";
+import {
+  type GovernanceReceipt,
+  governanceLeaf,
+  keysDigest,
+  type ReceiptBlock,
+  type ReceiptSource,
+  receiptLeaves,
+} from "./receipt-tree.ts";
+import {
+  decodeHandover,
+  encodeHandover,
+  readHistory,
+  readPath,
+  writeHistory,
+  writePath,
+} from "./settlement-proof-codec.ts";
+import { type Component, componentPathLength, coverageLeaf, decodeCoverage, provesComponent } from "./state-root.ts";
+import {
+  finalizes,
+  genesisAnchor,
+  parseHandoverSet,
+  type Refused,
+  refuse,
+  type TrustAnchor,
+  verifyHandover,
+} from "./validator-set-handover.ts";
+
+/** Components of the state, with their paths to its root. */
+export interface CertifiedComponents {
+  /** Canonical JSON. */
+  readonly governance: Uint8Array;
+  /** 96 bytes each. */
+  readonly governancePath: Uint8Array;
+  readonly coverage: Uint8Array;
+  readonly coveragePath: Uint8Array;
+}
+
+/** The complete validator set that the reader trusts: members, learners, owners, parameters. */
+export interface TrustedSet {
+  readonly config: EpochConfig;
+  readonly set: ValidatorSet;
+}
+
+/** Checks signatures. `verifyCertificate` is called with unverified sets, and must not throw. */
+export type ReportCrypto = Required<Pick<TrustAnchor, "verifyCertificate" | "provesPossession">>;
+
+/** Returns the set that genesis names, which the reader trusts without proof. */
+export function genesisSet(genesis: Genesis, chainId: Digest, crypto: ReportCrypto): TrustedSet {
+  return { config: genesisAnchor(genesis, chainId, crypto).config, set: initialChainState(genesis, chainId).set };
+}
+
+export type TrustUpdate =
+  | { readonly kind: "trusted"; readonly next: TrustedSet }
+  /** The handover leads to an epoch that is not after the trusted one. */
+  | { readonly kind: "passed" }
+  | Refused;
+
+/** Passes trust to the set of a handover. Refused, with the reason, if it does not follow from the trusted one. */
+export function advanceTrust({ config }: TrustedSet, bytes: Uint8Array, crypto: ReportCrypto): TrustUpdate {
+  const handover = decodeHandover(bytes);
+  if (!handover || !bytesEqual(encodeHandover(handover), bytes)) return refuse("the handover has an invalid layout");
+  if (handover.header.epoch <= config.epoch) return { kind: "passed" };
+  const result = verifyHandover({ ...crypto, config }, config, handover);
+  if (result.kind === "refused") return result;
+  const set = parseHandoverSet(handover);
+  return set ? { kind: "trusted", next: { config: result.config, set } } : refuse("the handover has no set");
+}
+
+/** Decodes a header and the certificate that is to finalize its own block. Signatures are not checked here. */
+export function readFinalHeader(
+  headerBytes: Uint8Array,
+  certificateBytes: Uint8Array,
+): { readonly kind: "read"; readonly header: Header; readonly finalization: Certificate } | Refused {
+  const header = decodeHeader(headerBytes);
+  if (header.kind === "refused") return refuse(header.error.reason);
+  const certificate = decodeCertificate(certificateBytes);
+  if (certificate.kind === "refused") return refuse(certificate.error.reason);
+  if (!finalizes(header.value, certificate.value))
+    return refuse("the certificate does not finalize the header's block");
+  return { kind: "read", header: header.value, finalization: certificate.value };
+}
+
+const governanceState = z.strictObject({
+  ...genesisSchema.shape.governance.shape,
+  sequence: z.int().nonnegative(),
+  protocol: protocolSchema,
+});
+
+/** Returns the governance set under the header's root; undefined if the root does not commit to these bytes. */
+export function provenGovernance(
+  header: Header,
+  { governance, governancePath }: Pick<CertifiedComponents, "governance" | "governancePath">,
+): Governance | undefined {
+  if (!isUnderRoot(header, "governance", sha256(governance), governancePath)) return undefined;
+  return governanceState.safeParse(parseCanonicalJson(governance)).data;
+}
+
+/** Returns the coverage state under the header's root; undefined if the root does not commit to these bytes. */
+export function provenCoverage(
+  header: Header,
+  { coverage, coveragePath }: Pick<CertifiedComponents, "coverage" | "coveragePath">,
+): CoverageState | undefined {
+  const proven = decodeCoverage(coverage);
+  if (!proven || !isUnderRoot(header, "coverage", sha256(coverage), coveragePath)) return undefined;
+  return bytesEqual(coverageLeaf(proven), sha256(coverage)) ? proven.coverage : undefined;
+}
+
+function isUnderRoot({ root }: Header, component: Component, leaf: Uint8Array, path: Uint8Array): boolean {
+  return path.length === componentPathLength && provesComponent(hexToBytes(root), component, leaf, path);
+}
+
+/** The block that executed a governance transaction, and the path from its receipts to a later root. */
+export interface GovernanceReceiptSource extends ReceiptBlock {
+  /** Executed messages of the block, and its governance receipts, in order. */
+  readonly messages: readonly ReceiptSource[];
+  readonly governance: readonly GovernanceReceipt[];
+  readonly history: HistoryPath;
+  readonly historyPath: Uint8Array;
+}
+
+/**
+ * Encodes the receipt of the block's governance transaction with this index: height u64, time u64, number of the leaf
+ * u32, leaves u32, path, keysDigest 32, history, path of the history 96.
+ */
+export function buildGovernanceReceipt(source: GovernanceReceiptSource, index: number): Uint8Array {
+  const leaves = receiptLeaves(source.messages, source.governance, source);
+  const leaf = source.messages.length + index;
+  const out = createWriter(1_024);
+  out.u64(source.height);
+  out.u64(source.time);
+  out.u32(leaf);
+  out.u32(leaves.length / 32);
+  writePath(out, merklePath(buildMerkleTree(leaves), leaf));
+  out.bytes(keysDigest(source.messages));
+  writeHistory(out, source.history);
+  out.bytes(source.historyPath);
+  return out.finish();
+}
+
+/** Returns whether the receipt proves, under the header's root, the outcome of the transaction with this hash. */
+export function provesOutcome(
+  header: Header,
+  { hash, granted }: Pick<GovernanceReceipt, "hash" | "granted">,
+  receipt: Uint8Array,
+): boolean {
+  const input = createReader(receipt);
+  const [height, time, leaf, leaves] = [input.u64(), input.u64(), input.u32(), input.u32()];
+  const path = readPath(input);
+  const keys = input.bytes(32);
+  const history = readHistory(input);
+  const historyPath = input.bytes(componentPathLength);
+  if (input.failed || input.remaining > 0 || hash.length !== 32 || history.count !== header.rootHeight) return false;
+  const own = governanceLeaf({ hash, granted }, { height, time });
+  const receiptsRoot = mixedRoot(rootFromPath(own, leaf, path), leaves);
+  if (!verifyMerklePath(receiptsRoot, leaves, own, leaf, path)) return false;
+  const historyRoot = historyRootOf(historyLeaf(receiptsRoot, keys), height - 1, history);
+  return historyRoot !== undefined && isUnderRoot(header, "history", historyRoot, historyPath);
+}

@@ -1,0 +1,51 @@
+import { expect, test } from "vitest";
+import { sealBlock } from "../codec/block.ts";
+import { unwrap } from "../codec/testing/unwrap.ts";
+import { epoch, height, seatIndex, view } from "../consensus/types.ts";
+import { openLedger } from "./block-execution.ts";
+import { restoredState } from "./disaster-recovery.ts";
+import { createMemoryKeys } from "./in-memory-executed-keys.ts";
+import { decodeSnapshot } from "./snapshot-codec.ts";
+import { acceptingCrypto, testChain, testGenesis } from "./testing/chain.ts";
+
+const hour = 3_600_000;
+
+test("a restored chain remembers executed payments for a whole window after its start, however long the old one was down", () => {
+  let forgotten = 0;
+  const keys = {
+    ...createMemoryKeys(),
+    forget(upTo: number) {
+      forgotten = upTo;
+    },
+  };
+  const old = testChain({}, { keys });
+  for (let i = 0; i < 4_300; i++) old.execute([], {}, { minutes: 0.05 });
+  const content = unwrap(decodeSnapshot(old.ledger.snapshot()));
+
+  const began = old.blocks.at(-1)!.header.time + 72 * hour;
+  const members = old.genesis.members.map((member, i) => ({
+    ...member,
+    blsKey: `${i}`.repeat(96),
+    peerKey: `${i}`.repeat(64),
+  }));
+  const { genesis, chainId } = testGenesis({ time: began, members, institutions: [], accounts: [] });
+  const first = restoredState(content, genesis, chainId);
+  if (first.kind === "refused") throw new Error(first.reason);
+  const ledger = openLedger({ genesis, chainId, keys, crypto: acceptingCrypto }, first.content);
+  const { header } = old.blocks.at(-1)!;
+  const execute = (time: number) => {
+    const next = { epoch: epoch(0), view: view(1), height: height(ledger.executed.height + 1), proposer: seatIndex(0) };
+    ledger.begin(
+      sealBlock({ ...header, chainId, ...next, time }, { batches: [], governance: [], coverage: [] }, undefined),
+    );
+    ledger.end();
+  };
+  // The two blocks show the outage to the ledger, which forgets only what an earlier block's time proves to be old.
+  execute(began + 1_000);
+  execute(began + 23 * hour);
+  expect([forgotten, ledger.forgotten]).toEqual([0, 0]);
+  execute(began + 25 * hour);
+  execute(began + 49 * hour);
+  execute(began + 50 * hour);
+  expect(forgotten).toBe(4_096);
+});

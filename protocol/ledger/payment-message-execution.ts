@@ -1,0 +1,140 @@
+/** Executes the payment messages of one block, each once, and collects their receipts and outcomes. */
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { bytesEqual } from "../codec/binary-reader-writer.ts";
+import { creditBundle, entryHashesOf, messageIdOf, type PaymentMessage } from "../codec/payment-message.ts";
+import type { Header } from "../consensus/types.ts";
+import type { Accounts } from "./accounts.ts";
+import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
+import type { ChainState } from "./chain-state.ts";
+import { messageHashKind, messageKeyKind } from "./executed-key-kinds.ts";
+import { receiptCode } from "./receipt-codes.ts";
+import { consumedKeyKind, type ReceiptSource, receiptSource } from "./receipt-tree.ts";
+import type { Rules } from "./rules-by-version.ts";
+import { dayOf, recordWords } from "./transfers.ts";
+import type { ExecutedKeys, Ledger, MessageOutcome } from "./types.ts";
+
+export interface Payments {
+  readonly apply: Ledger["apply"];
+  /** The messages executed so far, in order. */
+  readonly sources: readonly ReceiptSource[];
+  readonly outcomes: readonly MessageOutcome[];
+}
+
+export interface PaymentsOptions {
+  readonly header: Header;
+  readonly rules: Rules;
+  /** The state stays the same until the block's end, because governance runs after payments. */
+  readonly state: ChainState;
+  readonly accounts: Accounts;
+  readonly keys: ExecutedKeys;
+}
+
+interface InstitutionTables {
+  /** 1 for each suspended institution, by index. */
+  readonly suspended: Uint8Array;
+  readonly delegations: Delegations;
+}
+
+/** Rebuilt only after governance changed an institution, because the state then has a new array. */
+const tablesCache = new WeakMap<ChainState["institutions"], InstitutionTables>();
+
+function getInstitutionTables(institutions: ChainState["institutions"]): InstitutionTables {
+  const before = tablesCache.get(institutions);
+  if (before) return before;
+  const suspended = Uint8Array.from(institutions, (institution) => (institution.suspended ? 1 : 0));
+  const made = { suspended, delegations: delegationsOf(institutions) };
+  tablesCache.set(institutions, made);
+  return made;
+}
+
+export function openPayments({ header, rules, state, accounts, keys }: PaymentsOptions): Payments {
+  const { height, time } = header;
+  const { institutions, zones, expiryWindow } = state;
+  const chainId = hexToBytes(state.chainId);
+  const tables = getInstitutionTables(institutions);
+  const common = { accounts, keys, day: dayOf(time), height, time, expiryWindow, ...tables };
+  const sources: ReceiptSource[] = [];
+  const outcomes: MessageOutcome[] = [];
+  let nextPosition = 0;
+
+  function executeMessage(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean): void {
+    const { kind, institution, messageKey, count, atomic } = message.header;
+    // A message that was executed before keeps its first result. It gets no second receipts and no second chance. This
+    // comes before the check of its signature, which takes far longer.
+    if (institution < institutions.length && wasExecuted(message, messageHash)) return;
+    const codes = new Uint8Array(count);
+    const credited = new Uint8Array(institutions.length);
+    const refusal = refusalOf(message, authentic);
+    if (refusal !== undefined) codes.fill(refusal);
+    else {
+      const transfer = atomic ? rules.transferAll : rules.transferEach;
+      transfer({ ...common, credited }, message, recordWords(message), nextPosition, codes);
+    }
+    const consumed = consumedKeyKind(codes);
+    if (consumed === "id") keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition);
+    if (consumed === "bytes") keys.add(kind | messageHashKind, institution, messageHash, 0, height, nextPosition);
+    recordOutcome(message, messageHash, codes, credited);
+  }
+
+  function wasExecuted({ header: { kind, institution, messageKey } }: PaymentMessage, messageHash: Uint8Array) {
+    return (
+      keys.find(kind | messageKeyKind, institution, messageKey, 0) !== undefined ||
+      keys.find(kind | messageHashKind, institution, messageHash, 0) !== undefined
+    );
+  }
+
+  /** Returns why the whole message is rejected; undefined if its payments are to be validated one by one. */
+  function refusalOf({ header: message }: PaymentMessage, authentic: () => boolean): number | undefined {
+    const institution = institutions[message.institution];
+    if (!institution || message.zone > zones.length) return receiptCode("unknown-institution");
+    if (!authentic() || !bytesEqual(message.chainId, chainId)) return receiptCode("bad-signature");
+    // Expiry comes first: an expired copy of a payment that settled long ago must not be reported as "suspended".
+    if (message.expiry <= time || message.expiry > time + expiryWindow) return receiptCode("expired");
+    return institution.suspended ? receiptCode("suspended") : undefined;
+  }
+
+  function* executeBundle(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {
+    const codes = new Uint8Array(message.header.count);
+    const credited = new Uint8Array(institutions.length);
+    const hashes = entryHashesOf(message);
+    if (message.header.zone > zones.length) codes.fill(receiptCode("unknown-institution"));
+    else if (!authentic() || !bytesEqual(message.header.chainId, chainId)) codes.fill(receiptCode("bad-signature"));
+    else yield* rules.transferEntries({ ...common, credited }, message, hashes, nextPosition, codes);
+    // A bundle with only repeated entries gets no second receipts, like any message that was executed before.
+    if (codes.every((code) => code === receiptCode("repeated-message"))) return;
+    const institutionOf = (account: number) => accounts.columns.institution[account] as number;
+    recordOutcome(message, messageHash, codes, credited, encodeEntryOutcomes(message, hashes, codes, institutionOf));
+  }
+
+  function recordOutcome(
+    message: PaymentMessage,
+    messageHash: Uint8Array,
+    codes: Uint8Array,
+    credited: Uint8Array,
+    entries?: Uint8Array,
+  ): void {
+    const { institution, count } = message.header;
+    let settled = 0;
+    for (let i = 0; i < count; i++) if (codes[i] === 0) settled += 1;
+    nextPosition += count;
+    sources.push(receiptSource(message, messageHash, codes));
+    const creditors: number[] = [];
+    for (let i = 0; i < credited.length; i++) if (credited[i] === 1) creditors.push(i);
+    const messageKey = messageIdOf(message.header, messageHash).slice();
+    const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, creditors };
+    outcomes.push(entries ? { ...outcome, entries } : outcome);
+  }
+
+  return {
+    sources,
+    outcomes,
+    *apply({ messages, hashes }, authentic) {
+      for (const [i, message] of messages.entries()) {
+        const given = [message, hashes[i] as Uint8Array, () => authentic(i)] as const;
+        if (message.header.kind === creditBundle) yield* executeBundle(...given);
+        else executeMessage(...given);
+        yield;
+      }
+    },
+  };
+}

@@ -1,0 +1,78 @@
+import { expect, test } from "vitest";
+import { unwrap } from "../codec/testing/unwrap.ts";
+import { restoreLedger } from "./block-execution.ts";
+import { minActivationDelayBlocks } from "./governance-actions.ts";
+import type { ActionDocument } from "./governance-transaction.ts";
+import { versionAt } from "./protocol-version.ts";
+import {
+  batchOf,
+  ledgerOptionsOf,
+  message,
+  rulesOfTwo,
+  signAction,
+  type TestChain,
+  testChain,
+} from "./testing/chain.ts";
+
+const activate = (version: number, height: number): ActionDocument => ({ kind: "activate-protocol", version, height });
+
+function executeAction(chain: TestChain, action: ActionDocument): string {
+  return (
+    chain.execute([], { governance: [signAction(chain, action)] }, { closing: true }).governance[0]?.reason ?? "none"
+  );
+}
+
+/** Returns a batch with two payments, the second of which has the amount 0. */
+const half = (chain: TestChain, id: number) => batchOf(message(chain, `m${id}`, [{ id }, { id: id + 1, amount: 0 }]));
+
+test("the next rules apply on every ledger from their height on, and no sooner", () => {
+  const chains = [testChain({}, { rules: rulesOfTwo }), testChain({}, { rules: rulesOfTwo })];
+  const settled = chains.map((chain) => {
+    expect(chain.ledger.state.governance.protocol).toEqual({ version: 1 });
+    expect(executeAction(chain, activate(3, 500))).toBe("version 1 is in force, and 2 the next");
+    expect(executeAction(chain, activate(2, 60))).toBe("at height 2 the first possible one is 66");
+    expect(executeAction(chain, activate(2, 80))).toBe("");
+    // The activation may be postponed before its height.
+    expect(executeAction(chain, activate(2, 4 + minActivationDelayBlocks))).toBe("");
+    const outcomes: number[] = [];
+    for (let height = 5; height <= 70; height++)
+      outcomes.push(chain.execute([half(chain, 2 * height)], {}, { minutes: 0.1 }).messages[0]?.settled ?? -1);
+    expect(outcomes).toEqual([...Array(63).fill(1), ...Array(3).fill(0)]);
+    expect(chain.ledger.state.governance.protocol).toEqual({ version: 2 });
+    expect(executeAction(chain, activate(2, 500))).toBe("version 2 is in force, and 3 the next");
+    return chain.ledger.executed.root;
+  });
+  expect(settled[0]).toBe(settled[1]);
+});
+
+test("a release without the rules says so from the grant on, and computes no root of them", () => {
+  const chain = testChain();
+  expect(chain.ledger.unknownRules).toBeUndefined();
+  expect(executeAction(chain, activate(2, 70))).toBe("");
+  expect(chain.ledger.unknownRules).toEqual({ version: 2, height: 70 });
+  while (chain.ledger.executed.height < 69) chain.execute([], {}, { minutes: 0.1 });
+  const { root } = chain.ledger.executed;
+  const parts = chain.ledger.snapshot();
+  expect(() => chain.execute([])).toThrow("the rules of protocol version 2 are not known to this release");
+  expect(chain.ledger.executed).toMatchObject({ height: 69, root });
+
+  // A release that has the rules continues from there.
+  const restored = unwrap(restoreLedger({ ...ledgerOptionsOf(chain), rules: rulesOfTwo }, parts, root));
+  const block = chain.blocks.at(-1)!;
+  restored.begin(block);
+  expect(restored.end().height).toBe(70);
+  expect(restored.unknownRules).toBeUndefined();
+  expect(versionAt(restored.state.governance.protocol, 70)).toBe(2);
+});
+
+test.each([
+  [16, true],
+  [17, false],
+])("in a set of %i members peer keys vote: %s", (count, expected) => {
+  const [template] = testChain().genesis.members;
+  const members = Array.from({ length: count }, (_, i) => {
+    const byte = (16 + i).toString(16);
+    return { ...template!, id: `seat-${i}`, blsKey: byte.repeat(48), peerKey: byte.repeat(32) };
+  });
+  expect(testChain({ members }).ledger.epochConfig.peerVotes === true).toBe(expected);
+});

@@ -1,0 +1,32 @@
+/**
+ * The rules of state transition by protocol version. The ledger chooses between versions only here. A new version is
+ * the one before it with changes, `{ ...version1, govern: … }`, and is executed only once it is in force on the chain.
+ */
+import { transferEntries } from "./bundle-execution.ts";
+import { applyGovernanceAction } from "./governance-actions.ts";
+import type { Action } from "./governance-transaction.ts";
+import { transferAll, transferEach } from "./transfers.ts";
+
+export interface Rules {
+  /** Execute a message's payments: each on its own, or all or none. */
+  readonly transferEach: typeof transferEach;
+  readonly transferAll: typeof transferAll;
+  /** Executes the entries of a bundle. */
+  readonly transferEntries: typeof transferEntries;
+  readonly govern: typeof applyGovernanceAction;
+  /** Returns false for actions that a later version adds. A transaction with such an action is invalid. */
+  readonly knows: (action: Action) => boolean;
+}
+
+export type RuleBook = ReadonlyMap<number, Rules>;
+
+const version1: Rules = {
+  transferEach,
+  transferAll,
+  transferEntries,
+  govern: applyGovernanceAction,
+  knows: () => true,
+};
+
+/** All protocol versions known to this release. */
+export const ruleBook: RuleBook = new Map([[1, version1]]);

@@ -1,0 +1,435 @@
+import { describe, expect, test } from "vitest";
+import { type CoverageChange, epoch, type RegionCertificate, zeroDigest } from "../consensus/types.ts";
+import type { GenesisDocument } from "./genesis.ts";
+import {
+  type ActionDocument,
+  buildSeatTransaction,
+  buildTransaction,
+  closesEpoch,
+  delegateKey,
+  ownerKey,
+} from "./governance-transaction.ts";
+import { minBeaconViews } from "./leader-election-beacon.ts";
+import { acceptingCrypto, signAction, type TestChain, testChain } from "./testing/chain.ts";
+import { movedPower } from "./validator-set-changes.ts";
+
+type Members = Extract<ActionDocument, { kind: "set-members" }>["members"];
+
+const hex = (n: number, bytes: number) => n.toString(16).padStart(2 * bytes, "0");
+const fresh = (n: number, region = "eu-west"): Members[number] => ({
+  id: `new-${n}`,
+  power: 1,
+  region,
+  zones: [],
+  blsKey: hex(500 + n, 48),
+  peerKey: hex(500 + n, 32),
+  proofOfPossession: hex(500 + n, 96),
+});
+
+const membersOf = ({ ledger }: TestChain): Members =>
+  ledger.state.set.members.map((member, i) => ({
+    ...member,
+    zones: [...member.zones],
+    proofOfPossession: ledger.state.set.possession[i] ?? "",
+  }));
+
+/** Executes the actions in one closing block. Returns the reasons in its receipts, "" for granted ones. */
+function executeActions(chain: TestChain, ...actions: readonly ActionDocument[]): readonly string[] {
+  const { sequence } = chain.ledger.state.governance;
+  const governance = actions.map((action, i) => signAction(chain, action, sequence + i));
+  const closing = governance.some((transaction) => transaction.closesEpoch);
+  return chain.execute([], { governance }, { closing }).governance.map(({ reason }) => reason);
+}
+
+interface SeatRef {
+  readonly epoch: number;
+  readonly seat: string;
+}
+type ChangeLearners = Extract<ActionDocument, { kind: "change-learners" }>;
+const learners = ({ epoch }: Pick<SeatRef, "epoch">, change: Partial<ChangeLearners>): ChangeLearners => ({
+  kind: "change-learners",
+  epoch,
+  admit: [],
+  dismiss: [],
+  ...change,
+});
+const addLearner = ({ epoch, seat }: SeatRef, n: number, learner = `next-${n}`) =>
+  learners({ epoch }, { admit: [{ seat, learner, peerKey: hex(n, 32) }] });
+
+const rotate = (chain: TestChain, n: number, more: { readonly epoch?: number; readonly key?: number } = {}) => {
+  const seat = chain.ledger.state.set.members[n];
+  if (!seat) throw new Error("no seat");
+  const key = more.key ?? 700 + n;
+  const names = { epoch: more.epoch ?? chain.ledger.state.set.epoch, seat: seat.id, currentKey: seat.blsKey };
+  const keys = { blsKey: hex(key, 48), peerKey: hex(key, 32), proofOfPossession: hex(key, 96) };
+  return { kind: "rotate-seat", ...names, ...keys } as const;
+};
+
+describe("the power that moves", () => {
+  test("is the larger of power gained and lost, counted by key", () => {
+    const of = (...members: readonly (readonly [string, number])[]) =>
+      members.map(([blsKey, power]) => ({ ...fresh(1), blsKey, power })) as never;
+    expect(movedPower(of(["a", 3], ["b", 3]), of(["a", 3], ["b", 3]))).toBe(0);
+    expect(movedPower(of(["a", 3], ["b", 3]), of(["a", 5], ["b", 3]))).toBe(2);
+    expect(movedPower(of(["a", 3], ["b", 3]), of(["a", 3]))).toBe(3);
+    expect(movedPower(of(["a", 3], ["b", 3]), of(["a", 2], ["c", 4]))).toBe(4);
+  });
+
+  test("is counted over all changes of a block: two that are allowed alone are not together", () => {
+    const chain = testChain();
+    const [first, second] = membersOf(chain);
+    if (!first || !second) throw new Error("no members");
+    const one = membersOf(chain).with(0, fresh(1, first.region));
+    const two = one.with(1, fresh(2, second.region));
+    const refused = "the change would move 2 power, above F = 1";
+    expect(executeActions(chain, { kind: "set-members", members: one }, { kind: "set-members", members: two })).toEqual(
+      ["", refused],
+    );
+    expect(executeActions(chain, { kind: "set-members", members: two })).toEqual([""]);
+    const third = testChain();
+    expect(executeActions(third, rotate(third, 0), rotate(third, 1))).toEqual(["", refused]);
+    expect(third.ledger.epochConfig.members.map(({ blsKey }) => blsKey)).toContain(hex(700, 48));
+  });
+});
+
+describe("a set", () => {
+  test("keeps every required region's power, known zones, and a quorum without any one member", () => {
+    const chain = testChain();
+    const members = membersOf(chain);
+    const [first] = members;
+    if (!first) throw new Error("no members");
+    const setMembers = (next: Members) => executeActions(chain, { kind: "set-members", members: next });
+    expect(setMembers(members.slice(1))).toEqual([
+      // Three members tolerate no fault, so F = 0.
+      "the change would move 1 power, above F = 0",
+    ]);
+    expect(setMembers(members.with(0, fresh(1, "us-east")))).toEqual([
+      "region eu-west would hold 0 power, settlement requires 1",
+    ]);
+    expect(setMembers([...members, { ...fresh(1), zones: ["US"] }])).toEqual(["the chain has no zone US"]);
+    expect(setMembers(members.with(0, { ...first, power: 2 }))).toEqual([
+      "a member would hold more than F power: no member could be replaced any more",
+    ]);
+    expect(setMembers(members.with(0, { ...first, peerKey: hex(5, 32) }))).toEqual([
+      `${first.id}: a key pair changes as a whole`,
+    ]);
+    expect(setMembers([...members, { ...fresh(1), id: first.id }])).toEqual(["two members share a name or a key"]);
+  });
+
+  test("admits only keys whose possession is proven", () => {
+    const chain = testChain({}, { crypto: { ...acceptingCrypto, provesPossession: () => false } });
+    const members = [...membersOf(chain), fresh(1)];
+    expect(executeActions(chain, { kind: "set-members", members })).toEqual([
+      "new-1: the proof of possession is not the key's",
+    ]);
+    expect(executeActions(chain, rotate(chain, 0))).toEqual(["the proof of possession is not the key's"]);
+  });
+});
+
+describe("a rotation", () => {
+  test("names seat, key and epoch; an old one is refused", () => {
+    const chain = testChain();
+    const stale = rotate(chain, 0);
+    expect(executeActions(chain, { ...stale, seat: "nobody" })).toEqual(["no seat nobody"]);
+    const again = { ...stale, epoch: 1 };
+    expect(executeActions(chain, again)).toEqual([""]);
+    expect(executeActions(chain, again)).toEqual(["it is for epoch 1, the chain is in 2"]);
+    expect(executeActions(chain, { ...again, epoch: 3 })).toEqual([`${stale.seat} has another key now`]);
+  });
+
+  test("may go back to the recorded predecessor, and to no other key that was used", () => {
+    const chain = testChain();
+    const first = chain.ledger.state.set.members[0];
+    const other = chain.ledger.state.set.members[1];
+    if (!first || !other) throw new Error("no members");
+    expect(executeActions(chain, rotate(chain, 0))).toEqual([""]);
+    const keys = (of: typeof first) => ({ blsKey: of.blsKey, peerKey: of.peerKey });
+    expect(executeActions(chain, { ...rotate(chain, 0), ...keys(other) })).toEqual(["a key is never used again"]);
+    expect(executeActions(chain, { ...rotate(chain, 0), ...keys(first) })).toEqual([""]);
+    expect(chain.ledger.state.set.members[0]?.blsKey).toBe(first.blsKey);
+    // The seat's recorded predecessor is now the key from which it was rolled back.
+    expect(executeActions(chain, rotate(chain, 0))).toEqual([""]);
+  });
+});
+
+test("a seat's owner cannot make the set grow without end: only the newest former keys are refused", () => {
+  const chain = testChain();
+  for (let key = 1_000; key < 1_400; key++) expect(executeActions(chain, rotate(chain, 0, { key }))).toEqual([""]);
+  const { usedKeys } = chain.ledger.state.set;
+  expect(usedKeys.length).toBeLessThan(420);
+  for (const key of [1_399, 1_398, 1_300])
+    expect(executeActions(chain, rotate(chain, 1, { key }))).toEqual(["a key is never used again"]);
+  expect(executeActions(chain, rotate(chain, 1, { key: 1_000 }))).toEqual([""]);
+});
+
+const ownerOf = (n: number) => hex(0xa0 + n, 32);
+const operator = hex(0xb0, 32);
+/** A test signature is the key's last byte repeated. It is valid if that byte matches. */
+const crypto = {
+  ...acceptingCrypto,
+  verifyEd25519: (key: Uint8Array, _: Uint8Array, signature: Uint8Array) => key.at(-1) === signature[0],
+};
+const signerOf = (key: number, by: string) => ({ key, sign: () => Buffer.alloc(64, Buffer.from(by, "hex").at(-1)) });
+const createOwnedChain = () => {
+  const members = membersOf(testChain());
+  return testChain(
+    { members: members.map((member, n) => (n < 3 ? { ...member, owner: ownerOf(n), delegate: operator } : member)) },
+    { crypto },
+  );
+};
+function executeAsSeat(
+  chain: TestChain,
+  action: ActionDocument,
+  key: number = delegateKey,
+  by = operator,
+): string | undefined {
+  const governance = [buildSeatTransaction(chain.chainId, action, signerOf(key, by))];
+  return chain.execute([], { governance }, { closing: true }).governance[0]?.reason;
+}
+const seatRef = ({ ledger }: TestChain, n: number) => ({
+  epoch: ledger.state.set.epoch,
+  seat: ledger.state.set.members[n]?.id ?? "",
+});
+
+describe("in a seat's name", () => {
+  test("only its owner and the owner's delegate rotate it, and never more than F at once", () => {
+    const chain = createOwnedChain();
+    const [first] = membersOf(chain);
+    expect(executeAsSeat(chain, rotate(chain, 0), ownerKey, ownerOf(0))).toBe("");
+    expect(executeAsSeat(chain, rotate(chain, 1))).toBe("");
+    const refused = `not a good signature for ${first?.id}`;
+    expect(executeAsSeat(chain, rotate(chain, 0, { key: 800 }), ownerKey, ownerOf(1))).toBe(refused);
+    expect(executeAsSeat(chain, rotate(chain, 0, { key: 800 }), delegateKey, ownerOf(0))).toBe(refused);
+    const { seat } = seatRef(chain, 3);
+    expect(executeAsSeat(chain, rotate(chain, 3), ownerKey, ownerOf(0))).toBe(`not a good signature for ${seat}`);
+    const two = [0, 1].map((n) =>
+      buildSeatTransaction(chain.chainId, rotate(chain, n, { key: 810 + n }), signerOf(ownerKey, ownerOf(n))),
+    );
+    const reasons = chain.execute([], { governance: two }, { closing: true }).governance.map(({ reason }) => reason);
+    expect(reasons).toEqual(["", "the change would move 2 power, above F = 1"]);
+  });
+
+  test("the owner names and revokes the delegate", () => {
+    const chain = createOwnedChain();
+    const delegate = (by: string, key: number, more: { delegate?: string }) =>
+      executeAsSeat(chain, { kind: "delegate-seat", ...seatRef(chain, 0), ...more }, key, by);
+    const { seat } = seatRef(chain, 0);
+    expect(delegate(operator, delegateKey, { delegate: ownerOf(2) })).toBe(`not a good signature for ${seat}`);
+    expect(delegate(ownerOf(0), ownerKey, {})).toBe("");
+    expect(executeAsSeat(chain, rotate(chain, 0))).toBe(`not a good signature for ${seat}`);
+    expect(delegate(ownerOf(0), ownerKey, { delegate: operator })).toBe("");
+    expect(executeAsSeat(chain, rotate(chain, 0))).toBe("");
+    const old = { kind: "delegate-seat", epoch: 0, seat } as const;
+    expect(executeAsSeat(chain, old, ownerKey, ownerOf(0))).toContain("it is for epoch 0");
+  });
+
+  test("no other action is permitted", () => {
+    const chain = createOwnedChain();
+    const [first] = chain.ledger.state.institutions;
+    const reason = executeAsSeat(chain, { kind: "suspend-institution", bic: first?.bic ?? "" }, ownerKey, ownerOf(0));
+    expect(reason).toBe("suspend-institution is the governance set's to ask for");
+    expect(chain.ledger.state.governance.sequence).toBe(0);
+  });
+
+  test("the governance set may replace an owner, and a seat that is replaced takes its owner along", () => {
+    const chain = createOwnedChain();
+    const members = membersOf(chain).map((member, n) => (n === 0 ? { ...member, owner: ownerOf(5) } : member));
+    const { sequence } = chain.ledger.state.governance;
+    const transaction = buildTransaction(chain.chainId, sequence, { kind: "set-members", members }, [
+      signerOf(0, chain.ledger.state.governance.keys[0] ?? ""),
+    ]);
+    chain.execute([], { governance: [transaction] }, { closing: true });
+    const { owners, members: seats } = chain.ledger.state.set;
+    expect(seats.map(({ id }) => owners[id]?.owner)).toEqual([ownerOf(5), ownerOf(1), ownerOf(2), undefined]);
+  });
+});
+
+describe("a seat's learners", () => {
+  test("it has at most two learners, and one that takes the seat is no longer a learner", () => {
+    const chain = createOwnedChain();
+    const add = (n: number) => executeAsSeat(chain, addLearner(seatRef(chain, 0), n));
+    const { seat } = seatRef(chain, 0);
+    expect([add(700), add(701), add(702)]).toEqual(["", "", `${seat} would have more than 2 learners`]);
+    expect(executeAsSeat(chain, rotate(chain, 0))).toBe("");
+    expect(chain.ledger.state.set.learners.map(({ id }) => id)).toEqual(["next-701"]);
+    const remove = (n: number) =>
+      learners(seatRef(chain, n), { dismiss: [{ seat: seatRef(chain, n).seat, learner: "next-701" }] });
+    expect(executeAsSeat(chain, remove(1))).toContain("has no learner next-701");
+    expect(executeAsSeat(chain, remove(0))).toBe("");
+    expect(executeAsSeat(chain, addLearner(seatRef(chain, 0), 702, seat))).toBe(
+      "two of the swarm share a name or a key",
+    );
+  });
+
+  test("learner changes for several seats are atomic", () => {
+    const chain = createOwnedChain();
+    const [first, second, foreign] = [0, 1, 3].map((n) => seatRef(chain, n).seat);
+    const admission = (seat = "", n: number) => ({ seat, learner: `next-${n}`, peerKey: hex(n, 32) });
+    const ids = () => chain.ledger.state.set.learners.map(({ id }) => id);
+    const both = () => learners(seatRef(chain, 0), { admit: [admission(first, 700), admission(second, 701)] });
+    expect(executeAsSeat(chain, both(), ownerKey, ownerOf(0))).toBe(`not a good signature for ${second}`);
+    const withForeign = learners(seatRef(chain, 0), { admit: [admission(first, 700), admission(foreign, 701)] });
+    expect(executeAsSeat(chain, withForeign)).toBe(`not a good signature for ${foreign}`);
+    const twice = learners(seatRef(chain, 0), { admit: [admission(first, 700), admission(second, 700)] });
+    expect(executeAsSeat(chain, twice)).toBe("two of the swarm share a name or a key");
+    expect(ids()).toEqual([]);
+    expect(executeAsSeat(chain, both())).toBe("");
+    expect(ids()).toEqual(["next-700", "next-701"]);
+    const swap = learners(seatRef(chain, 0), {
+      admit: [admission(first, 702)],
+      dismiss: [
+        { seat: first ?? "", learner: "next-700" },
+        { seat: second ?? "", learner: "next-701" },
+      ],
+    });
+    expect(executeAsSeat(chain, swap)).toBe("");
+    expect(ids()).toEqual(["next-702"]);
+    expect(executeAsSeat(chain, learners(seatRef(chain, 0), {}))).toBe(
+      "change-learners is the governance set's to ask for",
+    );
+  });
+
+  test("the previous holder stays as a learner if the rotation says so", () => {
+    const chain = createOwnedChain();
+    const before = chain.ledger.state.set.members[0];
+    const keep = (keepAs: string) => ({ ...rotate(chain, 0), keepAs });
+    expect(executeAsSeat(chain, keep(seatRef(chain, 1).seat))).toBe("two of the swarm share a name or a key");
+    expect(executeAsSeat(chain, keep("former"))).toBe("");
+    expect(chain.ledger.state.set.learners).toEqual([
+      { id: "former", peerKey: before?.peerKey, seat: seatRef(chain, 0).seat },
+    ]);
+    // After the way back the key is the seat's again and no longer a learner's.
+    const keys = { blsKey: before?.blsKey ?? "", peerKey: before?.peerKey ?? "" };
+    const back = { ...rotate(chain, 0), ...keys, proofOfPossession: hex(1, 96) };
+    expect(executeAsSeat(chain, back)).toBe("");
+    expect(chain.ledger.state.set.learners).toEqual([]);
+  });
+});
+
+describe("what governance may not do", () => {
+  test("bring more money into a currency than its sum can hold exactly", () => {
+    const chain = testChain();
+    const max = Number.MAX_SAFE_INTEGER - 400_000_000;
+    const fund = (institution: string, amount: number) =>
+      ({ kind: "fund", institution, currency: "EUR", amount }) as const;
+    expect(executeActions(chain, fund("QSWADEFFXXX", max))).toEqual([""]);
+    expect(executeActions(chain, fund("QSWBUS33XXX", 1))).toEqual(["the money in this currency would not fit"]);
+    expect(
+      executeActions(chain, { kind: "withdraw", institution: "QSWADEFFXXX", currency: "EUR", amount: max }),
+    ).toEqual([""]);
+    expect(executeActions(chain, fund("QSWBUS33XXX", 1))).toEqual([""]);
+    const account = { institution: "QSWADEFFXXX", currency: "CHF", openingBalance: Number.MAX_SAFE_INTEGER };
+    expect(executeActions(chain, { kind: "open-account", account })).toEqual([""]);
+    expect(
+      executeActions(chain, { kind: "open-account", account: { ...account, institution: "QSWBUS33XXX" } }),
+    ).toEqual(["the money in this currency would not fit"]);
+  });
+
+  test("withdraw below the debit cap, or set a cap above what is owed", () => {
+    const chain = testChain();
+    const at = { institution: "QSWADEFFXXX", currency: "USD" };
+    expect(executeActions(chain, { kind: "withdraw", ...at, amount: 100_050_001 })).toEqual([
+      "the balance would fall below its debit cap",
+    ]);
+    expect(executeActions(chain, { kind: "withdraw", ...at, amount: 100_050_000 })).toEqual([""]);
+    expect(executeActions(chain, { kind: "relimit", ...at, debitCap: 49_999 })).toEqual([
+      "the balance is already below the new debit cap",
+    ]);
+    expect(executeActions(chain, { kind: "relimit", ...at, debitCap: 50_000, perPaymentLimit: 1 })).toEqual([""]);
+    expect(chain.ledger.accounts.fields(1)).toMatchObject({ balance: -50_000, perPaymentLimit: 1 });
+  });
+
+  test("close an epoch from a block that does not say so", () => {
+    const chain = testChain();
+    const transaction = signAction(chain, { kind: "set-parameters", parameters: {} });
+    expect(chain.execute([], { governance: [transaction] }).governance[0]?.reason).toBe(
+      "only a block that closes its epoch may carry it",
+    );
+    expect(executeActions(chain, { kind: "set-parameters", parameters: { epochBlocks: 1 } })[0]).toMatch(
+      /^parameters: epochBlocks/,
+    );
+    expect(executeActions(chain, { kind: "set-parameters", parameters: { epochBlocks: 50 } })).toEqual([""]);
+    expect(chain.ledger.epochConfig.parameters.epochBlocks).toBe(50);
+  });
+});
+
+describe("coverage", () => {
+  const change = (kind: CoverageChange["kind"], region: string, modeSeq: number): CoverageChange => {
+    const certificate: RegionCertificate = {
+      kind: kind === "degrade-region" ? "suspect" : "sight",
+      epoch: epoch(0),
+      modeSeq,
+      region: zeroDigest,
+      signers: [],
+      signature: new Uint8Array(96),
+    };
+    return { kind, region, certificate };
+  };
+
+  test("changes only in the mode that its certificate names, and counts each change", () => {
+    const chain = testChain();
+    const mode = (...coverage: readonly CoverageChange[]) => chain.execute([], { coverage }).coverage;
+    const start = chain.ledger.executed.root;
+    expect(mode(change("degrade-region", "eu-west", 1))).toEqual({ modeSeq: 0, degraded: [] });
+    expect(mode(change("restore-region", "eu-west", 0))).toEqual({ modeSeq: 0, degraded: [] });
+    expect(mode(change("degrade-region", "mars", 0))).toEqual({ modeSeq: 0, degraded: [] });
+    expect(mode(change("degrade-region", "us-east", 0), change("degrade-region", "eu-west", 1))).toEqual({
+      modeSeq: 2,
+      degraded: ["eu-west", "us-east"],
+    });
+    expect(mode(change("degrade-region", "us-east", 2)).modeSeq).toBe(2);
+    expect(mode(change("restore-region", "eu-west", 2))).toEqual({ modeSeq: 3, degraded: ["us-east"] });
+    expect(chain.ledger.executed.root).not.toBe(start);
+  });
+
+  test("a region that is required no longer leaves the degraded ones, in a new mode", () => {
+    const chain = testChain();
+    chain.execute([], { coverage: [change("degrade-region", "us-east", 0)] });
+    const requiredRegions = { "eu-west": 1, "ap-south": 1, "eu-north": 1 };
+    expect(executeActions(chain, { kind: "set-members", members: membersOf(chain), requiredRegions })).toEqual([""]);
+    expect(chain.ledger.executed.coverage).toEqual({ modeSeq: 2, degraded: [] });
+  });
+});
+
+test("the beacon of a long epoch is made from the reveals of the epoch two before; too few hash it forward", () => {
+  const members: Partial<GenesisDocument> = { parameters: { minReveals: 2 } };
+  const run = (first: readonly number[]) => {
+    const chain = testChain(members);
+    for (const byte of first) chain.execute([], {}, { reveal: new Uint8Array(96).fill(byte) });
+    const beacons = [chain.ledger.epochConfig.beacon];
+    for (let i = 0; i < 3; i++) {
+      chain.execute([], {}, { closing: true, view: minBeaconViews });
+      beacons.push(chain.ledger.epochConfig.beacon);
+    }
+    return beacons;
+  };
+  const [none, one, two, other] = [run([]), run([1]), run([1, 2]), run([1, 3])];
+  expect(one).toEqual(none);
+  expect(two.slice(0, 2)).toEqual(none.slice(0, 2));
+  expect(new Set([none[2], two[2], other[2]]).size).toBe(3);
+  expect(new Set(two).size).toBe(4);
+});
+
+describe("learners", () => {
+  const learner = (n: number) => ({ id: `learner-${n}`, peerKey: hex(900 + n, 32) });
+
+  test("are named by governance from the next epoch on, each once, beside the members", () => {
+    const chain = testChain({ learners: [learner(1)] });
+    expect(chain.ledger.state.set.learners).toEqual([learner(1)]);
+    expect(closesEpoch({ kind: "set-learners" })).toBe(true);
+    expect(executeActions(chain, { kind: "set-learners", learners: [learner(2), learner(3)] })).toEqual([""]);
+    expect(chain.ledger.state.set.learners).toEqual([learner(2), learner(3)]);
+    const twice = [learner(2), { ...learner(4), peerKey: learner(2).peerKey }];
+    const member = chain.ledger.state.set.members[0]?.peerKey ?? "";
+    for (const learners of [twice, [{ ...learner(5), peerKey: member }]])
+      expect(executeActions(chain, { kind: "set-learners", learners })).toEqual([
+        "two of the swarm share a name or a key",
+      ]);
+  });
+
+  test("are learners no more once their key is a member's", () => {
+    const chain = testChain({ learners: [{ id: "next", peerKey: hex(700, 32) }, learner(1)] });
+    expect(executeActions(chain, rotate(chain, 0))).toEqual([""]);
+    expect(chain.ledger.state.set.learners).toEqual([learner(1)]);
+  });
+});

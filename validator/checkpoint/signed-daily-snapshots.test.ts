@@ -1,0 +1,65 @@
+/** Which days an auditor has to sign, from what is in the store. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
+import { openDirectoryStore } from "./directory-store.ts";
+import type { ObjectStore } from "./object-store.ts";
+import { dayKey, findCheckpointOfDay, findNextToSign, readSignedUntil } from "./signed-daily-snapshots.ts";
+
+const chainId = "ab".repeat(32);
+let root: string;
+let store: ObjectStore;
+beforeAll(async () => {
+  root = await mkdtemp(join(tmpdir(), "days-"));
+  store = openDirectoryStore(root);
+  // A checkpoint every eight hours, none on the 4th.
+  for (let height = 1; height <= 24; height++) if (height < 10 || height > 12) await addCheckpoint(height);
+});
+afterAll(() => rm(root, { recursive: true, force: true }));
+
+const dayMs = 86_400_000;
+const december = (day: number) => Date.UTC(2026, 11, day);
+const named = (height: number) => ({ chainId, height, stateRoot: "cd".repeat(32) });
+
+async function addCheckpoint(height: number): Promise<void> {
+  const chunk = { digest: "ef".repeat(32), size: 1 };
+  const [header, certificate] = ["00".repeat(392), "00"];
+  const time = december(1) + (height - 1) * (dayMs / 3);
+  const replay = { to: height, blocks: [{ header, body: chunk, batches: [] }], certificate };
+  const rest = { epoch: 0, time, header, certificate, body: chunk, genesis: chunk, handovers: [], state: [], keys: [] };
+  await store.put(manifestKey(named(height)), encodeManifest({ ...named(height), ...rest, replay }));
+}
+
+const sign = (day: number, hasEnded = true) =>
+  store.put(dayKey({ chainId, day: `2026-12-0${day}`, height: 7, hasEnded }), Buffer.from("signed"));
+/** The height whose checkpoint is to be signed on this day of December at noon. */
+async function next(on: number): Promise<number | undefined> {
+  const key = await findNextToSign(store, chainId, december(on) + dayMs / 2);
+  return key === undefined ? undefined : Number(key.split("/").at(-1)!.slice(0, 16));
+}
+
+test("the oldest unsigned day is next, and no later signature hides it", async () => {
+  expect(await next(1)).toBeUndefined();
+  expect(await next(3)).toBe(6);
+  expect(await readSignedUntil(store, chainId)).toBe(0);
+  await sign(2);
+  expect(await next(3)).toBeUndefined();
+  await sign(3, false);
+  expect(await readSignedUntil(store, chainId)).toBe(december(3));
+  await sign(5);
+  expect(await readSignedUntil(store, chainId)).toBe(december(3));
+  expect(await next(8)).toBe(9);
+  await sign(3);
+  // The 4th cannot be signed.
+  expect(await readSignedUntil(store, chainId)).toBe(december(6));
+  expect(await next(8)).toBe(18);
+});
+
+test("a day is signed from its last complete checkpoint", async () => {
+  expect(await findCheckpointOfDay(store, chainId, december(4))).toBeUndefined();
+  expect(await findCheckpointOfDay(store, chainId, december(7))).toBe(manifestKey(named(21)));
+  await store.put(manifestKey(named(21)), Buffer.from("damaged"));
+  expect(await findCheckpointOfDay(store, chainId, december(7))).toBe(manifestKey(named(20)));
+});

@@ -1,0 +1,177 @@
+/** Reads checkpoints from a validator's services (ReadCheckpoint in protocol/proto/validator/v1/validator.proto). */
+import { readFileSync } from "node:fs";
+import { Code, ConnectError, createClient } from "@connectrpc/connect";
+import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
+import { withReadDeadline } from "../../lib/net/deadline-transport.ts";
+import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
+import { decodeBlock } from "../../protocol/codec/block.ts";
+import { decodeCertificate } from "../../protocol/codec/certificate.ts";
+import type { Block, Certificate } from "../../protocol/consensus/types.ts";
+import { AdminService, type CheckpointHead } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { waitsForState } from "../rpc/host-process-interface.ts";
+
+export interface SourceHead {
+  readonly kind: "head";
+  readonly height: number;
+  readonly genesis: Uint8Array;
+  readonly block: Block;
+  readonly finalization: Certificate;
+  readonly handovers: readonly Uint8Array[];
+  readonly lastFinalization: Certificate;
+  readonly replayTo: number;
+}
+
+/** Parts in this order: the head, blocks each followed by its batches, state, keys. A failure ends the stream. */
+export type SourcePart =
+  | SourceHead
+  | { readonly kind: "block"; readonly block: Block }
+  | { readonly kind: "batch" | "state" | "keys"; readonly content: Uint8Array }
+  | Failure;
+
+/** A source of checkpoints. */
+export interface Source {
+  /** Name for messages. */
+  readonly name: string;
+  /** Reads the checkpoint at `height` (0: the newest) with at least `replay` later blocks. */
+  read(request: { readonly height: number; readonly replay: number }, signal: AbortSignal): AsyncIterable<SourcePart>;
+}
+
+/** A file of a validator's audit trail, as `ReadTrail` sends it. */
+export interface SourceFile {
+  readonly trail: string;
+  readonly path: string;
+  readonly content: Uint8Array;
+  /** Set with the last file: the first bundle that was not full yet. */
+  readonly next: number;
+}
+
+/** Content of the store: full bundles of that trail below `from`, and signed days up to a time in ms; 0: none. */
+export interface ArchivePosition {
+  readonly trail: string;
+  readonly from: number;
+  readonly signedUntil: number;
+}
+
+/** A validator that may have an audit trail. */
+export interface TrailSource {
+  /** The validator's identity. */
+  readonly name: string;
+  /** Rejects with `ConnectError`. */
+  readTrail(known: ArchivePosition, signal: AbortSignal): AsyncIterable<SourceFile>;
+}
+
+export interface SourceTls {
+  /** Certificate and key in PEM. */
+  readonly cert: string;
+  readonly key: string;
+  readonly ca: string;
+}
+
+/** A member of a restored chain. */
+export interface RestoreTarget {
+  /** Name for messages. */
+  readonly name: string;
+  /** Returns what the member waits for. Rejects with `ConnectError` when it does not answer. */
+  getPhase(signal: AbortSignal): Promise<"runs" | "waits-for-genesis" | "waits-for-state">;
+  /** Sends the state. Rejects with `ConnectError`; with FAILED_PRECONDITION when the member refuses. */
+  provideState(
+    index: number,
+    part:
+      | { readonly case: "state" | "keys"; readonly value: Uint8Array }
+      | { readonly case: "end"; readonly value: true },
+    signal: AbortSignal,
+  ): Promise<void>;
+}
+
+/** Largest part in bytes: the head with genesis and handovers. Every other part is little more than 1 MiB. */
+const maxPartBytes = 64 << 20;
+const callTimeoutMs = 5_000;
+/** Timeout for a part: the last one starts the check of the whole state with its executed keys. */
+const provideTimeoutMs = 600_000;
+
+/** Bytes that a validator may send in each round trip. HTTP/2's 64 KiB give less than 1 MB/s between regions. */
+const windowBytes = 8 << 20;
+
+/** Widens the connection's own window too, for which there is no setting. */
+class BulkSession extends Http2SessionManager {
+  override async request(...call: Parameters<Http2SessionManager["request"]>) {
+    const stream = await super.request(...call);
+    if (stream.session?.destroyed === false) stream.session.setLocalWindowSize(windowBytes);
+    return stream;
+  }
+}
+
+export function createValidatorSource(
+  identity: string,
+  url: string,
+  tls: SourceTls | undefined,
+): Source & RestoreTarget & TrailSource {
+  const texts = tls && { cert: readFileSync(tls.cert), key: readFileSync(tls.key), ca: readFileSync(tls.ca) };
+  const transport = withReadDeadline(
+    createConnectTransport({
+      httpVersion: "2",
+      baseUrl: url,
+      sessionManager: new BulkSession(url, {}, { ...texts, settings: { initialWindowSize: windowBytes } }),
+      readMaxBytes: maxPartBytes,
+    }),
+  );
+  const client = createClient(AdminService, transport);
+
+  async function* read(
+    { height, replay }: { readonly height: number; readonly replay: number },
+    signal: AbortSignal,
+  ): AsyncGenerator<SourcePart> {
+    try {
+      for await (const { part } of client.readCheckpoint({ height: BigInt(height), replay }, { signal })) {
+        if (part.case === "head") yield decodeHead(part.value, identity);
+        else if (part.case === "block") {
+          const block = decodeBlock(part.value);
+          if (block.kind === "refused") return yield forgedFailure(identity, block.error.reason);
+          yield { kind: "block", block: block.value };
+        } else if (part.case !== undefined) yield { kind: part.case, content: part.value };
+      }
+    } catch (error) {
+      const { code, rawMessage } = ConnectError.from(error);
+      const prefix = code === Code.Unavailable ? identity : `${identity}: ${Code[code]}`;
+      yield failed("NoSource", `${prefix}: ${rawMessage}`);
+    }
+  }
+  return {
+    name: identity,
+    read,
+    async *readTrail({ trail, from, signedUntil }, signal) {
+      const known = { trail, from: BigInt(from), signedUntil: BigInt(signedUntil) };
+      for await (const { next, ...file } of client.readTrail(known, { signal })) yield { ...file, next: Number(next) };
+    },
+    async getPhase(signal) {
+      const { role, notReady } = await client.getStatus({}, { signal, timeoutMs: callTimeoutMs });
+      if (role !== "waiting") return "runs";
+      return notReady === waitsForState ? "waits-for-state" : "waits-for-genesis";
+    },
+    async provideState(index, part, signal) {
+      await client.provideState({ index, part }, { signal, timeoutMs: provideTimeoutMs });
+    },
+  };
+}
+
+function decodeHead(head: CheckpointHead, identity: string): SourcePart {
+  const block = head.proof && decodeBlock(head.proof);
+  const finalization = decodeCertificate(head.finalization);
+  const lastFinalization = decodeCertificate(head.lastFinalization);
+  if (block?.kind !== "ok" || finalization.kind !== "ok" || lastFinalization.kind !== "ok")
+    return forgedFailure(identity, "its head has no proof");
+  const { genesis, handovers } = head;
+  return {
+    kind: "head",
+    height: Number(head.height),
+    genesis,
+    block: block.value,
+    finalization: finalization.value,
+    handovers,
+    lastFinalization: lastFinalization.value,
+    replayTo: Number(head.replayTo),
+  };
+}
+
+const forgedFailure = (identity: string, reason: string) =>
+  failed("Forged", `${identity} sent no checkpoint: ${reason}`);

@@ -1,0 +1,107 @@
+/**
+ * Receives the first state of a restored chain part by part. It is accepted if the genesis document names its root and
+ * the old chain's governance set signed for it. Then it is stored as the checkpoint that the validator starts from.
+ */
+
+import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { digest, height as toHeight } from "../../../protocol/consensus/types.ts";
+import { checkRecoveryStatement, restoredState } from "../../../protocol/ledger/disaster-recovery.ts";
+import { checkKeys } from "../../../protocol/ledger/executed-keys-verification.ts";
+import type { Recovery } from "../../../protocol/ledger/genesis.ts";
+import { decodeSnapshot, encodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
+import type { Store } from "../../storage/types.ts";
+import { type Chain, openFork } from "../execution/open-ledger.ts";
+import { maxStateBytes } from "./checkpoint-verification.ts";
+
+/** `index` counts from 0. Index 0 starts over, because the sender may have been interrupted. */
+export interface StatePart {
+  readonly index: number;
+  readonly kind: "state" | "keys" | "end";
+  readonly content: Uint8Array;
+}
+
+export type StateReceiverResult =
+  | { readonly kind: "more" }
+  /** The state is on the volume. `root` is the state's root on the old chain. */
+  | { readonly kind: "restored"; readonly height: number; readonly root: string }
+  | { readonly kind: "refused"; readonly reason: string };
+
+export interface StateReceiver {
+  /** Takes one part. Calls must not overlap. Rejects with `StorageFaultError` when the disk fails. */
+  receivePart(part: StatePart): Promise<StateReceiverResult>;
+}
+
+const refused = (reason: string) => ({ kind: "refused", reason }) as const;
+const more: StateReceiverResult = { kind: "more" };
+
+export function createStateReceiver(chain: Chain, { statement, signatures }: Recovery, store: Store): StateReceiver {
+  let next = 0;
+  let state: Uint8Array[] = [];
+  let stateBytes = 0;
+  /** Keys up to this height are forgotten; undefined before the first key comes. */
+  let forgotten: number | undefined;
+  const staged = store.stageKeys();
+
+  async function reset(): Promise<void> {
+    next = 0;
+    state = [];
+    stateBytes = 0;
+    forgotten = undefined;
+    await staged.discard();
+  }
+
+  /** Returns the state on the old chain; undefined if it is not the one that the statement names. */
+  function openOriginalState() {
+    const content = decodeSnapshot(state);
+    if (content.kind === "refused" || content.value.state.chainId !== statement.chainId) return undefined;
+    const old = { genesis: chain.genesis, chainId: digest(statement.chainId), keys: store.keys };
+    const ledger = openFork(old, content.value);
+    const { height, root } = ledger.executed;
+    const named = height === statement.height && root === statement.stateRoot;
+    return named ? { content: content.value, ledger } : undefined;
+  }
+
+  async function finish(): Promise<StateReceiverResult> {
+    const found = openOriginalState();
+    if (!found) return refused("the state is not the one that the recovery statement names");
+    const { content, ledger } = found;
+    const fault = checkRecoveryStatement({ statement, signatures }, content.state.governance, verifyEd25519);
+    if (fault !== "") return refused(fault);
+    const keys = await checkKeys({ history: ledger.history, above: ledger.forgotten, scan: staged.parts });
+    if (keys.kind === "wrong") return refused(`the executed keys: ${keys.reason}`);
+    const first = restoredState(content, chain.genesis, chain.chainId);
+    if (first.kind === "refused") return first;
+    const height = toHeight(statement.height);
+    await staged.adopt();
+    const started = openFork({ ...chain, keys: store.keys }, first.content);
+    const parts = encodeSnapshot(first.content);
+    await store.saveCheckpoint({ height, root: started.executed.root, proof: undefined, parts });
+    return { kind: "restored", height, root: statement.stateRoot };
+  }
+
+  return {
+    async receivePart({ index, kind, content }) {
+      if (index === 0) await reset();
+      if (index !== next) return refused(`part ${index} came where ${next} belongs`);
+      next += 1;
+      if (kind === "state") {
+        stateBytes += content.length;
+        if (forgotten !== undefined || stateBytes > maxStateBytes)
+          return refused("more state than a ledger has, or state after keys");
+        state.push(content);
+        return more;
+      }
+      if (kind === "keys") {
+        forgotten ??= openOriginalState()?.ledger.forgotten;
+        if (forgotten === undefined) return refused("the state is not the one that the recovery statement names");
+        const range = { above: forgotten, height: statement.height };
+        return (await staged.add(content, range)) === "ok" ? more : refused("executed keys that are none");
+      }
+      try {
+        return await finish();
+      } finally {
+        await reset();
+      }
+    },
+  };
+}

@@ -1,0 +1,76 @@
+/** Dispatches the core's effects to the components that perform them. */
+import type { Effect } from "../../protocol/consensus/types.ts";
+import type { CatchUp } from "./catch-up/catch-up.ts";
+import type { CoreLoop } from "./core-loop.ts";
+import type { Execution } from "./execution/execution.ts";
+import type { Commits } from "./final-block-handler.ts";
+import type { Mempool } from "./mempool/mempool.ts";
+import type { DriverContext } from "./options.ts";
+import type { QueryLayer } from "./queries/query-layer.ts";
+import type { Signing } from "./signing/consensus-messaging.ts";
+
+export interface EffectsOptions
+  extends Pick<DriverContext, "observe" | "onFatal" | "auditLogger">,
+    Pick<Signing, "outbox" | "verify" | "evidenceReporter" | "equivocationDetector" | "staleStateCheck">,
+    Pick<Mempool, "batchFetcher">,
+    Pick<Execution, "settlement">,
+    Pick<QueryLayer, "status">,
+    Pick<CatchUp, "blocks" | "fetchViews">,
+    Pick<CoreLoop, "timers"> {
+  readonly commits: Commits;
+}
+
+export function createEffectDispatcher(options: EffectsOptions): (effect: Effect) => void {
+  const { observe, timers, outbox, commits, status } = options;
+  return (effect) => {
+    switch (effect.kind) {
+      case "cast":
+        return outbox.cast(effect);
+      case "cast-region":
+        return outbox.castRegion(effect.ballot);
+      case "propose":
+        return outbox.propose(effect);
+      case "assemble":
+      case "assemble-region":
+      case "extend":
+      case "verify-certificate":
+      case "verify-vote":
+        return options.verify(effect);
+      case "keep-certificate":
+        options.auditLogger.logCertificate(effect.certificate);
+        options.equivocationDetector.certified(effect.certificate);
+        options.staleStateCheck.certified(effect.certificate);
+        return commits.storeCertificate(effect.certificate);
+      case "broadcast":
+        return outbox.send(effect.message);
+      case "set-timer":
+        return timers.set(effect.timer, effect.view, effect.milliseconds);
+      case "clear-timer":
+        return timers.clear(effect.timer);
+      case "fetch-batches":
+        return options.batchFetcher.fetch(effect.batches, effect.from);
+      case "fetch-blocks":
+        return options.blocks.fetch(effect);
+      case "fetch-views":
+        return void options.fetchViews(effect).catch(options.onFatal);
+      case "commit":
+        return commits.commit(effect.block, effect.finalization);
+      case "settle":
+        options.settlement.settle(effect.height, effect.finalization);
+        return status.changed();
+      case "report-evidence":
+        return options.evidenceReporter.reportFromCore(effect);
+      case "quarantine":
+        observe({ kind: "quarantined", height: effect.height, own: effect.own, certified: effect.certified });
+        observe({ kind: "voting", allowed: false, reason: "quarantined: a quorum certified another state root" });
+        return status.changed();
+      case "observe":
+        observe({ kind: "consensus", event: effect.event });
+        if (effect.event.kind === "timed-out") status.timedOut();
+        else if (effect.event.kind === "entered-view") status.changed();
+        return;
+      default:
+        effect satisfies never;
+    }
+  };
+}

@@ -1,0 +1,140 @@
+/** The part of the executed state that the driver reads between two blocks. */
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
+import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
+import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import { dayOf } from "../../protocol/ledger/transfers.ts";
+import type { AccountStates, Directory, DirectoryInstitution } from "./service-interfaces.ts";
+
+export interface ChainView {
+  /** Returns whether the institution exists and is not suspended. */
+  isActive(institution: number): boolean;
+  /**
+   * Returns the institution's ed25519 keys that are valid at this block time, even while it is suspended. Execution
+   * compares signatures with these.
+   */
+  keysAt(institution: number, time: number): readonly Uint8Array[];
+  /** Returns the ed25519 key that signs bundles for the institution; undefined if it has none or is suspended. */
+  delegateOf(institution: number): Uint8Array | undefined;
+  /** Returns the name of a zone by its index in messages; index 0 is "". Undefined if the chain has no such zone. */
+  zoneName(index: number): string | undefined;
+  /** Longest life of a message, ms of block time. */
+  readonly expiryWindow: number;
+  /** Time of the newest executed block, or the anchor's. */
+  readonly time: number;
+  directory(): Directory;
+  accounts(institution: number): AccountStates;
+}
+
+interface KeyedInstitution extends DirectoryInstitution {
+  /** Each key is valid until block time `until`, ms; newest first. */
+  readonly keys: readonly { readonly key: Uint8Array; readonly until: number }[];
+}
+
+/** `restored`: where the chain comes from, if its genesis document restores another one. */
+export function createChainView(
+  ledger: () => SettlementLedger,
+  time: () => number,
+  restored?: Directory["restored"],
+): ChainView {
+  let source: SettlementLedger["state"]["institutions"] | undefined;
+  let institutions: readonly KeyedInstitution[] = [];
+  let directory: { readonly height: number; readonly value: Directory } | undefined;
+
+  /** Keys are parsed again only when governance has changed an institution: the ledger then has a new array. */
+  function getInstitutions(): readonly KeyedInstitution[] {
+    const now = ledger().state.institutions;
+    if (now === source) return institutions;
+    source = now;
+    institutions = now.map((institution, index) => {
+      const { bic, certificateSubject, suspended, reachableParties = [], retired = [], delegate } = institution;
+      const key = hexToBytes(institution.key);
+      const keys = [
+        { key, until: Number.POSITIVE_INFINITY },
+        ...retired.toReversed().map((before) => ({ key: hexToBytes(before.key), until: before.until })),
+      ];
+      return {
+        index,
+        bic,
+        key,
+        certificateSubject,
+        suspended,
+        reachableParties,
+        keys,
+        delegate: delegate && {
+          key: hexToBytes(delegate.key),
+          limits: delegate.limits.map(({ currency, perPaymentLimit }) => {
+            return { currency, payment: BigInt(perPaymentLimit) };
+          }),
+        },
+      };
+    });
+    return institutions;
+  }
+
+  return {
+    isActive: (institution) => getInstitutions()[institution]?.suspended === false,
+    keysAt: (institution, at) =>
+      (getInstitutions()[institution]?.keys ?? []).filter(({ until }) => at < until).map(({ key }) => key),
+    delegateOf(institution) {
+      const { suspended, delegate } = getInstitutions()[institution] ?? {};
+      return suspended ? undefined : delegate?.key;
+    },
+    zoneName: (index) => (index === 0 ? "" : ledger().state.zones[index - 1]),
+    get expiryWindow() {
+      return ledger().state.expiryWindow;
+    },
+    get time() {
+      return time();
+    },
+    directory() {
+      const { height } = ledger().executed;
+      if (directory?.height !== height)
+        directory = { height, value: { ...directoryOf(ledger(), getInstitutions()), restored } };
+      return directory.value;
+    },
+    accounts: (institution) => accountsOf(ledger(), institution, time()),
+  };
+}
+
+function directoryOf({ state, accounts }: SettlementLedger, institutions: readonly DirectoryInstitution[]): Directory {
+  const { members, faultModel } = state.set;
+  return {
+    chainId: state.chainId,
+    institutions,
+    accounts: Array.from({ length: accounts.count }, (_, index) => {
+      const { institution, currency, balance, debitCap } = accounts.committed(index);
+      return {
+        index,
+        institution,
+        currency: currencyByNumber(currency)?.code ?? "",
+        balance: BigInt(balance),
+        debitCap: BigInt(debitCap),
+      };
+    }),
+    zones: state.zones,
+    expiryWindow: state.expiryWindow,
+    members: members.map(({ id, power, region, zones }) => ({ seat: id, power, region, zones })),
+    faultPower: computeThresholds(members, faultModel).fault,
+  };
+}
+
+function accountsOf({ accounts, executed }: SettlementLedger, institution: number, time: number): AccountStates {
+  const limit = (amount: number) => (Number.isFinite(amount) ? BigInt(amount) : undefined);
+  const own = Array.from({ length: accounts.count }, (_, index) => ({ index, ...accounts.committed(index) }));
+  return {
+    height: executed.height,
+    time,
+    accounts: own
+      .filter((account) => account.institution === institution)
+      .map(({ index, currency, balance, debitCap, perPaymentLimit, perDayLimit, day, dayTotal }) => ({
+        index,
+        currency: currencyByNumber(currency)?.code ?? "",
+        balance: BigInt(balance),
+        debitCap: BigInt(debitCap),
+        paymentLimit: limit(perPaymentLimit),
+        dayLimit: limit(perDayLimit),
+        paidToday: BigInt(day === dayOf(time) ? dayTotal : 0),
+      })),
+  };
+}

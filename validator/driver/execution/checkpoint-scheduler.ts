@@ -1,0 +1,125 @@
+/**
+ * Saves checkpoints every `checkpointInterval` blocks, at the end of an epoch, and earlier when the log would fill the
+ * volume: it can drop only blocks below a checkpoint. A checkpoint is proven once a final header names its root.
+ */
+import type { Block, Certificate, Height } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
+import type { Checkpoint, Entry, Store } from "../../storage/types.ts";
+import type { DriverContext } from "../options.ts";
+import type { DiskGuard } from "../signing/disk-fault-guard.ts";
+import { saveClosedEras } from "./receipt-history-store.ts";
+import { lowestQueryableHeight } from "./settled-block-tracker.ts";
+
+export interface Checkpoints {
+  /** Called while the ledger is at the block's height. */
+  executed(block: Block, result: ExecutedBlock): Promise<void>;
+  /** Called when the block is final by its own certificate. */
+  final(block: Block, finalization: Certificate): void;
+  /**
+   * Stores a peer's checkpoint for this validator to run from. `chain`: its block, those after it, and the last one's
+   * finalization; from these a restart knows the checkpoint's block, whatever the log says. Durable when it resolves.
+   */
+  install(checkpoint: Checkpoint, chain: readonly Entry[]): Promise<void>;
+}
+
+export interface CheckpointsOptions extends Pick<DriverContext, "store" | "ledger" | "state" | "observe" | "onFatal"> {
+  readonly guard: DiskGuard;
+  readonly interval: () => number;
+  readonly settled: () => Height;
+}
+
+/** Number of checkpoint intervals for which the log retains blocks below the newest checkpoint, space permitting. */
+const retainedIntervals = 2;
+/** Minimum number of blocks between a checkpoint and an early one. */
+const earlyInterval = 16;
+/** Number of final headers kept because they may name a checkpoint's root before this member has executed that far. */
+const maxCachedHeaders = 256;
+
+/** Returns whether the log takes more than a third of the space that it and the history can have. */
+const isLowOnSpace = ({ space }: Pick<Store, "space">): boolean => space.log > space.left / 2;
+
+export function createCheckpoints(options: CheckpointsOptions): Checkpoints {
+  const { store, guard, ledger, state, observe } = options;
+  const proofs = new Map<Height, { readonly block: Block; readonly finalization: Certificate }>();
+  // The first checkpoint of a restored chain has no proof yet: the chain's first headers name its root.
+  const recovered = store.recovered.checkpoint;
+  let unproven: Checkpoint | undefined = recovered?.proof ? undefined : recovered;
+  let newest: number = recovered?.height ?? 0;
+  let saving: Promise<void> = Promise.resolve();
+  let pruning: Promise<void> = Promise.resolve();
+  let isPruning = false;
+
+  const writeDurably = (work: () => Promise<void>, before: readonly Entry[] = []): Promise<void> =>
+    guard.retry(async () => {
+      // Everything that the checkpoint depends on must be durable before it.
+      await guard.persist(before);
+      await work();
+    });
+
+  /** Queues the work after the last. */
+  function enqueue(queue: Promise<void>, work: () => Promise<void>): Promise<void> {
+    return queue.then(() => writeDurably(work)).catch(options.onFatal);
+  }
+
+  function prune(height: Height, isProven: boolean): void {
+    // Peers that lack older blocks can take a proven checkpoint instead.
+    const intervals = isProven && isLowOnSpace(store) ? 0 : retainedIntervals;
+    const below = Math.min(height, options.settled()) - intervals * options.interval();
+    if (below <= 0) return;
+    isPruning = true;
+    pruning = enqueue(pruning, async () => {
+      await store.prune(toHeight(below), state().payload.keys());
+      isPruning = false;
+      observe({ kind: "history", from: lowestQueryableHeight(store), bytes: store.history.bytes });
+    });
+  }
+
+  function attachProof(): void {
+    const proof = unproven && proofs.get(unproven.height);
+    if (!unproven || !proof) return;
+    const proven = { ...unproven, proof };
+    unproven = undefined;
+    saving = enqueue(saving, async () => {
+      await store.saveCheckpoint(proven);
+      prune(proven.height, true);
+    });
+  }
+
+  return {
+    async executed(block, { height, root }) {
+      // Unsettled blocks stay in the log, so a checkpoint above them would free no space.
+      const isEarly = !isPruning && isLowOnSpace(store) && options.settled() >= newest + earlyInterval;
+      if (height % options.interval() !== 0 && !block.header.closing && !isEarly) return;
+      newest = height;
+      const checkpoint: Checkpoint = { height, root, proof: undefined, parts: ledger().snapshot() };
+      // Only one save is under way at a time. Execution does not wait for this one: until it is durable, a restart
+      // executes from the previous checkpoint, across the end of the epoch if necessary.
+      await saving;
+      saving = enqueue(saving, async () => {
+        await saveClosedEras(store, ledger());
+        await store.saveCheckpoint(checkpoint);
+        observe({ kind: "checkpoint", height });
+        prune(height, false);
+      });
+      unproven = checkpoint;
+      attachProof();
+    },
+    async install(checkpoint, chain) {
+      unproven = undefined;
+      newest = checkpoint.height;
+      await saving;
+      await writeDurably(() => store.saveCheckpoint(checkpoint), chain);
+    },
+    final(block, finalization) {
+      const { rootHeight } = block.header;
+      if (finalization.block !== block.hash || proofs.has(rootHeight)) return;
+      proofs.set(rootHeight, { block, finalization });
+      for (const height of proofs.keys()) {
+        if (proofs.size <= maxCachedHeaders) break;
+        proofs.delete(height);
+      }
+      attachProof();
+    },
+  };
+}

@@ -1,0 +1,263 @@
+/**
+ * Tracks which final and executed blocks are settled, for streams, queries and latencies. Outcomes are kept in the log,
+ * so a slow reader costs only a cursor.
+ */
+import { createCache } from "../../../lib/cache.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
+import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
+import { isUndecided, outcomesOf } from "../../../protocol/ledger/bundle-execution.ts";
+import type { ExecutedBlock, MessageOutcome } from "../../../protocol/ledger/types.ts";
+import type { Store } from "../../storage/types.ts";
+import type { Limits } from "../limits.ts";
+import { decidedFraction } from "../mempool/batch-waste-accounting.ts";
+import { type PendingSubmission, pendingKey, type SubmissionQueue } from "../mempool/submission-queue.ts";
+import type { DriverContext } from "../options.ts";
+import { BlockPrunedError, type SettledBlock } from "../service-interfaces.ts";
+import type { DiskGuard } from "../signing/disk-fault-guard.ts";
+import { baseHeight } from "./open-ledger.ts";
+
+export interface Settlement {
+  /** Every block up to this height is executed here and settled. */
+  readonly height: Height;
+  /** Lowest height whose payments this validator can still answer for. */
+  readonly historyFrom: Height;
+  /** Payments settled since genesis. */
+  readonly payments: number;
+  /** Records the height that the core reports as settled. Execution may still be behind it. */
+  settle(height: Height, finalization: Certificate): void;
+  executed(block: Block, result: ExecutedBlock): void;
+  /**
+   * Moves to a checkpoint of this height. Earlier blocks are not held here. They are final but may still wait for a
+   * region or a zone, so they count as settled only once the core reports them.
+   */
+  skipToCheckpoint(height: Height): void;
+  /** The finalization that settled the newest height known to the core. */
+  readonly finalization: Certificate | undefined;
+  outcome(height: Height): Promise<BlockOutcome | undefined>;
+  /** Returns the height of an executed message by institution and key, or by hash, if it is still in memory. */
+  heightOfMessage(institution: number, messageKey: Uint8Array): Height | undefined;
+  heightOfHash(messageHash: Uint8Array): Height | undefined;
+  /** Caches an executed message's height again after a client queried it. */
+  cacheHeight(height: Height, message: MessageOutcome): void;
+  stream(fromHeight: number, signal: AbortSignal): AsyncIterable<SettledBlock>;
+  stop(): void;
+}
+
+export interface SettlementOptions extends Pick<DriverContext, "clock" | "store" | "observe" | "chain"> {
+  readonly submissions: SubmissionQueue;
+  readonly guard: Pick<DiskGuard, "persist">;
+  readonly ledger: () => Pick<SettlementLedger, "executed" | "state">;
+  readonly limits: Pick<Limits, "rememberedBlocks" | "rememberedPayments" | "rememberedMessages" | "rememberedBundles">;
+}
+
+export function createSettlement(options: SettlementOptions): Settlement {
+  const { clock, store, observe, submissions, ledger, limits } = options;
+  const { settled } = store.recovered;
+  // A small block counts like an average one, which bounds their number too.
+  const outcomes = createCache<Height, BlockOutcome>(limits.rememberedPayments, (outcome) =>
+    Math.max(paymentsOf(outcome), Math.ceil(limits.rememberedPayments / limits.rememberedBlocks)),
+  );
+  const headers = createCache<Height, Pick<Block, "hash" | "header">>(limits.rememberedBlocks);
+  const { cacheHeight, ...heightLookups } = createMessageHeights(limits);
+  const acceptedIn = new Map<Height, PendingSubmission[]>();
+  /** Payments settled since genesis up to each executed block that is not settled yet. */
+  const settledBy = new Map<Height, number>();
+  let executed = ledger().executed.height;
+  // All blocks of the chain that this one was restored from are settled.
+  let core = settled?.height ?? toHeight(baseHeight(options.chain));
+  let finalization = settled?.finalization;
+  let visible = toHeight(Math.min(core, executed));
+  let payments = ledger().state.settledPayments;
+  let stopped = false;
+  const waiting: (() => void)[] = [];
+
+  function cacheOutcome(outcome: BlockOutcome): void {
+    outcomes.set(outcome.height, outcome);
+    for (const message of outcome.messages) {
+      if (!isUndecided(message)) cacheHeight(outcome.height, message);
+      // Settled entries are found by the executed keys, so only the others are cached.
+      if (message.entries && message.settled < message.payments)
+        for (const entry of outcomesOf(message)) if (entry.settled === 0) cacheHeight(outcome.height, entry);
+    }
+  }
+
+  /** `wasted`: the part of the message that was of no use, 0 to 1. */
+  function finish(pending: PendingSubmission, wasted: number): void {
+    submissions.chargeWaste(pending, wasted);
+    submissions.complete(pending);
+    submissions.accept(pending, clock.now().monotonic);
+  }
+
+  /** Removes the block's messages from the own queue. `payments`: all in the block, also those executed before. */
+  function complete({ body }: Block, outcome: BlockOutcome, payments: number): void {
+    const done: PendingSubmission[] = [];
+    for (const message of outcome.messages) {
+      const pending = submissions.find(message.institution, message.messageKey);
+      if (!pending || toHex(pending.submission.hash) !== toHex(message.messageHash)) continue;
+      finish(pending, 1 - decidedFraction(pending.submission.message, message));
+      done.push(pending);
+    }
+    if (done.length > 0) acceptedIn.set(outcome.height, done);
+    if (paymentsOf(outcome) === payments) return;
+    // A message whose id was used up before has no outcome in this block, and its submission must not wait for one.
+    const ordered = new Set(body.batches.map(({ digest }) => digest));
+    for (const pending of submissions.all()) if (pending.batch && ordered.has(pending.batch)) finish(pending, 1);
+  }
+
+  function advance(): void {
+    const next = toHeight(Math.min(core, executed));
+    for (const [at, sum] of settledBy) {
+      if (at > next) break;
+      const done = acceptedIn.get(at) ?? [];
+      acceptedIn.delete(at);
+      payments = sum;
+      settledBy.delete(at);
+      observe({ kind: "block-settled", height: at });
+      for (const { submission, acceptedAt } of done) {
+        const milliseconds = clock.now().monotonic - (acceptedAt ?? clock.now().monotonic);
+        observe({ kind: "message-settled", payments: submission.message.header.count, milliseconds });
+      }
+    }
+    if (next <= visible) return;
+    visible = next;
+    wake();
+  }
+
+  function wake(): void {
+    for (const resume of waiting.splice(0)) resume();
+  }
+
+  async function outcome(height: Height): Promise<BlockOutcome | undefined> {
+    const known = outcomes.peek(height);
+    if (known) return known;
+    const bytes = await store.outcome(height);
+    if (!bytes) return undefined;
+    const read = decodeOutcome(bytes);
+    if (read.kind === "refused") throw new Error(`stored outcome of height ${height}: ${read.error.reason}`);
+    return read.value;
+  }
+
+  /** Returns undefined if the block is not kept here. */
+  async function settledBlock(height: Height): Promise<SettledBlock | undefined> {
+    const block = headers.peek(height) ?? (await store.finalBlock(height))?.block;
+    const result = await outcome(height);
+    if (!block || !result) return undefined;
+    const { view, epoch, time } = block.header;
+    const { receiptsRoot, messages } = result;
+    return { height, view, epoch, time, block: block.hash, receiptsRoot, messages };
+  }
+
+  async function* stream(fromHeight: number, signal: AbortSignal): AsyncGenerator<SettledBlock> {
+    let at = fromHeight === 0 ? visible + 1 : fromHeight;
+    signal.addEventListener("abort", wake, { once: true });
+    try {
+      while (!signal.aborted && !stopped) {
+        if (at > visible) {
+          await new Promise<void>((resolve) => waiting.push(resolve));
+          continue;
+        }
+        let block = await settledBlock(toHeight(at));
+        if (!block) {
+          // The newest entries can be read once they are durable.
+          await options.guard.persist([]);
+          block = await settledBlock(toHeight(at));
+        }
+        if (!block) throw new BlockPrunedError(lowestQueryableHeight(store));
+        at += 1;
+        yield block;
+      }
+    } finally {
+      signal.removeEventListener("abort", wake);
+    }
+  }
+
+  return {
+    get height() {
+      return visible;
+    },
+    get historyFrom() {
+      return lowestQueryableHeight(store);
+    },
+    get payments() {
+      return payments;
+    },
+    get finalization() {
+      return finalization;
+    },
+    settle(height, certificate) {
+      if (height <= core) return;
+      core = height;
+      finalization = certificate;
+      store.keep({ kind: "settled", height, finalization: certificate });
+      advance();
+    },
+    executed(block, executedBlock) {
+      const result = storeOutcome(store, executedBlock);
+      const { height, messages } = result;
+      headers.set(height, { hash: block.hash, header: block.header });
+      cacheOutcome(result);
+      const settled = messages.reduce((sum, message) => sum + message.settled, 0);
+      const all = block.body.batches.reduce((sum, batch) => sum + batch.payments, 0);
+      complete(block, result, all);
+      settledBy.set(height, ledger().state.settledPayments);
+      observe({ kind: "block-executed", height, settled, rejected: all - settled });
+      executed = height;
+      advance();
+    },
+    skipToCheckpoint(height) {
+      executed = height;
+      settledBy.set(height, ledger().state.settledPayments);
+      advance();
+    },
+    outcome,
+    cacheHeight,
+    ...heightLookups,
+    stream(fromHeight, signal) {
+      const lowest = lowestQueryableHeight(store);
+      if (fromHeight !== 0 && fromHeight < lowest) throw new BlockPrunedError(lowest);
+      return stream(fromHeight, signal);
+    },
+    stop() {
+      stopped = true;
+      wake();
+    },
+  };
+}
+
+/** Remembers the blocks of the newest executed messages. */
+function createMessageHeights(
+  limits: SettlementOptions["limits"],
+): Pick<Settlement, "cacheHeight" | "heightOfMessage" | "heightOfHash"> {
+  const byKey = createCache<string, Height>(limits.rememberedMessages);
+  const byHash = createCache<string, Height>(limits.rememberedMessages);
+  const bundles = createCache<string, Height>(limits.rememberedBundles);
+  return {
+    cacheHeight(height, { institution, messageKey, messageHash, entries, settled, payments }) {
+      (entries && settled === payments ? bundles : byKey).set(pendingKey(institution, messageKey), height);
+      // The hash locates a private payload, and that of a bundle is read only entry by entry.
+      if (!entries) byHash.set(toHex(messageHash), height);
+    },
+    heightOfMessage(institution, messageKey) {
+      const key = pendingKey(institution, messageKey);
+      return bundles.peek(key) ?? byKey.peek(key);
+    },
+    heightOfHash: (hash) => byHash.peek(toHex(hash)),
+  };
+}
+
+/** Returns the lowest height whose payments this validator can still answer for. */
+export function lowestQueryableHeight(store: Pick<Store, "history" | "lowestHeight">): Height {
+  return toHeight(store.history.missingBelow(store.lowestHeight) + 1);
+}
+
+/** Writes the outcomes of the block's messages to the log. They are durable with the next commit. */
+export function storeOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock): BlockOutcome {
+  const { height, root, receiptsRoot, messages, governance } = executed;
+  const outcome = { height, root, receiptsRoot, messages, granted: governance.map(({ granted }) => granted) };
+  store.keep({ kind: "outcome", height, bytes: encodeOutcome(outcome) });
+  return outcome;
+}
+
+const paymentsOf = ({ messages }: BlockOutcome): number => messages.reduce((sum, { payments }) => sum + payments, 0);

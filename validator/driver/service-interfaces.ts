@@ -1,0 +1,446 @@
+/**
+ * The services that `rpc/` needs from a running validator, and the events for metrics, log and traces. The driver
+ * implements `ValidatorServices` and calls `Observer`. It knows nothing of HTTP, protobuf services, prom-client or
+ * pino. `main.ts` provides identity and genesis, because a driver exists only once its chain does.
+ */
+import type {
+  Block,
+  Certificate,
+  Digest,
+  Header,
+  Height,
+  NullifyReason,
+  Observation,
+  VoteKind,
+} from "../../protocol/consensus/types.ts";
+import type { CertifiedComponents } from "../../protocol/ledger/chain-report-verification.ts";
+import type { FinalityProof } from "../../protocol/ledger/finality-proof.ts";
+import type { MessageOutcome } from "../../protocol/ledger/types.ts";
+import type { SigningConflict, Statement } from "../signing/signing-record.ts";
+import type { ShadowState } from "./execution/divergence-detector.ts";
+import type { RehearsalResult } from "./execution/protocol-upgrade-rehearsal.ts";
+import type { PeerName } from "./io-interfaces.ts";
+import type { Overloaded, SubmitResult } from "./mempool/submit-result.ts";
+
+export type { Overloaded, SubmitResult };
+
+/** A settled block with the outcomes of its messages, in chain order. */
+export interface SettledBlock {
+  readonly height: Height;
+  readonly view: number;
+  readonly epoch: number;
+  /** Block time, ms since the Unix epoch. */
+  readonly time: number;
+  readonly block: Digest;
+  /** 32 bytes, equal on all honest validators. */
+  readonly receiptsRoot: Uint8Array;
+  readonly messages: readonly MessageOutcome[];
+}
+
+export type GovernanceResult =
+  /** `hash`: sha256 of the transaction's bytes. It waits for a block and is gossiped to the leaders. */
+  | { readonly kind: "accepted"; readonly hash: Uint8Array }
+  | { readonly kind: "refused"; readonly reason: string }
+  /** Too many others wait for a block, and nothing was kept. Try again after the given time. */
+  | { readonly kind: "overloaded"; readonly retryAfterMs: number };
+
+export type MessageState =
+  | { readonly kind: "unknown" }
+  /** The message is held here and in no final block yet. */
+  | { readonly kind: "pending" }
+  /** The message is in a final block that is not settled yet. */
+  | { readonly kind: "ordered"; readonly height: Height }
+  /** `outcome` is undefined if only the message's executed key is known, because its block is not kept here. */
+  | { readonly kind: "settled"; readonly height: Height; readonly outcome: MessageOutcome | undefined };
+
+export type PaymentState =
+  | { readonly kind: "unknown" }
+  | { readonly kind: "pending"; readonly messageKey: Uint8Array; readonly record: Uint8Array }
+  | { readonly kind: "ordered"; readonly height: Height; readonly messageKey: Uint8Array; readonly record: Uint8Array }
+  | {
+      readonly kind: "settled";
+      readonly height: Height;
+      /** Receipt code: 0 for settled, otherwise the reason for the rejection (`ledger/receipt-codes.ts`). */
+      readonly code: number;
+      readonly messageKey: Uint8Array;
+      /** The 64-byte record; empty, and the message key zeros, if its block is not kept here. */
+      readonly record: Uint8Array;
+    };
+
+export interface ReceivedPayment {
+  /** Institution that sent the payment. */
+  readonly sender: number;
+  readonly state: PaymentState;
+}
+
+export type ProofResult =
+  /** Canonical bytes, as the offline verifier reads them. */
+  | { readonly kind: "proof"; readonly bytes: Uint8Array }
+  /** The payment has not settled, or its block was pruned here; `reason` says which. */
+  | { readonly kind: "none"; readonly reason: string };
+
+export type PrivateResult =
+  | {
+      readonly kind: "found";
+      readonly content: Uint8Array;
+      /** The signed message itself, header and records. */
+      readonly signed: Uint8Array;
+      /** Institution that may read the payload: the one that sent the message, or one that it credited. */
+      readonly institution: number;
+      readonly creditors: readonly number[];
+    }
+  /** The message has not settled, is outside this member's zones, or was pruned; `reason` says which. */
+  | { readonly kind: "none"; readonly reason: string };
+
+export interface DirectoryInstitution {
+  readonly index: number;
+  readonly bic: string;
+  /** ed25519, 32 bytes. */
+  readonly key: Uint8Array;
+  /** Distinguished name of its client certificate, e.g. `CN=gateway,O=Bank A,C=DE`; "" if none is registered. */
+  readonly certificateSubject: string;
+  readonly suspended: boolean;
+  /** Agents for which the institution sends and receives payments (`partySchema`). */
+  readonly reachableParties: readonly string[];
+  /** Absent if no delegate signs bundles for it. */
+  readonly delegate?: DirectoryDelegate | undefined;
+}
+
+/** A party that signs bundles for an institution. */
+export interface DirectoryDelegate {
+  /** ed25519, 32 bytes. */
+  readonly key: Uint8Array;
+  /** Limit of a payment in minor units, by currency (ISO 4217 alphabetic). Other currencies are not allowed. */
+  readonly limits: readonly { readonly currency: string; readonly payment: bigint }[];
+}
+
+export interface DirectoryAccount {
+  readonly index: number;
+  readonly institution: number;
+  /** ISO 4217 alphabetic code. */
+  readonly currency: string;
+  /** Minor units. */
+  readonly balance: bigint;
+  readonly debitCap: bigint;
+}
+
+/** An account and the limits on what may still be paid from it. Amounts are in minor units. */
+export interface AccountState {
+  readonly index: number;
+  /** ISO 4217 alphabetic code. */
+  readonly currency: string;
+  /** May go down to −debitCap. */
+  readonly balance: bigint;
+  readonly debitCap: bigint;
+  /** Undefined if there is no limit. */
+  readonly paymentLimit: bigint | undefined;
+  readonly dayLimit: bigint | undefined;
+  /** Sum paid on the day (UTC) of the block. */
+  readonly paidToday: bigint;
+}
+
+/** An institution's accounts after the newest executed block. */
+export interface AccountStates {
+  readonly height: number;
+  /** Time of that block, ms since the Unix epoch. */
+  readonly time: number;
+  readonly accounts: readonly AccountState[];
+}
+
+/** Institutions and accounts of the executed state, and the current validator set. */
+export interface Directory {
+  readonly chainId: Digest;
+  /** Position i holds the institution with index i. The same applies to accounts. */
+  readonly institutions: readonly DirectoryInstitution[];
+  readonly accounts: readonly DirectoryAccount[];
+  readonly zones: readonly string[];
+  /** Milliseconds of block time. */
+  readonly expiryWindow: number;
+  readonly members: readonly {
+    readonly seat: string;
+    readonly power: number;
+    readonly region: string;
+    /** Residency zones whose payments this validator takes and keeps. */
+    readonly zones: readonly string[];
+  }[];
+  /** `F`: the power the current set can lose. */
+  readonly faultPower: number;
+  /** The chain that this one continues, and the newest block that both have. Absent if the chain began empty. */
+  readonly restored?: { readonly chainId: Digest; readonly height: number } | undefined;
+}
+
+export interface PeerState {
+  readonly seat: string;
+  readonly region: string;
+  readonly connected: boolean;
+  /** Smoothed round trip; 0 while unknown. */
+  readonly rttMs: number;
+}
+
+export interface ValidatorStatus {
+  readonly seat: string;
+  readonly region: string;
+  readonly epoch: number;
+  readonly view: number;
+  readonly finalizedHeight: number;
+  readonly settledHeight: number;
+  /** Lowest height whose payments this validator can still answer for and prove. */
+  readonly historyFrom: number;
+  readonly executedHeight: number;
+  /** State root after `executedHeight`. */
+  readonly stateRoot: Digest;
+  readonly role: "validator" | "learner" | "quarantined";
+  readonly voting: boolean;
+  /** Why it is not ready, a sentence; "" if it is (storage healthy, a quorum connected, not quarantined, caught up). */
+  readonly notReady: string;
+  readonly queuedPayments: number;
+  /** Payments settled since genesis. */
+  readonly settledPayments: number;
+  readonly degradedRegions: readonly string[];
+  readonly peers: readonly PeerState[];
+  /** Seat that leads the current view. */
+  readonly leader: string;
+  readonly timeouts: number;
+  /** Time of the newest final block. */
+  readonly blockTime: number;
+  readonly block: Digest;
+  readonly blockPayments: number;
+  readonly blockView: number;
+  /** Seats whose votes were seen here in the last views (`liveness-tracker.ts`). */
+  readonly heard: readonly string[];
+}
+
+/** Outcome of a governance transaction, as far as this validator can prove it. */
+export interface GovernanceOutcome {
+  /** sha256 of the transaction's bytes. */
+  readonly hash: Uint8Array;
+  readonly granted: boolean;
+  /** Why it was refused; "" if it was granted, or if only the outcome is still kept here. */
+  readonly reason: string;
+  /** Canonical bytes (`ledger/chain-report-verification.ts`) that lead to the root named by the report's header. */
+  readonly receipt: Uint8Array;
+}
+
+/**
+ * Everything that this validator can prove of the chain, each part in the bytes that the proof's verifier reads
+ * (docs/reference/formats.md, Chain report).
+ */
+export interface ChainReport {
+  /** The newest header that a finalization of its own block made final; undefined if there was none since the start. */
+  readonly final: { readonly header: Header; readonly finalization: Certificate } | undefined;
+  /** Handovers from the reader's validator set to that of the header's epoch, which is included. */
+  readonly handovers: readonly Uint8Array[];
+  /** Components under the header's root; undefined until this validator has executed them. */
+  readonly components: CertifiedComponents | undefined;
+  readonly outcomes: readonly GovernanceOutcome[];
+  /** If there is a mismatch, `final` is the header that shows it. */
+  readonly shadow: ShadowState;
+  /** Results of rules that are not in force yet; empty if none are tried here. */
+  readonly rehearsed: readonly RehearsalResult[];
+}
+
+/**
+ * A part of a checkpoint being copied from the volume, in this order: the head, the final blocks above the checkpoint
+ * each with its batches, the state, the executed keys.
+ */
+export type BackupPart =
+  | {
+      readonly kind: "head";
+      readonly height: Height;
+      readonly root: Digest;
+      /** Canonical JSON whose hash is the chain's id. */
+      readonly genesis: Uint8Array;
+      /** The final block that names the checkpoint's height and root. */
+      readonly proof: { readonly block: Block; readonly finalization: Certificate };
+      /** Handovers from genesis to the validator set of the proof's epoch. */
+      readonly handovers: readonly Uint8Array[];
+      /** Makes the last of the blocks final, which names the root at `replayTo`. */
+      readonly finalization: Certificate;
+      /** Blocks up to this height come with their batches. */
+      readonly replayTo: Height;
+    }
+  | { readonly kind: "block"; readonly block: Block }
+  | { readonly kind: "batch" | "state" | "keys"; readonly content: Uint8Array };
+
+export type BackupResult =
+  | { readonly kind: "parts"; readonly parts: AsyncIterable<BackupPart> }
+  /** The checkpoint is not stored here, or cannot be proven yet; `reason` says which. */
+  | { readonly kind: "none"; readonly reason: string };
+
+export interface BackupOptions {
+  /** Height of the checkpoint; undefined for the newest proven one. */
+  readonly height: Height | undefined;
+  /** Number of blocks above the checkpoint to be executed again. One is enough if the chain is idle. */
+  readonly replay: number;
+}
+
+/** The requested block is no longer kept here. */
+export class BlockPrunedError extends RangeError {
+  /** Lowest height that is kept. */
+  readonly keptFrom: number;
+  constructor(keptFrom: number) {
+    super(`blocks below ${keptFrom} are not kept here`);
+    this.keptFrom = keptFrom;
+  }
+}
+
+/** A running validator as its RPC services see it. */
+export interface ValidatorServices {
+  /**
+   * Takes a signed payment message (`docs/reference/formats.md`). The callee keeps the arrays. `traceparent` (W3C, "" if not
+   * traced) comes back in `batch-sealed`, for spans.
+   */
+  submit(message: Uint8Array, privatePayload: Uint8Array | undefined, traceparent: string): Promise<SubmitResult>;
+  /**
+   * Returns the response of `submit` if there is no capacity for an institution's message of this size; else undefined.
+   */
+  shed(header: { readonly institution: number; readonly count: number }): Overloaded | undefined;
+  /**
+   * Streams settled blocks from a height on (0: from the next one), each once, ascending, without end. Blocks without
+   * messages are included for their time: a message that expires before a block's time and has not settled never will.
+   * Ends when `signal` aborts. A slow reader costs only its cursor, since blocks are reread from the store. Throws
+   * `BlockPrunedError` if `fromHeight` is below the lowest retained height.
+   */
+  settlements(fromHeight: number, signal: AbortSignal): AsyncIterable<SettledBlock>;
+  message(institution: number, messageKey: Uint8Array): Promise<MessageState>;
+  /** `uetr`: 16 bytes. */
+  payment(institution: number, uetr: Uint8Array): Promise<PaymentState>;
+  /**
+   * Finds a payment to the institution, from any sender; undefined if there is none whose block is retained here, or
+   * once `signal` aborts.
+   */
+  received(institution: number, uetr: Uint8Array, signal: AbortSignal): Promise<ReceivedPayment | undefined>;
+  /** `fromEpoch`: the epoch whose validator set the reader trusts; genesis by default. */
+  proof(institution: number, uetr: Uint8Array, fromEpoch?: number): Promise<ProofResult>;
+  /** `height`: height of the block that has the message. Without it only recent blocks are searched. */
+  privatePayload(messageHash: Uint8Array, height?: Height): Promise<PrivateResult>;
+  /** Returns the directory after the newest block. Cheap enough for every request: rebuilt only after a block. */
+  directory(): Directory;
+  accounts(institution: number): AccountStates;
+  /** Returns counters without I/O. */
+  status(): ValidatorStatus;
+  /**
+   * Calls `changed` after a view ended, a block became final or settled, a peer came or went, or readiness changed. The
+   * function that it returns unsubscribes.
+   */
+  watchStatus(changed: () => void): () => void;
+  submitGovernance(transaction: Uint8Array): Promise<GovernanceResult>;
+  /**
+   * Returns the report for a reader who trusts the validator set of epoch `from`. `transactions`: hashes of
+   * transactions whose outcome is wanted.
+   */
+  chainReport(from: number, transactions: readonly Uint8Array[]): Promise<ChainReport>;
+  /**
+   * Returns the proof that the block at a height (0: the newest) is final; undefined if the block is not kept here, or
+   * if there is none yet.
+   */
+  finality(height: number): Promise<FinalityProof | undefined>;
+  /** Copies a checkpoint for storage elsewhere. What `parts` needs stays on the volume until the reader ends it. */
+  backup(options: BackupOptions, signal: AbortSignal): Promise<BackupResult>;
+}
+
+/** Stages of work whose CPU time is measured. */
+export type Stage =
+  | "ingress-check"
+  | "batch-store"
+  | "dissemination"
+  | "batch-verify"
+  | "execute"
+  | "root"
+  | "bls-sign"
+  | "bls-verify"
+  | "persist"
+  | "step";
+
+/** Every event that a validator reports, synchronously and in order, where it happens. The union is closed. */
+export type DriverEvent =
+  /** An observation of the core. */
+  | { readonly kind: "consensus"; readonly event: Observation }
+  | {
+      readonly kind: "vote-cast";
+      readonly vote: VoteKind;
+      readonly view: number;
+      readonly reason: NullifyReason | undefined;
+    }
+  /** A vote from a peer whose connection was authenticated. The vote's own signature has not been checked yet. */
+  | {
+      readonly kind: "vote-received";
+      readonly from: PeerName;
+      /** The member's seat; undefined if the peer has none, or the vote is of another epoch or another signer. */
+      readonly seat: string | undefined;
+      readonly vote: VoteKind;
+      readonly epoch: number;
+      readonly view: number;
+      /** The block that the vote is for. Two votes of one kind for different blocks of a view are a double vote. */
+      readonly block: Digest;
+    }
+  /** Microseconds spent in a stage, possibly over several calls. For `persist` this is waiting, not CPU time. */
+  | { readonly kind: "stage"; readonly stage: Stage; readonly microseconds: number }
+  /** An own batch was sealed. `traceparents` are those of its traced messages. */
+  | {
+      readonly kind: "batch-sealed";
+      readonly digest: Digest;
+      readonly messages: number;
+      readonly payments: number;
+      readonly bytes: number;
+      readonly traceparents: readonly string[];
+    }
+  /** Members with `F + 1` power reported an own batch durable, so its messages are accepted. */
+  | { readonly kind: "batch-available"; readonly digest: Digest; readonly milliseconds: number }
+  /** A batch became durable here. */
+  | {
+      readonly kind: "batch-stored";
+      readonly bytes: number;
+      readonly payments: number;
+      readonly source: "own" | "pushed" | "fetched";
+    }
+  /** Submissions that wait for a block, after each change. */
+  | { readonly kind: "queue"; readonly payments: number; readonly bytes: number }
+  | {
+      readonly kind: "block-final";
+      readonly height: number;
+      readonly view: number;
+      readonly block: Digest;
+      readonly batches: readonly Digest[];
+      readonly payments: number;
+    }
+  | { readonly kind: "block-executed"; readonly height: number; readonly settled: number; readonly rejected: number }
+  | { readonly kind: "block-settled"; readonly height: number }
+  /** A message accepted here settled, `milliseconds` after its acceptance. */
+  | { readonly kind: "message-settled"; readonly payments: number; readonly milliseconds: number }
+  | { readonly kind: "peer"; readonly seat: string; readonly connected: boolean }
+  | { readonly kind: "round-trip"; readonly seat: string; readonly milliseconds: number }
+  | { readonly kind: "peer-penalized"; readonly peer: string; readonly reason: string }
+  | {
+      readonly kind: "equivocation";
+      readonly offender: string;
+      readonly evidence: "conflicting-votes" | "conflicting-proposals";
+    }
+  /** The core asked for a signature that contradicts an earlier one or a final block. It was refused. */
+  | { readonly kind: "signing-refused"; readonly asked: Statement; readonly against: SigningConflict }
+  | { readonly kind: "quarantined"; readonly height: number; readonly own: Digest; readonly certified: Digest }
+  /** `fault` names kind and file while the disk is unhealthy, e.g. `no-space: votes.log`. */
+  | { readonly kind: "disk"; readonly healthy: boolean; readonly fault: string }
+  | { readonly kind: "clock-step"; readonly milliseconds: number }
+  | { readonly kind: "voting"; readonly allowed: boolean; readonly reason: string }
+  /** The chain has rules from this height on that this release lacks. Height 0 and version 0: it no longer has. */
+  | { readonly kind: "unsupported-protocol"; readonly version: number; readonly height: number }
+  | { readonly kind: "region-mode"; readonly region: string; readonly degraded: boolean; readonly height: number }
+  /** `powers`: the members' power by seat. `others`: ids of all members but this one. */
+  | {
+      readonly kind: "epoch";
+      readonly epoch: number;
+      readonly powers: readonly number[];
+      readonly others: readonly string[];
+    }
+  | { readonly kind: "catch-up"; readonly from: number; readonly to: number; readonly source: "blocks" | "checkpoint" }
+  | { readonly kind: "checkpoint-refused"; readonly peer: string; readonly reason: string }
+  | { readonly kind: "checkpoint"; readonly height: number }
+  /**
+   * Payments of settled blocks from height `from` on can be answered for and proven here. `bytes`: size of the blocks
+   * that moved from the log to the history.
+   */
+  | { readonly kind: "history"; readonly from: number; readonly bytes: number };
+
+/** Receives every event. Must not throw and must not call back into the driver. */
+export type Observer = (event: DriverEvent) => void;

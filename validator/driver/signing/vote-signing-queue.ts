@@ -1,0 +1,120 @@
+/**
+ * Signs for this member. Each ballot or proposal passes the double-sign protection
+ * (docs/internals/double-sign-protection.md) and is made durable, then returned to the core and sent, in the order in
+ * which the core asked (internals/consensus.md, Durable before sent).
+ */
+import { sealBlock } from "../../../protocol/codec/block.ts";
+import { encodeGossip } from "../../../protocol/codec/gossip.ts";
+import type { Broadcast, Digest, Effect, RegionBallot } from "../../../protocol/consensus/types.ts";
+import type { Admission } from "../../signing/double-sign-guard.ts";
+import type { Entry, Store } from "../../storage/types.ts";
+import type { AuditLogger } from "../audit-logger.ts";
+import type { Network } from "../io-interfaces.ts";
+import type { DriverContext } from "../options.ts";
+import type { DiskGuard } from "./disk-fault-guard.ts";
+import { measureStage } from "./stage-timing.ts";
+
+export interface OutboxOptions
+  extends Pick<
+    DriverContext,
+    "clock" | "signingGuard" | "observe" | "keys" | "membership" | "state" | "feed" | "onFatal"
+  > {
+  readonly network: Pick<Network, "broadcast">;
+  readonly guard: DiskGuard;
+  readonly auditLogger: Pick<AuditLogger, "logSent">;
+  readonly store: Pick<Store, "trail">;
+}
+
+export interface Outbox {
+  cast(effect: Extract<Effect, { kind: "cast" }>): void;
+  /** Signs and sends a vote on a region, without persisting it. */
+  castRegion(ballot: RegionBallot): void;
+  propose(effect: Extract<Effect, { kind: "propose" }>): void;
+  send(message: Broadcast): void;
+  /** Resolves when everything asked for so far has been signed and sent. */
+  idle(): Promise<void>;
+}
+
+export function createOutbox(options: OutboxOptions): Outbox {
+  const { clock, network, guard, signingGuard, auditLogger, observe, keys, membership, state, feed, store } = options;
+  let tail: Promise<void> = Promise.resolve();
+  /** Block written with the newest ballots, so that it is not written twice. */
+  let written: Digest | undefined;
+
+  /** Starts the commit now, which keeps the ballots in order. Calls `then` after this commit and all before it. */
+  function persistThen(entries: readonly Entry[], then: () => void): void {
+    const durable = guard.persist(entries);
+    tail = tail
+      .then(() => durable)
+      .then(then)
+      .catch(options.onFatal);
+  }
+
+  function send(message: Broadcast, path?: "gossip"): void {
+    const bytes = encodeGossip(message);
+    auditLogger.logSent(bytes);
+    network.broadcast(bytes, path);
+  }
+
+  /** Updates the signing guard's finalized view before each request, so that it refuses signatures below that view. */
+  function syncFinalizedView(): void {
+    const { config, finalized } = state();
+    signingGuard.finalized({ epoch: config.epoch, view: finalized.view });
+  }
+
+  function cast({ ballot, block, reason }: Extract<Effect, { kind: "cast" }>): void {
+    const { self } = membership();
+    if (self === undefined) return;
+    syncFinalizedView();
+    const sign = unwrapAdmission(signingGuard.vote(keys().config, self, ballot), observe);
+    if (!sign) return;
+    const entries: Entry[] = [{ kind: "ballot", ballot }];
+    if (block && block.hash !== written) entries.unshift({ kind: "block", block });
+    written = block?.hash ?? written;
+    persistThen(entries, () => {
+      syncFinalizedView();
+      const vote = state().quarantined ? undefined : measureStage(clock, observe, "bls-sign", sign);
+      if (!vote) return;
+      observe({ kind: "vote-cast", vote: ballot.kind, view: ballot.view, reason });
+      send({ kind: "vote", vote });
+      feed({ kind: "vote", from: self, vote });
+    });
+  }
+
+  function castRegion(ballot: RegionBallot): void {
+    const { self } = membership();
+    if (self === undefined || state().quarantined) return;
+    const vote = signingGuard.regionVote(keys().config, self, ballot);
+    if (!vote) return;
+    send({ kind: "region-vote", vote });
+    feed({ kind: "region-vote", from: vote.signer, vote });
+  }
+
+  function propose({ header, body, reveal, finalization }: Extract<Effect, { kind: "propose" }>): void {
+    const { self } = membership();
+    if (self === undefined) return;
+    syncFinalizedView();
+    const trail = store.trail?.head;
+    const anchoring = trail ? { ...header, trail } : header;
+    const block = sealBlock(anchoring, body, reveal ? signingGuard.reveal(keys().config, header) : undefined);
+    const sign = unwrapAdmission(signingGuard.proposal(keys(), { block, finalization }), observe);
+    if (!sign) return;
+    persistThen([{ kind: "proposal", proposal: { block, finalization } }], () => {
+      const current = state();
+      if (header.epoch !== current.config.epoch || header.view < current.view) return;
+      const proposal = sign();
+      if (!proposal) return;
+      send({ kind: "proposal", proposal }, "gossip");
+      feed({ kind: "proposal", from: self, proposal });
+    });
+  }
+
+  return { cast, castRegion, propose, send, idle: () => tail };
+}
+
+/** Reports a refusal by the signing guard: a bug in the core, which continues with what is allowed. */
+function unwrapAdmission<T>(admission: Admission<T>, observe: OutboxOptions["observe"]) {
+  if (admission.kind === "admitted") return admission.sign;
+  observe({ kind: "signing-refused", asked: admission.asked, against: admission.against });
+  return undefined;
+}

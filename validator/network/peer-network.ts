@@ -1,0 +1,206 @@
+/** The network of one member: a libp2p host that talks only to the peers on its list. */
+import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
+import { peerIdFromPrivateKey } from "@libp2p/peer-id";
+import { multiaddr } from "@multiformats/multiaddr";
+import { deadline } from "../../lib/async/timeout-after-io.ts";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import type { Network, PeerName } from "../driver/io-interfaces.ts";
+import { createBroadcast } from "./broadcast.ts";
+import { createAdmission } from "./connection-gater.ts";
+import { createDialer, type Dialer } from "./dialer.ts";
+import { createGossip, type Gossip, type GossipCounters } from "./gossip.ts";
+import { createGossipCipher } from "./gossip-encryption.ts";
+import { createGossipRateLimiter } from "./gossip-rate-limit.ts";
+import { createPeerHost } from "./libp2p-node.ts";
+import { defaultNetworkLimits, type NetworkLimits } from "./limits.ts";
+import { createOneShotRequester } from "./one-shot-request.ts";
+import { createConnectivity } from "./peer-connectivity-graph.ts";
+import { createLinks, type Handlers } from "./peer-links.ts";
+import { bulkProtocol, failed, urgentProtocol } from "./peer-session.ts";
+import type { NetworkStats } from "./stats.ts";
+
+export interface NetworkOptions {
+  /** The 32-byte ed25519 seed of this member's peer key. */
+  readonly peerKeySeed: Uint8Array;
+  /** Name of the chain, e.g. its id in hexadecimal. Members of other chains share no topic. */
+  readonly chainId: string;
+  /** Multiaddresses to listen on, e.g. `/ip4/127.0.0.1/tcp/7100`. Port 0 takes a free one. */
+  readonly listen: readonly string[];
+  /** Addresses announced to peers, if they differ from `listen`. */
+  readonly announce?: readonly string[];
+  /** Sends every broadcast through gossipsub, and none on the direct streams. */
+  readonly gossipOnly?: boolean;
+  readonly limits?: Partial<NetworkLimits>;
+}
+
+/** The `Network` port, with what its owner needs in addition. */
+export interface RunningNetwork extends Network {
+  /** Closes every connection. Pending requests end as unreachable. */
+  stop(): Promise<void>;
+  /** The bound addresses, with their actual ports. */
+  readonly addresses: readonly string[];
+  stats(): NetworkStats;
+}
+
+const noGossip: Readonly<GossipCounters> = {
+  messagesIn: 0,
+  messagesOut: 0,
+  bytesIn: 0,
+  bytesOut: 0,
+  unsealedDropped: 0,
+  parked: 0,
+  replayed: 0,
+  refused: 0,
+  publishFailed: 0,
+  directIn: 0,
+  directOut: 0,
+  directFailed: 0,
+};
+
+/** Listens, and dials the peers set by `setPeers`. Rejects with the reason if an address cannot be bound. */
+export async function createNetwork({ gossipOnly = false, ...options }: NetworkOptions): Promise<RunningNetwork> {
+  const limits: NetworkLimits = { ...defaultNetworkLimits, ...options.limits };
+  const privateKey = await generateKeyPairFromSeed("Ed25519", options.peerKeySeed);
+  const self = peerIdFromPrivateKey(privateKey).toString();
+  const sealing = createGossipCipher(options.chainId, self);
+  const reach = createConnectivity(self);
+  const counters: GossipCounters = { ...noGossip };
+  const handlers: Handlers = {
+    broadcast() {},
+    request: () => Promise.reject(new Error("not ready")),
+    peer() {},
+    roundTrip() {},
+  };
+  const admission = createAdmission(self, limits, (name) => links.all.get(name)?.connection !== undefined);
+  const { penalties } = admission;
+  const links = createLinks({
+    limits,
+    admission,
+    sealing,
+    reach,
+    gossip: () => gossip,
+    counters,
+    handlers,
+    onLost: (name) => dialer.lost(name),
+  });
+  let dialsFailed = 0;
+  /** Resolves to whether the peer answered. */
+  async function dial(peer: PeerName, address: string): Promise<boolean> {
+    try {
+      await host.dial(multiaddr(`${address}/p2p/${peer}`), { signal: deadline(limits.dialTimeoutMs) });
+    } catch {
+      // The peer may be down, starting, or another identity. The backoff handles all three.
+      dialsFailed += 1;
+    }
+    return admission.dialled(peer);
+  }
+
+  const rateLimiter = createGossipRateLimiter(sealing, admission);
+  const host = await createPeerHost({
+    privateKey,
+    chainId: options.chainId,
+    listen: options.listen,
+    announce: options.announce ?? [],
+    limits,
+    gate: admission.gate,
+    score: (name) => -penalties.of(name),
+    rateLimiter,
+  });
+  host.addEventListener("connection:open", ({ detail }) => links.opened(detail));
+  host.addEventListener("connection:close", ({ detail }) => links.closed(detail));
+  for (const protocol of [urgentProtocol, bulkProtocol])
+    await host.handle(protocol, (stream, connection) => links.adopt(stream, connection, protocol), {
+      maxInboundStreams: 1,
+      maxOutboundStreams: 1,
+    });
+  const gossip: Gossip = createGossip({
+    service: host.services.gossip,
+    chainId: options.chainId,
+    sealing,
+    limits,
+    counters,
+    gossipOnly,
+    signer: ed25519Signer(options.peerKeySeed),
+    rateLimiter,
+    shouldForward: (author) => gossipOnly || reach.needsRelayFor(author),
+    deliver: (from, bytes) => handlers.broadcast(from, bytes),
+    penalize: links.penalize,
+    requestKey: links.requestKey,
+  });
+  const dialer: Dialer = createDialer({
+    self,
+    limits,
+    state(name) {
+      const link = links.all.get(name);
+      return link?.ready ? "ready" : link?.connection ? "connecting" : "none";
+    },
+    banned: (name) => penalties.banned(name),
+    dial,
+  });
+  try {
+    await host.start();
+  } catch (error) {
+    await host.stop();
+    throw error;
+  }
+  gossip.join();
+  // The check runs after pending reads, so that no peer counts as silent while its frames wait in the socket.
+  const ticker = setInterval(() => setImmediate(links.tick), limits.pingIntervalMs);
+
+  return {
+    self,
+    addresses: host.getMultiaddrs().map((address) => address.decapsulateCode(p2pCode).toString()),
+    async stop() {
+      clearInterval(ticker);
+      dialer.stop();
+      for (const name of [...links.all.keys()]) links.disconnect(name, "stopping");
+      await host.stop();
+    },
+    setPeers(list) {
+      const removed = admission.allow(list);
+      const { allowed } = admission;
+      reach.setPeers(new Set([...allowed.values()].flatMap(({ peer, learner }) => (learner ? [] : peer))));
+      removed.forEach(links.forget);
+      // Each epoch brings a new list and a new key. A listed peer that cannot be given the new key still has to read
+      // relayed messages, so the old key stays in use until a peer that has it is removed.
+      if (removed.length > 0 || [...allowed.keys()].every((name) => links.all.get(name)?.session)) {
+        sealing.rotate();
+        for (const { session } of links.all.values()) session?.sendKey(sealing.ownKey);
+      }
+      dialer.setPeers([...allowed.values()]);
+    },
+    broadcast: createBroadcast({ gossipOnly, gossip, links: links.all, reach, limits, counters }),
+    async request(name, protocol, bytes, timeoutMs) {
+      const link = links.all.get(name);
+      if (!link?.ready || !link.session) return failed("unreachable", "not connected");
+      return await link.session.request(protocol, bytes, timeoutMs);
+    },
+    requestAt: createOneShotRequester(privateKey, limits),
+    onBroadcast(handler) {
+      handlers.broadcast = handler;
+    },
+    onRequest(handler) {
+      handlers.request = handler;
+    },
+    onPeer(handler) {
+      handlers.peer = handler;
+    },
+    onRoundTrip(handler) {
+      handlers.roundTrip = handler;
+    },
+    penalize: links.penalize,
+    stats() {
+      return {
+        peers: Object.fromEntries([...admission.allowed.keys()].map((name) => [name, links.stats(name)])),
+        gossip: { ...counters },
+        connections: host.getConnections().length,
+        refusedConnections: admission.refused,
+        dialsFailed,
+        penalties: penalties.total,
+      };
+    },
+  };
+}
+
+/** The multicodec code of `/p2p` in a multiaddress. */
+const p2pCode = 421;

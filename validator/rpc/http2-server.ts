@@ -1,0 +1,297 @@
+/** The HTTP/2 server under the Connect services: plain on the loopback address, otherwise with mutual TLS. */
+import { once } from "node:events";
+import {
+  constants,
+  createSecureServer,
+  createServer,
+  type Http2Server,
+  type Http2ServerRequest,
+  type Http2ServerResponse,
+  type ServerHttp2Session,
+} from "node:http2";
+import type { AddressInfo, Socket } from "node:net";
+import {
+  Code,
+  ConnectError,
+  type ConnectRouter,
+  type ContextValues,
+  createConnectRouter,
+  createContextValues,
+} from "@connectrpc/connect";
+import type { UniversalHandler } from "@connectrpc/connect/protocol";
+import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from "@connectrpc/connect-node";
+import { createRevocationCheck, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
+import { limitConnections } from "../../lib/net/connection-limits.ts";
+import { isLoopback, type ValidatorConfig } from "../config.ts";
+import { type Caller, callerKey, callerOf, certificateOf } from "./authorization.ts";
+import { streamKey } from "./concurrency-limit.ts";
+import { callerGone, invalid, retryLater } from "./errors.ts";
+import type { Log } from "./logging.ts";
+import { createBudget, type Lease } from "./memory-budget.ts";
+import type { Metrics } from "./metrics.ts";
+import { collectUnaryCalls, discardRest, handleUnary, isFastPathRequest, type UnaryCall } from "./unary-fast-path.ts";
+
+/** Contents of the PEM files. */
+export interface TlsPems {
+  readonly cert: string;
+  readonly key: string;
+  readonly clientCa: string;
+}
+
+export interface RpcServerOptions {
+  readonly host: string;
+  /** 0 takes a free one. */
+  readonly port: number;
+  readonly tls: TlsPems | undefined;
+  readonly limits: ValidatorConfig["rpc"]["limits"];
+  readonly routes: (router: ConnectRouter) => void;
+  /** Returns whether the caller is known. All unknown callers share one part of the connections. */
+  readonly knows: (caller: Caller) => boolean;
+  /** Returns the largest request of a method in bytes, framing included. */
+  readonly maxRequestBytes: (method: string) => number;
+  /** Gets the first piece of a request, and throws a `ConnectError` if the rest need not be kept. */
+  readonly shed: (method: string, caller: Caller, first: Uint8Array) => void;
+  readonly metrics: Metrics;
+  readonly log: Log;
+}
+
+export interface RpcServer {
+  readonly port: number;
+  /** Uses this certificate for new connections only. Throws if it is invalid. Does nothing without TLS. */
+  readonly renew: (tls: TlsPems) => void;
+  /** Ends every call with UNAVAILABLE, waits briefly for pending answers, then closes all connections. */
+  readonly close: () => Promise<void>;
+}
+
+/**
+ * Longest time of a unary call, from first byte to answer, and of the request of any other, ms, so that slow senders do
+ * not hold the budget.
+ */
+const callDeadlineMs = 30_000;
+const drainMs = 500;
+/** Time between two pings of a client, ms, and how many it may leave without an answer. */
+const pingIntervalMs = 20_000;
+const maxUnansweredPings = 2;
+/** Retry advice when the budget is spent, ms: about the time that an acceptance takes. */
+const busyRetryMs = 50;
+
+/**
+ * While a connection has 64 MB of answers unread, Node refuses its further calls. By default, a hundred refusals in a
+ * row end the connection, and with it every call under way.
+ */
+const sessionLimits = { maxSessionMemory: 64, maxSessionRejectedStreams: 10_000 };
+
+/** Maximum fraction of all connections for one caller. */
+const maxCertificateFraction = 1 / 4;
+
+const anonymous: Caller = { kind: "certificate", subject: "" };
+
+/** Starts listening. Rejects with the system's error (`EADDRINUSE`, …) if that fails. */
+export async function startRpcServer(options: RpcServerOptions): Promise<RpcServer> {
+  if (!options.tls && !isLoopback(options.host))
+    throw new Error(`${options.host} is not a loopback address: TLS is required`);
+  const { metrics, log } = options;
+  const logRefusal = (reason: string) => log("rpc-connection-refused", { reason });
+  const budget = createBudget(options.limits.inFlightBytes);
+  const shutdown = new AbortController();
+  const partyOf = (caller: Caller) => (caller.kind === "certificate" && options.knows(caller) ? caller.subject : "");
+  const callers = new WeakMap<ServerHttp2Session, Caller>();
+  const sessions = new Set<ServerHttp2Session>();
+  const sockets = new Set<Socket>();
+
+  const router = createConnectRouter({ acceptCompression: [], shutdownSignal: shutdown.signal, grpcWeb: false });
+  const unary = new Map<string, UnaryCall>();
+  options.routes(collectUnaryCalls(router, unary));
+  const handlers = new Map<string, UniversalHandler>(router.handlers.map((handler) => [handler.requestPath, handler]));
+
+  const handle = (request: Http2ServerRequest, response: Http2ServerResponse): void => {
+    const handler = handlers.get(request.url);
+    const caller = callers.get(request.stream.session as ServerHttp2Session);
+    if (!handler) return refuse(request, response, constants.HTTP_STATUS_NOT_FOUND);
+    if (!caller) return refuse(request, response, constants.HTTP_STATUS_SERVICE_UNAVAILABLE);
+    const lease = budget.lease(partyOf(caller));
+    const values = createContextValues().set(callerKey, caller).set(streamKey, request.stream);
+    limitTime(request, handler.method.methodKind === "unary");
+    request.stream.once("close", lease.release);
+    // The answer came first. The rest of the request is read and dropped, or a client still writing would lose it.
+    request.stream.once("finish", () => {
+      lease.release();
+      request.resume();
+    });
+    // Errors of a client that went away or broke its stream need no report.
+    request.stream.on("error", () => {});
+    const onChunk = createRequestMeter(options, lease, handler.method.name, caller);
+    const call = isFastPathRequest(request.headers) ? unary.get(request.url) : undefined;
+    const answered = call
+      ? handleUnary(call, values, request, response, onChunk)
+      : handleWithConnect(handler, values, request, response, onChunk);
+    answered.catch((error: unknown) => {
+      const { code, message } = ConnectError.from(error);
+      if (code === Code.Aborted || code === Code.Canceled || request.stream.destroyed) return;
+      log("rpc-failed", { method: handler.method.name, error: message, stack: "" });
+      request.stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+    });
+  };
+
+  const { server, secured } = createHttp2Server(options);
+  limitConnections(server, { maxOpen: options.limits.connections, firstRequestMs: 10_000, admits });
+  server.on("request", handle);
+  server.on("connection", (socket: Socket) => {
+    sockets.add(socket);
+    socket.once("close", () => sockets.delete(socket));
+  });
+  const maxPerCertificate = Math.ceil(options.limits.connections * maxCertificateFraction);
+  function admits(session: ServerHttp2Session): boolean {
+    session.on("error", (error) => logRefusal(error.message));
+    const caller = callerOf(session);
+    const party = partyOf(caller);
+    const isSame = (other: ServerHttp2Session) => partyOf(callers.get(other) ?? anonymous) === party;
+    if (caller.kind === "certificate" && [...sessions].filter(isSame).length >= maxPerCertificate) {
+      logRefusal(`${party || "an unknown caller"} has ${maxPerCertificate} connections already`);
+      // Its connection stays, without answers: a client cut off at once returns at once, and handshakes delay the others.
+      return false;
+    }
+    sessions.add(session);
+    callers.set(session, caller);
+    session.setLocalWindowSize(8 << 20);
+    enforceKeepalive(session, sockets);
+    session.once("close", () => sessions.delete(session));
+    return true;
+  }
+  server.on("tlsClientError", (error: Error) => logRefusal(error.message));
+  server.on("sessionError", (error) => logRefusal(error.message));
+  metrics.beforeScrape(() => metrics.set("rpc_connections", {}, sessions.size));
+  metrics.beforeScrape(() => metrics.set("ingress_in_flight_bytes", {}, budget.used()));
+
+  await once(server.listen(options.port, options.host), "listening");
+
+  return {
+    port: (server.address() as AddressInfo).port,
+    renew: (tls) => {
+      secured?.setSecureContext(secureContext(tls));
+      // Open connections were accepted under the previous revocation list.
+      const isRevoked = createRevocationCheck(parseTrustStore(tls.clientCa));
+      for (const session of sessions) if (isRevoked(certificateOf(session))) session.destroy();
+    },
+    close: async () => {
+      shutdown.abort(new ConnectError("the validator is stopping", Code.Unavailable));
+      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+      for (const session of sessions) session.close();
+      const force = setTimeout(() => {
+        // A closing session waits for its peer, but the sockets below it do not.
+        for (const socket of sockets) socket.destroy();
+      }, drainMs);
+      await closed;
+      clearTimeout(force);
+    },
+  };
+}
+
+function createHttp2Server(options: RpcServerOptions) {
+  const settings = {
+    enablePush: false,
+    maxConcurrentStreams: options.limits.streamsPerConnection,
+    // A whole message can be sent at once. Together the streams may exceed the session's window, which they share.
+    initialWindowSize: 1 << 20,
+    maxHeaderListSize: 16_384,
+  };
+  const common = { settings, ...sessionLimits, unknownProtocolTimeout: 1_000 };
+  const secured = options.tls
+    ? createSecureServer({
+        ...common,
+        ...secureContext(options.tls),
+        allowHTTP1: false,
+        requestCert: true,
+        rejectUnauthorized: true,
+        handshakeTimeout: 10_000,
+      })
+    : undefined;
+  const server: Http2Server = secured ?? createServer(common);
+  return { server, secured };
+}
+
+/** Ends a call that takes too long. If its answer is a stream, only the request has to come in time. */
+function limitTime(request: Http2ServerRequest, isUnary: boolean): void {
+  const timer = setTimeout(() => request.stream.close(constants.NGHTTP2_CANCEL), callDeadlineMs);
+  request.stream.once("close", () => clearTimeout(timer));
+  if (!isUnary) request.once("end", () => clearTimeout(timer));
+}
+
+/**
+ * Closes the connection of a client that answers no ping, because it is gone or reads nothing. Its calls would hold
+ * their slots and responses for as long as the system waits for it: a quarter of an hour, or forever.
+ */
+function enforceKeepalive(session: ServerHttp2Session, sockets: ReadonlySet<Socket>): void {
+  const { remoteAddress, remotePort } = session.socket;
+  let unanswered = 0;
+  const onPong = (error: Error | null) => {
+    if (!error) unanswered = 0;
+  };
+  const timer = setInterval(() => {
+    if (!session.destroyed && unanswered++ < maxUnansweredPings) return void session.ping(onPong);
+    // A session that cannot write never ends by itself.
+    for (const socket of sockets)
+      if (socket.remotePort === remotePort && socket.remoteAddress === remoteAddress) socket.destroy();
+  }, pingIntervalMs).unref();
+  session.once("close", () => clearInterval(timer));
+}
+
+const secureContext = ({ cert, key, clientCa }: TlsPems) =>
+  ({ cert, key, ...parseTrustStore(clientCa), minVersion: "TLSv1.3" }) as const;
+
+async function handleWithConnect(
+  handler: UniversalHandler,
+  values: ContextValues,
+  request: Http2ServerRequest,
+  response: Http2ServerResponse,
+  onChunk: (piece: Uint8Array) => void,
+): Promise<void> {
+  // The library waits until the answer was read, also when the caller has gone. Only an error ends that, and so the
+  // call with everything that it holds.
+  response.on("error", () => {});
+  request.stream.once("close", () => response.emit("error", callerGone()));
+  // The library makes a URL of it, which fails if it names no host. Nothing here depends on it.
+  request.headers[":authority"] = "validator";
+  const received = universalRequestFromNodeRequest(request, response, undefined, values);
+  const answer = await handler({ ...received, body: readMetered(request, onChunk) });
+  if (answer.status === constants.HTTP_STATUS_TOO_MANY_REQUESTS) await discardRest(request);
+  await universalResponseToNodeResponse(answer, response);
+}
+
+/** Checks a request's bytes as they arrive, because clients need not declare a length. */
+function createRequestMeter(
+  options: RpcServerOptions,
+  lease: Lease,
+  method: string,
+  caller: Caller,
+): (piece: Uint8Array) => void {
+  const maxBytes = options.maxRequestBytes(method);
+  let total = 0;
+  return (piece) => {
+    if (total === 0) options.shed(method, caller, piece);
+    total += piece.length;
+    if (total > maxBytes) throw invalid("request", `at most ${maxBytes} bytes for ${method}`);
+    if (lease.grow(piece.length)) return;
+    lease.release();
+    throw retryLater(Code.ResourceExhausted, "too many submissions at once", busyRetryMs);
+  };
+}
+
+/** Yields a request's bytes. Ends when `onChunk` throws. */
+async function* readMetered(
+  request: Http2ServerRequest,
+  onChunk: (piece: Uint8Array) => void,
+): AsyncIterable<Uint8Array> {
+  // The stream has to outlast an error, whose answer is still to be written.
+  for await (const piece of request.iterator({ destroyOnReturn: false })) {
+    onChunk(piece);
+    yield piece;
+  }
+}
+
+function refuse(request: Http2ServerRequest, response: Http2ServerResponse, status: number): void {
+  limitTime(request, true);
+  response.writeHead(status);
+  response.end();
+  request.resume();
+}

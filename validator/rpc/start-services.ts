@@ -1,0 +1,68 @@
+/** Serves all services of one validator on one port. */
+import type { ValidatorConfig } from "../config.ts";
+import { type AdminOptions, routeAdmin } from "./admin-service.ts";
+import { type Caller, isKnownCaller } from "./authorization.ts";
+import { routeBackup } from "./backup-service.ts";
+import type { Host } from "./host-process-interface.ts";
+import { type RpcServer, startRpcServer, type TlsPems } from "./http2-server.ts";
+import { shedSubmission } from "./load-shedding.ts";
+import type { Log } from "./logging.ts";
+import type { Metrics } from "./metrics.ts";
+import { createMiddleware } from "./middleware.ts";
+import type { Telemetry } from "./payment-tracing.ts";
+import { maxPaymentMessageBytes, routeSettlement } from "./settlement-service.ts";
+import { createWatchers } from "./stream-limits.ts";
+
+export interface RpcOptions {
+  readonly config: ValidatorConfig["rpc"];
+  /** Contents of the files that `config.tls` names. */
+  readonly tls: TlsPems | undefined;
+  readonly host: Host;
+  readonly metrics: Metrics;
+  readonly log: Log;
+  readonly telemetry: Telemetry;
+  readonly settlementLatency: AdminOptions["settlementLatency"];
+  readonly release: AdminOptions["release"];
+}
+
+/** Bytes that field tags, lengths and a traceparent add to a submission. */
+const framingBytes = 1_024;
+const maxGenesisBytes = 8 << 20;
+const maxGovernanceBytes = 64 << 10;
+const maxStatePartBytes = (1 << 20) + 1_024;
+const defaultMaxRequestBytes = 4 << 10;
+
+/** Starts listening. Rejects if the address cannot be bound or the TLS files are no certificate and key. */
+export function startRpc(options: RpcOptions): Promise<RpcServer> {
+  const { config, host, metrics, log, telemetry } = options;
+  const watchers = createWatchers(config.limits.watchers);
+  const { operators, gateways, backups } = config.tls ?? { operators: [], gateways: [], backups: [] };
+  const named = [...operators, ...gateways, ...backups];
+  const knows = (caller: Caller) => isKnownCaller(caller, named, () => host.services()?.directory());
+  const calls = createMiddleware({ metrics, log, knows, note: host.note });
+  const maxBytesByMethod: Readonly<Record<string, number>> = {
+    Submit: maxPaymentMessageBytes + config.limits.privateBytes + framingBytes,
+    ProvideGenesis: maxGenesisBytes,
+    SubmitGovernance: maxGovernanceBytes,
+    ProvideState: maxStatePartBytes,
+  };
+  return startRpcServer({
+    host: config.host,
+    port: config.port,
+    tls: options.tls,
+    limits: config.limits,
+    knows,
+    maxRequestBytes: (method) => maxBytesByMethod[method] ?? defaultMaxRequestBytes,
+    shed(method, caller, first) {
+      if (method === "Submit") shedSubmission({ host, metrics, gateways }, caller, first);
+    },
+    metrics,
+    log,
+    routes: (router) => {
+      routeSettlement(router, { host, calls, metrics, telemetry, watchers, operators, gateways });
+      routeBackup(router, { host, calls, readers: [...operators, ...backups] });
+      const { settlementLatency, release } = options;
+      routeAdmin(router, { host, calls, log, watchers, operators, settlementLatency, release });
+    },
+  });
+}

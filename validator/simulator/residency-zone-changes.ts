@@ -1,0 +1,50 @@
+/**
+ * The residency zone of a world, whose private payloads only its members hold. Governance changes its members, so two
+ * members may disagree about who is in it while only one has executed the change.
+ */
+import { isInZone } from "./member-monitor.ts";
+import { drawZone, zoneName } from "./scenario-generator.ts";
+import type { HostileWorld } from "./world.ts";
+
+/** Returns a function that moves the zone to other members by governance, or repeats a pending change. */
+export function createZoneMoves({ swarm, scenario, correct, isUp, log }: HostileWorld): () => Promise<void> {
+  let pending: Uint8Array | undefined;
+  // The protocol upgrade has taken the first number.
+  let sequence = scenario.upgrades ? 1 : 0;
+  return async () => {
+    const services = swarm.nodes[correct.find(isUp) ?? 0]?.driver?.services;
+    if (!services || (pending && (await services.submitGovernance(pending)).kind === "accepted")) return;
+    const zone = drawZone(scenario, swarm.world.random);
+    const members = swarm.chain.genesis.members.map((member, seat) => ({
+      ...member,
+      zones: zone.includes(seat) ? [zoneName] : [],
+    }));
+    const { bytes } = swarm.governance(sequence, { kind: "set-members", members });
+    // A move that changes nothing is refused before it uses up its sequence number.
+    if ((await services.submitGovernance(bytes)).kind !== "accepted") return;
+    pending = bytes;
+    sequence += 1;
+    log(`the zone is to be of ${zone.join(" ")}`);
+  };
+}
+
+/**
+ * Submits a message at one correct member of the zone, and waits until the others have its private payload. The next one
+ * is a new message: who joined the zone after a message had settled need not have it.
+ */
+export async function checkPrivateDelivery({ swarm, correct, submit, until, recorder }: HostileWorld): Promise<void> {
+  const isInside = (node: number) => isInZone(swarm, node);
+  let message = "";
+  const lacking = () => correct.filter((node) => isInside(node) && !swarm.nodes[node]?.store?.hasPrivate(message));
+  for (let i = 0; i < maxAttempts && lacking().length > 0; i++) {
+    const options = { id: `after healing, in the zone, ${i}`, zone: 1, private: "Erika Mustermann" };
+    message = submit(correct.find(isInside) ?? 0, options) ?? message;
+    await until(() => lacking().length === 0, 500);
+  }
+  for (const node of lacking()) recorder.record({ kind: "private-missing", node, message });
+}
+
+/**
+ * Maximum number of these messages. A corrected clock is trusted again after 10 s, and until then nothing is accepted.
+ */
+const maxAttempts = 40;

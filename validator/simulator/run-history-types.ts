@@ -1,0 +1,112 @@
+/**
+ * The history of a world for the checkers: facts in order, about correct members and what reached them. Only genuine
+ * evidence is recorded: a vote that its signer never signed is no fact.
+ */
+import type { Ballot, Block, Digest, SeatIndex } from "../../protocol/consensus/types.ts";
+import type { Electorate } from "./epoch-voting-power.ts";
+
+export interface SettledMessage {
+  /** messageHash in hexadecimal. */
+  readonly hash: string;
+  /** One code for each payment in order; 0 for settled. */
+  readonly codes: readonly number[];
+}
+
+/** `node` is a seat, because a correct member runs one process. `at`: virtual milliseconds. */
+export type Fact = { readonly at: number } & (
+  | { readonly kind: "started"; readonly node: number }
+  | { readonly kind: "sent-vote"; readonly node: number; readonly ballot: Ballot }
+  | { readonly kind: "sent-proposal"; readonly node: number; readonly block: Digest }
+  /** The member's driver made the block and is about to write it down. It may send it much later, after a restart. */
+  | { readonly kind: "made-block"; readonly node: number; readonly block: Digest }
+  /** A genuine vote (one signer) or certificate reached the member. */
+  | {
+      readonly kind: "reached";
+      readonly node: number;
+      readonly ballot: Ballot;
+      readonly signers: readonly SeatIndex[];
+    }
+  /** The member committed the block. */
+  | { readonly kind: "final"; readonly node: number; readonly height: number; readonly block: Digest }
+  /** The member's ledger had this root. */
+  | { readonly kind: "executed"; readonly node: number; readonly height: number; readonly root: Digest }
+  | {
+      readonly kind: "settled";
+      readonly node: number;
+      readonly height: number;
+      readonly receipts: string;
+      readonly messages: readonly SettledMessage[];
+    }
+  /** The member answered `accepted` for the message. */
+  | { readonly kind: "acknowledged"; readonly node: number; readonly message: string }
+  /** The member's disk lacks a batch that its vote relies on: when it signed finalize, or after a restart. */
+  | { readonly kind: "payload-missing"; readonly node: number; readonly block: Digest; readonly batch: Digest }
+  /** The member sent a vote or proposal that a power cut at that moment would have made it forget. */
+  | { readonly kind: "not-durable"; readonly node: number; readonly statement: string }
+  /** The member answered a push, which says that it holds all of it, without having this message's private payload. */
+  | { readonly kind: "private-dropped"; readonly node: number; readonly message: string }
+  /** The world has healed, and the member lacks the private payload of a new message of its zone. */
+  | { readonly kind: "private-missing"; readonly node: number; readonly message: string }
+  /**
+   * The member accused another: of a bad signature, a provable contradiction, or bytes that no honest peer sends. `why`
+   * is "evidence" when it relayed or committed a proof, regardless of which member found it.
+   */
+  | { readonly kind: "accused"; readonly node: number; readonly of: number; readonly why: string }
+  /** The member began an epoch with this set: power by seat. */
+  | { readonly kind: "epoch"; readonly node: number; readonly epoch: number; readonly powers: readonly number[] }
+  | { readonly kind: "quarantined"; readonly node: number; readonly height: number }
+  /** One clock or all jumped ahead by so much, or back. */
+  | { readonly kind: "clock-step"; readonly milliseconds: number }
+  /** Links, clocks and disks work from now on. The message was submitted afterwards. */
+  | { readonly kind: "healed"; readonly message: string }
+  /** Height that the member had settled when everything acknowledged had settled. */
+  | { readonly kind: "caught-up"; readonly node: number; readonly height: number }
+  /** Why the member was not ready at that time, "" if it was. Absent for a learner. */
+  | { readonly kind: "readiness"; readonly node: number; readonly reason: string }
+  /**
+   * The member took a checkpoint. `kept`: the lowest height from which on every other correct member has the blocks.
+   */
+  | { readonly kind: "jumped"; readonly node: number; readonly from: number; readonly kept: number }
+  /** The member's core held more blocks in memory than ever before. */
+  | { readonly kind: "holds"; readonly node: number; readonly blocks: number }
+  /** Balance of each account in minor units, after the block of this height. */
+  | { readonly kind: "balances"; readonly node: number; readonly height: number; readonly accounts: readonly bigint[] }
+);
+
+/** One payment as submitted: positions in the account table, and minor units. */
+export interface SubmittedPayment {
+  readonly debtor: number;
+  readonly creditor: number;
+  readonly amount: number;
+}
+
+export interface SubmittedMessage {
+  /** Its institution and message id. */
+  readonly id: string;
+  /** Virtual time at which it expires, ms. */
+  readonly deadline: number;
+  readonly payments: readonly SubmittedPayment[];
+}
+
+export interface History {
+  /** Electorates by epoch, as the first correct member to enter it had them. */
+  readonly electorates: ReadonlyMap<number, Electorate>;
+  /** Hash of the block from which epoch 0 starts. */
+  readonly anchor: Digest;
+  readonly correct: readonly number[];
+  readonly openings: readonly bigint[];
+  /** Every block that any member proposed or served. */
+  readonly blocks: ReadonlyMap<Digest, Block>;
+  /** Submitted messages by messageHash, hexadecimal, and bundle entries by their hashes. */
+  readonly submitted: ReadonlyMap<string, SubmittedMessage>;
+  readonly facts: readonly Fact[];
+}
+
+/** A broken rule. `rule` is its name in docs/internals/simulator.md. */
+export interface Violation {
+  readonly rule: string;
+  readonly detail: string;
+  readonly at: number;
+}
+
+export const shortHash = (hash: string): string => hash.slice(0, 8);

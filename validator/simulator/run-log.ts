@@ -1,0 +1,98 @@
+/** The log of a run, line by line, with a digest of all of it. Equal digests mean equal runs of a seed. */
+import { createHash } from "node:crypto";
+import { type Fact, shortHash } from "./run-history-types.ts";
+
+export interface Trace {
+  /** Adds a line for human readers: the scenario, faults, epochs, violations. */
+  log(at: number, line: string): void;
+  /** Adds a fact to the digest, and on request to the log. */
+  fact(fact: Fact): void;
+  readonly logLines: readonly string[];
+  digest(): string;
+}
+
+/** `everything`: facts are part of the log. */
+export function createTrace(everything = false): Trace {
+  const hash = createHash("sha256");
+  const logLines: string[] = [];
+  /** Lines not yet hashed. Hashing many at once is cheaper. */
+  let fresh = "";
+  const hashFresh = () => {
+    hash.update(fresh);
+    fresh = "";
+  };
+  const add = (line: string, isLogged: boolean) => {
+    fresh += `${line}\n`;
+    if (fresh.length > 1 << 16) hashFresh();
+    if (isLogged) logLines.push(line);
+  };
+  const stamp = (at: number, line: string) => `${at.toFixed(2).padStart(10)} ${line}`;
+  return {
+    logLines,
+    log: (at, line) => add(stamp(at, line), true),
+    fact: (fact) => add(stamp(fact.at, describeFact(fact)), everything || isNotable(fact)),
+    digest() {
+      hashFresh();
+      return hash.copy().digest("hex");
+    },
+  };
+}
+
+function isNotable({ kind }: Fact): boolean {
+  return ["started", "quarantined", "payload-missing", "not-durable", "healed"].includes(kind);
+}
+
+function describeFact(fact: Fact): string {
+  switch (fact.kind) {
+    case "started":
+      return `${fact.node} started`;
+    case "sent-vote": {
+      const { kind, epoch, view, block } = fact.ballot;
+      return `${fact.node} says ${kind} ${epoch}/${view} ${shortHash(block)}`;
+    }
+    case "sent-proposal":
+      return `${fact.node} proposes ${shortHash(fact.block)}`;
+    case "made-block":
+      return `${fact.node} makes ${shortHash(fact.block)}`;
+    case "reached": {
+      const { kind, epoch, view, block } = fact.ballot;
+      return `${fact.node} hears ${kind} ${epoch}/${view} ${shortHash(block)} by ${fact.signers.join(" ")}`;
+    }
+    case "final":
+      return `${fact.node} commits ${fact.height} ${shortHash(fact.block)}`;
+    case "executed":
+      return `${fact.node} executed ${fact.height} ${shortHash(fact.root)}`;
+    case "settled":
+      return `${fact.node} settled ${fact.height} ${fact.messages.map(({ hash, codes }) => `${shortHash(hash)}:${codes.join("")}`).join(" ")}`;
+    case "acknowledged":
+      return `${fact.node} accepted ${shortHash(fact.message)}`;
+    case "payload-missing":
+      return `${fact.node} has lost batch ${shortHash(fact.batch)} of block ${shortHash(fact.block)}`;
+    case "not-durable":
+      return `${fact.node} has sent what its disk lacks, ${fact.statement}`;
+    case "private-dropped":
+      return `${fact.node} answers a push without the private payload of ${shortHash(fact.message)}`;
+    case "private-missing":
+      return `${fact.node} lacks the private payload of ${shortHash(fact.message)}`;
+    case "accused":
+      return `${fact.node} finds fault with ${fact.of}: ${fact.why}`;
+    case "epoch":
+      return `${fact.node} enters epoch ${fact.epoch}, powers ${fact.powers.join(" ")}`;
+    case "quarantined":
+      return `${fact.node} quarantined itself at ${fact.height}`;
+    case "clock-step":
+      return `clocks step by ${fact.milliseconds} ms`;
+    case "healed":
+      return `healed; message ${shortHash(fact.message)} has to settle`;
+    case "caught-up":
+      return `${fact.node} has settled up to ${fact.height}`;
+    case "readiness":
+      return `${fact.node} is ${fact.reason === "" ? "ready" : `not ready: ${fact.reason}`}`;
+    case "jumped":
+      return `${fact.node} goes from ${fact.from} over to a checkpoint; the others have blocks from ${fact.kept} on`;
+    case "holds":
+      return `${fact.node} has ${fact.blocks} blocks in memory`;
+    case "balances":
+      return `${fact.node} holds ${fact.accounts.join(" ")}`;
+  }
+}

@@ -1,0 +1,174 @@
+import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
+import { height } from "../../protocol/consensus/types.ts";
+import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
+import { openHistory } from "./block-history-store.ts";
+import { openStore } from "./store.ts";
+import { bytesFrom, digestOf, finalize, prune, testBlock, testOutcome, unwrapStore } from "./testing.ts";
+import type { Store } from "./types.ts";
+
+const contentOf = (at: number) => Buffer.from(`batch ${at} `.repeat(30));
+const digestAt = (at: number) => digestOf(contentOf(at));
+const small = { segmentBytes: 4096, minFreeBytes: 0, batchGrace: 2, keysInMemory: 64 };
+
+async function openAt(disk: SimDisk, seed: number, historyBytes = 1 << 20): Promise<Store> {
+  const random = bytesFrom(createRandom(seed));
+  return unwrapStore(await openStore(disk, "/v", { ...small, random, historyBytes }));
+}
+
+async function settle(store: Store, at: number): Promise<void> {
+  await store.persist([
+    { kind: "private", message: digestOf(`message ${at}`), content: Buffer.from(`name ${at}`) },
+    { kind: "batch", digest: digestAt(at), bytes: contentOf(at) },
+  ]);
+  await finalize(store, at, [digestAt(at)], [digestOf(`message ${at}`)]);
+}
+
+/** Checks every stored part of the block. Returns its height, or undefined if any part is missing. */
+async function readBlock(store: Store, at: number) {
+  const final = await store.finalBlock(height(at));
+  const outcome = await store.outcome(height(at));
+  const bytes = await store.batch(digestAt(at), height(at));
+  const name = await store.privatePayload(digestOf(`message ${at}`), height(at));
+  if (!final || !outcome || !bytes || !name) return undefined;
+  expect(final.block).toEqual(testBlock(at, [digestAt(at)]));
+  expect(final.finalization.block).toBe(final.block.hash);
+  expect(Buffer.from(outcome)).toEqual(Buffer.from(testOutcome(at, [digestOf(`message ${at}`)])));
+  expect([bytes, name].map((each) => Buffer.from(each).toString())).toEqual([contentOf(at).toString(), `name ${at}`]);
+  return final.block.header.height;
+}
+
+test("blocks pruned from the log are still served, after restarts too", async () => {
+  const disk = createSimDisk(createRandom(1));
+  let store = await openAt(disk, 1);
+  for (let at = 1; at <= 60; at++) {
+    await settle(store, at);
+    if (at % 10 === 0) await prune(store, at);
+    if (at % 25 === 0) {
+      disk.crash(createRandom(at));
+      store = await openAt(disk, at);
+    }
+  }
+  expect(store.lowestHeight).toBeGreaterThan(40);
+  expect(store.hasBatch(digestAt(1))).toBe(false);
+  expect(store.history.missingBelow(store.lowestHeight)).toBe(0);
+  for (let at = 1; at <= 60; at++) expect(await readBlock(store, at)).toBe(at);
+  expect(await store.batch(digestAt(1), height(2))).toBeUndefined();
+});
+
+test("a power cut within pruning loses no settled block", async () => {
+  const before = createSimDisk(createRandom(2));
+  const first = await openAt(before, 2);
+  for (let at = 1; at <= 30; at++) {
+    await settle(first, at);
+    if (at === 15) await prune(first, at);
+  }
+  const whole = before.copy();
+  const started = whole.operations;
+  await prune(await openAt(whole, 3), 30);
+  const operations = whole.operations - started;
+  expect(operations).toBeGreaterThan(20);
+  for (let cut = 1; cut <= operations; cut += 2) {
+    const disk = before.copy();
+    const opening = await openStore(disk, "/v", small);
+    disk.stopAt = disk.operations + cut;
+    if (opening.kind === "ok") await prune(opening.store, 30).catch(() => {});
+    disk.crash(createRandom(cut));
+    const again = await openAt(disk, cut);
+    await prune(again, 30);
+    for (let at = 1; at <= 30; at++) expect(await readBlock(again, at), `cut ${cut}`).toBe(at);
+  }
+});
+
+test("a damaged block is missing, not wrong; nothing else is, and the volume opens", async () => {
+  const clean = createSimDisk(createRandom(4));
+  const store = await openAt(clean, 4);
+  for (let at = 1; at <= 30; at++) await settle(store, at);
+  await prune(store, 30);
+  const draw = createRandom(5);
+  for (const [path, size] of clean.files()) {
+    if (!path.includes("/history/")) continue;
+    for (let offset = 0; offset < size; offset += 1 + Math.floor(draw() * 900)) {
+      const disk = clean.copy();
+      disk.flip(path, offset, 1 << Math.floor(draw() * 8));
+      const damaged = await openAt(disk, 6);
+      const lowest = damaged.lowestHeight;
+      const answers = await Promise.all(Array.from({ length: lowest - 1 }, (_, i) => readBlock(damaged, i + 1)));
+      const missing = answers.flatMap((found, i) => (found === undefined ? [i + 1] : []));
+      // Damage near the end of an index looks like a torn write, so the blocks after it are missing too.
+      if (path.endsWith(".blocks")) expect(missing.length, `${path} at ${offset}`).toBeLessThanOrEqual(1);
+      expect(damaged.history.missingBelow(lowest), `${path} at ${offset}`).toBe(missing.at(-1) ?? 0);
+    }
+  }
+});
+
+test("its bytes are bounded, and the oldest blocks go first", async () => {
+  const disk = createSimDisk(createRandom(7));
+  const store = await openAt(disk, 7, 32_768);
+  for (let at = 1; at <= 200; at++) {
+    await settle(store, at);
+    if (at % 10 === 0) await prune(store, at);
+    expect(store.history.bytes).toBeLessThan(40_000);
+  }
+  const missing = store.history.missingBelow(store.lowestHeight);
+  expect(missing).toBeGreaterThan(100);
+  expect(missing).toBeLessThan(185);
+  for (let at = 1; at <= 200; at++) expect(await readBlock(store, at)).toBe(at > missing ? at : undefined);
+});
+
+test("a disk that fills costs the oldest blocks, never a commit", async () => {
+  const disk = createSimDisk(createRandom(8));
+  disk.capacity = 90_000;
+  const random = bytesFrom(createRandom(8));
+  const sizes = { segmentBytes: 4096, minFreeBytes: 20_000, historyBytes: 80_000 };
+  const store = unwrapStore(await openStore(disk, "/v", { ...sizes, batchGrace: 2, random }));
+  for (let at = 1; at <= 200; at++) {
+    await settle(store, at);
+    if (at % 10 === 0) await prune(store, at);
+  }
+  expect(store.history.missingBelow(store.lowestHeight)).toBeGreaterThan(50);
+  expect(await readBlock(store, 200)).toBe(200);
+});
+
+test("without a bound of its own the history takes no more than it leaves, whatever else fills the disk", async () => {
+  const disk = createSimDisk(createRandom(11));
+  disk.capacity = 100_000;
+  const store = unwrapStore(await openStore(disk, "/v", { ...small, random: bytesFrom(createRandom(11)) }));
+  const other = await disk.open("/other", { create: true });
+  await other.append([new Uint8Array(30_000)]);
+  for (let at = 1; at <= 200; at++) {
+    await settle(store, at);
+    if (at % 10 === 0) await prune(store, at);
+  }
+  expect(store.history.bytes).toBeGreaterThan(10_000);
+  expect(store.history.bytes).toBeLessThan(36_000);
+  expect(await readBlock(store, 190)).toBe(190);
+});
+
+test("older blocks are added below, in any order of the two ends, and go on after a restart", async () => {
+  const disk = createSimDisk(createRandom(9));
+  const options = { bytes: 1 << 20 };
+  const none = new Uint8Array(0);
+  const block = (at: number) => ({ height: at, block: none, finalization: none, outcome: Buffer.from(`${at}`) });
+  async function* parts() {
+    yield { key: digestOf("a part"), bytes: Uint8Array.of(1) };
+  }
+  let history = await openHistory(disk, "/h", options);
+  for (let at = 0; at < 20; at++) {
+    await history.add(block(50 + at), parts(), 1);
+    await history.add(block(49 - at), parts(), -1);
+  }
+  await Promise.all([history.flush(1), history.flush(-1)]);
+  await history.saveLeaves(64, Uint8Array.of(7));
+  disk.crash(createRandom(10));
+  history = await openHistory(disk, "/h", options);
+  expect(history.missingBelow(70)).toBe(29);
+  await history.add(block(29), parts(), -1);
+  await history.flush(-1);
+  expect(history.missingBelow(70)).toBe(28);
+  for (let at = 29; at < 70; at++) {
+    expect(Buffer.from((await history.block(at))!.outcome).toString()).toBe(`${at}`);
+    expect(await history.part(at, digestOf("a part"))).toEqual(Uint8Array.of(1));
+  }
+  expect(await history.leaves(64)).toEqual(Uint8Array.of(7));
+});

@@ -5,10 +5,10 @@ import { type Devnet, startDevnet } from "../devnet/devnet.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { delegateKey } from "../operator/objects/names.ts";
 import { currencyOf } from "../protocol/ledger/currencies.ts";
-import type { LoadTarget } from "./load/protocol.ts";
-import { benchmarkSwarm } from "./manifest.ts";
-import { verifyEntry } from "./proofs.ts";
-import type { Chain, StartOptions } from "./system.ts";
+import { benchmarkSwarm } from "./benchmark-swarm-spec.ts";
+import type { LoadTarget } from "./load/generator-ipc-messages.ts";
+import type { Chain, StartOptions } from "./system-under-test.ts";
+import { verifyEntry } from "./verify-payment-settled.ts";
 
 export interface BenchFleet extends Chain {
   readonly fleet: Devnet;
@@ -28,7 +28,7 @@ export interface BenchFleetOptions extends StartOptions {
 /** Entry point of the shipped validator with benchmark instrumentation. */
 export const instrumentedValidator = join(import.meta.dirname, "instrumented-validator.ts");
 
-/** Later builds call this function to measure this build; `peers/build/host.ts` says what must not change. */
+/** Later builds call this function to measure this build; `peers/build/fleet-host-process.ts` says what must not change. */
 export async function startBenchFleet(options: BenchFleetOptions): Promise<BenchFleet> {
   const { directory, portBase, signal, profile, linked = false, program } = options;
   const shipped = options.swarm ?? benchmarkSwarm("bench");

@@ -5,24 +5,24 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { trailCost } from "./figures/audit-trail-cost.ts";
-import { instantPayments } from "./figures/documents.ts";
+import { fixedRate } from "./figures/cpu-per-payment.ts";
 import type { Figure, RunContext, Saturation } from "./figures/figure.ts";
-import { fixedRate } from "./figures/fixed-rate.ts";
-import { gatewayXml } from "./figures/gateway-xml.ts";
+import { gatewayXml } from "./figures/gateway-xml-throughput.ts";
 import { idleLatency } from "./figures/idle-latency.ts";
+import { instantPayments } from "./figures/instant-payment-throughput.ts";
 import { latency } from "./figures/latency.ts";
 import { leaderKill } from "./figures/leader-kill.ts";
 import { overload } from "./figures/overload.ts";
-import { resources, singlePaymentResources } from "./figures/resources.ts";
 import { fileSaturation, screenSaturation, singlePaymentSaturation } from "./figures/saturation.ts";
+import { resources, singlePaymentResources } from "./figures/validator-resource-usage.ts";
 import { describeHost, isInMemory, loadAverage } from "./host-info.ts";
+import { formatNumber } from "./markdown-result-table.ts";
 import { type BenchOptions, parseOptions, usage } from "./options.ts";
-import { prepareBuilds } from "./peers/build/build.ts";
+import { prepareBuilds } from "./peers/build/prepare-compared-builds.ts";
 import { prepareCometBft } from "./peers/cometbft/network.ts";
 import { collectRows, type Report, type RunRecord, renderReport, replaceTable } from "./report.ts";
-import type { System } from "./system.ts";
-import { formatNumber } from "./table.ts";
-import { validatorSwarmSystem } from "./validator-swarm.ts";
+import { validatorSwarmSystem } from "./swarm-under-test.ts";
+import type { System } from "./system-under-test.ts";
 
 const figures: readonly Figure[] = [
   fileSaturation,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
+import { formatNumber, formatResultTable } from "./markdown-result-table.ts";
 import { collectRows, type Report, type RunRecord, renderReport, replaceTable } from "./report.ts";
-import { formatNumber, formatResultTable } from "./table.ts";
 
 const goal = { bound: "at-most", value: 12 } as const;
 

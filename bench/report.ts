@@ -3,8 +3,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Measurement } from "./figures/figure.ts";
 import type { HostInfo } from "./host-info.ts";
+import { formatResultTable, hasEnoughRuns, type Row } from "./markdown-result-table.ts";
 import { spread } from "./statistics.ts";
-import { formatResultTable, hasEnoughRuns, type Row } from "./table.ts";
 
 /** One run of one figure. */
 export interface RunRecord {

@@ -4,10 +4,10 @@ import { stopSignal } from "../cli/client/stop-signal.ts";
 import { openCluster } from "./runner/cluster/connect.ts";
 import { openDevnet } from "./runner/devnet/connect.ts";
 import { validateForDevnet } from "./runner/devnet/injector.ts";
-import { readExperiments } from "./runner/experiment.ts";
+import { readExperiments } from "./runner/experiment-parser.ts";
+import { retargetSpec } from "./runner/pod-selector.ts";
 import { formatResultJson, formatResultLines } from "./runner/result.ts";
 import { runExperiment } from "./runner/run.ts";
-import { retargetSpec } from "./runner/selector.ts";
 import type { TargetSwarm } from "./runner/target-swarm.ts";
 
 /** Exit codes, which `--help` explains. */

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { delimiter, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { type Cluster, createCluster, failure, swarmResource } from "./testing/cluster.ts";
-import { mainFile, type RunOptions } from "./testing/run.ts";
+import { type Cluster, createCluster, failure, swarmResource } from "./testing/api-server-fixture.ts";
+import { mainFile, type RunOptions } from "./testing/run-cli-process.ts";
 
 interface Config {
   readonly users: readonly { readonly name: string }[];

@@ -1,7 +1,7 @@
 /** Wrong arguments, and help. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { exitMeanings } from "./output/exit-codes.ts";
-import { createHome, type Home } from "./testing/run.ts";
+import { createHome, type Home } from "./testing/run-cli-process.ts";
 
 let home: Home;
 beforeEach(() => {

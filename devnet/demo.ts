@@ -7,10 +7,10 @@ import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { computeThresholds } from "../protocol/consensus/voting-power.ts";
 import type { EmbeddedCluster } from "./embedded-cluster.ts";
 import { killAndHold } from "./kill-and-hold.ts";
-import { kubeletLayout } from "./kubelet/layout.ts";
+import { kubeletLayout } from "./kubelet/directory-layout.ts";
 import type { LiveStats } from "./live-stats.ts";
+import type { SwarmView } from "./live-swarm-state.ts";
 import { pidFilePath } from "./pid-files.ts";
-import type { SwarmView } from "./swarm-view.ts";
 
 const paymentIntervalMs = 100;
 /** Further payments are skipped while this many await their outcome. */

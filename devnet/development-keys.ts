@@ -1,12 +1,18 @@
 /**
  * Devnet keys, generated on first use and stored in Secrets beside the swarm. For development only: in a cluster the
- * keys' owners provide them (`operator/apply/keys.ts`).
+ * keys' owners provide them (`operator/apply/read-key-secrets.ts`).
  */
 import { randomBytes } from "node:crypto";
-import { type InstitutionKeys, type KeyResult, type Keys, readRecovery, readSeed } from "../operator/apply/keys.ts";
+import {
+  type InstitutionKeys,
+  type KeyResult,
+  type Keys,
+  readRecovery,
+  readSeed,
+} from "../operator/apply/read-key-secrets.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { secrets } from "../operator/kube/kinds.ts";
-import { isRecord, type JsonRecord, pathOf, type StoredObject } from "../operator/kube/objects.ts";
+import { isRecord, type JsonRecord, pathOf, type StoredObject } from "../operator/kube/object-types-and-accessors.ts";
 import { institutionKeys, operatorKeySecret, swarmLabels } from "../operator/objects/names.ts";
 
 const deadlineMs = 10_000;

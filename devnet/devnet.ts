@@ -5,15 +5,15 @@ import { applyManifest } from "../cli/client/apply-manifest.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { secrets, validatorSwarms } from "../operator/kube/kinds.ts";
-import { pathOf, textAt } from "../operator/kube/objects.ts";
+import { pathOf, textAt } from "../operator/kube/object-types-and-accessors.ts";
 import { institutionKeys, operatorKeySecret } from "../operator/objects/names.ts";
 import { bundleInto } from "../tools/image/bundle.ts";
 import { type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { killAndHold } from "./kill-and-hold.ts";
-import { kubeletLayout } from "./kubelet/layout.ts";
+import { kubeletLayout } from "./kubelet/directory-layout.ts";
+import { openSwarmView, type SwarmObserver } from "./live-swarm-state.ts";
 import { pidFilePath, readLivePid } from "./pid-files.ts";
-import { waitUntilReady } from "./readiness.ts";
-import { openSwarmView, type SwarmObserver } from "./swarm-view.ts";
+import { waitUntilReady } from "./wait-for-swarm-ready.ts";
 
 export interface Devnet extends Pick<SwarmObserver, "view" | "status" | "watch"> {
   readonly cluster: EmbeddedCluster;

@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
 import { findFreePort } from "../lib/testing/free-port.ts";
 import { pods } from "../operator/kube/kinds.ts";
-import { pathOf } from "../operator/kube/objects.ts";
+import { pathOf } from "../operator/kube/object-types-and-accessors.ts";
 import { openEmbeddedCluster } from "./embedded-cluster.ts";
 import { writePidFile } from "./pid-files.ts";
 

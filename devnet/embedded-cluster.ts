@@ -4,7 +4,7 @@
  */
 
 import { join, resolve } from "node:path";
-import { lockFilePath } from "../cli/client/data-directory.ts";
+import { lockFilePath } from "../cli/client/devnet-directory-layout.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { systemClock } from "../operator/kube/clock.ts";
@@ -12,8 +12,8 @@ import { createMetrics, type Metrics } from "../operator/kube/metrics.ts";
 import { operatorName } from "../operator/objects/names.ts";
 import { type Addresses, createAddresses } from "./addresses.ts";
 import { type ApiServer, createApiServer } from "./api-server/api-server.ts";
+import { kubeletLayout } from "./kubelet/directory-layout.ts";
 import { type Kubelet, startKubelet } from "./kubelet/kubelet.ts";
-import { kubeletLayout } from "./kubelet/layout.ts";
 import { createLinks, type Links } from "./links/links.ts";
 import { acquireLock } from "./lock-file.ts";
 import { type DevnetOperatorOptions, startDevnetOperator } from "./operator.ts";

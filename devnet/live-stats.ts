@@ -3,10 +3,10 @@
 import { createEmitter } from "../lib/emitter.ts";
 import { faultBudget } from "../operator/api/validator-swarm.ts";
 import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
+import type { SwarmView } from "./live-swarm-state.ts";
 import type { SeatStatus } from "./seat-status.ts";
 import { followSettlements } from "./settlement-feed.ts";
-import type { SwarmView } from "./swarm-view.ts";
-import type { ValidatorLink } from "./validator-link.ts";
+import type { ValidatorLink } from "./validator-status-stream.ts";
 
 /** Statistics at one point in time. */
 export interface SwarmStats {

@@ -160,9 +160,13 @@ describe("a process of the runtime", () => {
   });
 
   test("dies with its parent, even by kill -9", async () => {
-    const parent = spawn(process.execPath, [join(import.meta.dirname, "testing", "parent.ts"), directory], {
-      stdio: ["ignore", "pipe", "inherit"],
-    });
+    const parent = spawn(
+      process.execPath,
+      [join(import.meta.dirname, "testing", "killable-parent-process.ts"), directory],
+      {
+        stdio: ["ignore", "pipe", "inherit"],
+      },
+    );
     const [line] = await once(createInterface(parent.stdout!), "line");
     const child = identifyProcess(Number(line))!;
     parent.kill("SIGKILL");

@@ -13,10 +13,10 @@ import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { backoffDelayMs } from "../lib/async/backoff.ts";
 import { createEmitter } from "../lib/emitter.ts";
-import { type Backoff, defaultBackoff } from "./backoff.ts";
 import { watchLogSize } from "./log-rotation.ts";
 import { watchMemory } from "./memory-limit.ts";
 import { removePidFile, writePidFile } from "./pid-files.ts";
+import { type Backoff, defaultBackoff } from "./restart-backoff.ts";
 
 export interface ProcessSpec {
   /** Unique in the runtime, e.g. `quickstart-eu-west-0-g1`. */

@@ -1,9 +1,9 @@
 /** State of the swarm's processes as reported by their validators, with notifications of every change. */
 
 import { createEmitter } from "../lib/emitter.ts";
-import { createRootAgreement } from "./root-agreement.ts";
 import type { SeatStatus } from "./seat-status.ts";
-import type { Seat } from "./seats.ts";
+import type { Seat } from "./seat-type.ts";
+import { createRootAgreement } from "./state-root-agreement.ts";
 
 /** State of a seat's process. */
 export interface ProcessView {

@@ -1,7 +1,7 @@
 /** Follows settled blocks through any validator that answers. */
 import { sleep } from "../lib/async/sleep.ts";
 import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
-import type { ValidatorLink } from "./validator-link.ts";
+import type { ValidatorLink } from "./validator-status-stream.ts";
 
 /** Asks for the messages of every institution (protocol/proto/validator/v1/validator.proto). */
 const allInstitutions = 0xffffffff;

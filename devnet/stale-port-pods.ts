@@ -2,7 +2,7 @@
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { pods } from "../operator/kube/kinds.ts";
 import { listPages } from "../operator/kube/list-pages.ts";
-import { pathOf, type StoredObject } from "../operator/kube/objects.ts";
+import { pathOf, type StoredObject } from "../operator/kube/object-types-and-accessors.ts";
 import { createAddresses } from "./addresses.ts";
 import { portOf, readPod } from "./kubelet/pod-spec.ts";
 import type { PortAllocator } from "./port-allocator.ts";

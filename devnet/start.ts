@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { applyManifest } from "../cli/client/apply-manifest.ts";
-import { makeAuditorKeys } from "../cli/client/auditor-keys.ts";
-import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/data-directory.ts";
+import { makeAuditorKeys } from "../cli/client/auditor-key-folder.ts";
+import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devnet-directory-layout.ts";
 import { stopSignal } from "../cli/client/stop-signal.ts";
 import { bold, cyan, dim, green, paymentTable, red, yellow } from "../cli/client/terminal.ts";
 import { parseValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
@@ -14,12 +14,12 @@ import { startConsole } from "./console/server.ts";
 import { type DemoPlan, planDemo, runDemo } from "./demo.ts";
 import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { type LiveStats, startLiveStats } from "./live-stats.ts";
-import { waitUntilAwake, waitUntilReady } from "./readiness.ts";
-import { openSwarmView, type SwarmObserver, type SwarmView } from "./swarm-view.ts";
+import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
+import { awaitDeliveries, expectedDeliveries } from "./view/await-creditor-deliveries.ts";
 import { createConsoleSource } from "./view/console-source.ts";
-import { awaitDeliveries, expectedDeliveries } from "./view/deliveries.ts";
-import { awaitAgreement, type SampleResult, sendSamples } from "./view/sample-payments.ts";
+import { awaitAgreement, type SampleResult, sendSamples } from "./view/send-sample-payments.ts";
 import { printLine, showDashboard } from "./view/terminal-dashboard.ts";
+import { waitUntilAwake, waitUntilReady } from "./wait-for-swarm-ready.ts";
 
 /** Exit codes, as printed by --help. */
 const exit = { ok: 0, failed: 1, usage: 2 } as const;

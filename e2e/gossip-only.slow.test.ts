@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { scrapeMetrics, sumOf } from "../bench/scrape.ts";
+import { scrapeMetrics, sumOf } from "../bench/scrape-validator-metrics.ts";
 import type { Devnet } from "../devnet/devnet.ts";
 import { findUnsettled, startLoad } from "../devnet/load/load-generator.ts";
 import { quickstart, startQuickstart } from "./rollouts/harness.ts";

@@ -3,7 +3,7 @@ import { afterAll, expect, test } from "vitest";
 import { createSwarmFixture } from "./apply/testing/swarm-fixture.ts";
 import { systemClock } from "./kube/clock.ts";
 import { configMaps, validatorSwarms } from "./kube/kinds.ts";
-import { type Kind, keyOf, type ObjectKey, readObject } from "./kube/objects.ts";
+import { type Kind, keyOf, type ObjectKey, readObject } from "./kube/object-types-and-accessors.ts";
 import type { Writer } from "./kube/writer.ts";
 import { createReconciler } from "./reconciler.ts";
 import { createModelValidators, modelKey } from "./testing/model-validators.ts";

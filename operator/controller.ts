@@ -18,7 +18,7 @@ import {
   swarmCheckpoints,
   validatorSwarms,
 } from "./kube/kinds.ts";
-import { keyOf, type ObjectKey, objectKey, type StoredObject, textAt } from "./kube/objects.ts";
+import { keyOf, type ObjectKey, objectKey, type StoredObject, textAt } from "./kube/object-types-and-accessors.ts";
 import { collidingNames, managedSelector, operatorName, swarmOf } from "./objects/names.ts";
 import type { ReconcileOptions } from "./reconcile/context.ts";
 import { createReconciler } from "./reconciler.ts";

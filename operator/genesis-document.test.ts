@@ -4,13 +4,13 @@ import { blsSigner } from "../protocol/crypto/bls.ts";
 import { parseGenesis } from "../protocol/ledger/genesis.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import { spec as specSchema } from "./api/spec/spec.ts";
+import type { Edits } from "./api/testing/invalid-spec-types.ts";
 import { withEdits } from "./api/testing/invalid-specs.ts";
 import { readQuickstart } from "./api/testing/quickstart.ts";
-import type { Edits } from "./api/testing/types.ts";
-import { variationsOf } from "./api/testing/variations.ts";
+import { variationsOf } from "./api/testing/single-field-variations.ts";
 import { checkValidatorSwarm } from "./api/validator-swarm.ts";
 import { buildGenesisDocument, diffGenesis, type GenesisInput } from "./genesis-document.ts";
-import type { MemberChange } from "./plan/transactions.ts";
+import type { MemberChange } from "./plan/governance-transaction-types.ts";
 
 const { spec } = readQuickstart();
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");

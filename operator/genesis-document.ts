@@ -7,7 +7,7 @@ import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
 import { delegateKey } from "./objects/names.ts";
-import type { MemberChange } from "./plan/transactions.ts";
+import type { MemberChange } from "./plan/governance-transaction-types.ts";
 
 export type GenesisResult =
   | { readonly kind: "ok"; readonly bytes: Uint8Array; readonly chainId: string }

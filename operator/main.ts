@@ -1,17 +1,17 @@
 /** The operator's process in a cluster: `node operator/main.ts --image IMAGE`; `--help` lists its options. */
 import { randomUUID } from "node:crypto";
 import packageJson from "../package.json" with { type: "json" };
-import { createClusterKeys } from "./apply/keys.ts";
+import { createClusterKeys } from "./apply/read-key-secrets.ts";
 import { createCertificates } from "./certificates/swarm-certificates.ts";
-import { openCredentials } from "./cluster/credentials.ts";
+import { openCredentials } from "./cluster/client-certificate-reloader.ts";
+import { exitCodes, type OperatorSettings, parseOptions } from "./cluster/command-line-options.ts";
 import { createOperatorLog, type OperatorLog } from "./cluster/log.ts";
-import { exitCodes, type OperatorSettings, parseOptions } from "./cluster/options.ts";
 import { clusterPlatform } from "./cluster/platform.ts";
 import { startOperator } from "./controller.ts";
 import { createApiClient } from "./kube/api-client.ts";
 import { systemClock } from "./kube/clock.ts";
+import { type Probes, startProbes } from "./kube/health-and-metrics-server.ts";
 import { createMetrics } from "./kube/metrics.ts";
-import { type Probes, startProbes } from "./kube/probes.ts";
 import { operatorName } from "./objects/names.ts";
 import { createValidatorClients } from "./observe/validator-clients.ts";
 

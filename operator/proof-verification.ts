@@ -9,7 +9,7 @@ import {
   type TrustAnchor,
   verifyProof,
 } from "../protocol/ledger/settlement-proof.ts";
-import { tryParseJson } from "./kube/objects.ts";
+import { tryParseJson } from "./kube/object-types-and-accessors.ts";
 
 /** The parts of a genesis document that a reader of proofs needs. */
 export interface TrustedGenesis {

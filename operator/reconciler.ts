@@ -2,12 +2,12 @@
  * Reconciles one swarm: observe, plan, update the status, perform the actions. The operator is level-triggered: every
  * reconcile starts from the current state.
  */
-import { createExpectations } from "./apply/expectations.ts";
-import { createRefusals } from "./apply/refusals.ts";
+import { createExpectations } from "./apply/pending-write-expectations.ts";
+import { createRefusals } from "./apply/rejected-request-tracker.ts";
 import { createStatusWriter } from "./apply/status-writer.ts";
 import type { Run } from "./kube/controller-runtime.ts";
 import { validatorSwarms } from "./kube/kinds.ts";
-import type { ObjectKey } from "./kube/objects.ts";
+import type { ObjectKey } from "./kube/object-types-and-accessors.ts";
 import type { RunResult } from "./kube/work-queue.ts";
 import { type ReconcileOptions, reportBlocked } from "./reconcile/context.ts";
 import { executePlan } from "./reconcile/execute.ts";

@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import { createMetrics } from "./kube/metrics.ts";
-import type { Kind, StoredObject } from "./kube/objects.ts";
-import type { Report } from "./plan/snapshot.ts";
+import type { Kind, StoredObject } from "./kube/object-types-and-accessors.ts";
+import type { Report } from "./plan/observed-state-types.ts";
 import { updateSwarmMetrics } from "./swarm-metrics.ts";
 
 const time = "2026-01-01T00:00:00Z";

@@ -4,10 +4,10 @@ import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
 import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import type { Metrics } from "./kube/metrics.ts";
-import { isRecord, keyOf, type ObjectKey, type StoredObject } from "./kube/objects.ts";
-import type { Validators } from "./observe/validators.ts";
+import { isRecord, keyOf, type ObjectKey, type StoredObject } from "./kube/object-types-and-accessors.ts";
+import type { Validators } from "./observe/validator-client-interface.ts";
+import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
-import type { Report } from "./plan/snapshot.ts";
 
 const swarmMetricNames = [
   "operator_swarm_power",

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cliDocuments } from "../cli/reference-docs.ts";
 import { generateApiFiles } from "../operator/api/generate.ts";
-import { operatorMetricsDocument } from "../operator/kube/metrics-table.ts";
+import { operatorMetricsDocument } from "../operator/kube/metric-definitions.ts";
 import { defaultParameters, type ParameterRow, parameterTable } from "../protocol/consensus/parameters.ts";
 import { generateValidatorDocs } from "../validator/rpc/reference-docs.ts";
 import { renderDockerfile } from "./image/config.ts";

@@ -2,10 +2,11 @@
  * CPU time that an audit trail costs a validator. Two of a chain's four validators keep one and two do not, so that
  * whatever else the machine does affects both.
  */
+
+import { benchmarkSwarm } from "../benchmark-swarm-spec.ts";
 import { instrumentedValidator, startBenchFleet } from "../fleet.ts";
-import { benchmarkSwarm } from "../manifest.ts";
+import { offerFixedRate, payments } from "./cpu-per-payment.ts";
 import { type Figure, type Measurement, underLoad } from "./figure.ts";
-import { offerFixedRate, payments } from "./fixed-rate.ts";
 
 /** Messages per second: a tenth and half of saturation. */
 const rates = [20, 100] as const;

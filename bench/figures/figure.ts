@@ -1,6 +1,6 @@
 /** Common types of the figures: named rows with one value per run, and a goal for some. */
-import { type GeneratorOptions, type LoadGenerator, startGenerator } from "../load/generator.ts";
-import type { Chain, System } from "../system.ts";
+import { type GeneratorOptions, type LoadGenerator, startGenerator } from "../load/generator-process-control.ts";
+import type { Chain, System } from "../system-under-test.ts";
 
 /** One value of one run. */
 export interface Measurement {

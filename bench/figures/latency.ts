@@ -3,10 +3,10 @@ import { createClient } from "@connectrpc/connect";
 import { createSession } from "../../lib/net/http2-session.ts";
 import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { IntervalHooks } from "../load/generator.ts";
-import type { LoadResult } from "../load/protocol.ts";
+import type { LoadResult } from "../load/generator-ipc-messages.ts";
+import type { IntervalHooks } from "../load/generator-process-control.ts";
 import { cpuSeconds } from "../process-stats.ts";
-import type { Chain } from "../system.ts";
+import type { Chain } from "../system-under-test.ts";
 import { type Figure, fullMessagePayments, type Measurement, onFreshChain } from "./figure.ts";
 import { assertAllSettled, withoutSamples } from "./saturation.ts";
 

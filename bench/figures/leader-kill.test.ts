@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Sample } from "../load/protocol.ts";
+import type { Sample } from "../load/generator-ipc-messages.ts";
 import { longestGap, measureKillImpact } from "./leader-kill.ts";
 
 describe("the longest gap", () => {

@@ -2,7 +2,7 @@
  * Kills the leader under 100 messages a second: the longest pause in commits, and the latency while the leader
  * stays down.
  */
-import type { Sample } from "../load/protocol.ts";
+import type { Sample } from "../load/generator-ipc-messages.ts";
 import { percentiles } from "../statistics.ts";
 import { type Figure, type Measurement, onFreshChain } from "./figure.ts";
 import { assertAllSettled, withoutSamples } from "./saturation.ts";

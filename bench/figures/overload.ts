@@ -4,9 +4,9 @@
  */
 import { spawn } from "node:child_process";
 import type { BenchFleet } from "../fleet.ts";
-import type { LoadGenerator, LoadRun } from "../load/generator.ts";
-import type { LoadResult } from "../load/protocol.ts";
-import { loopDelayP99, scrapeMetrics, sumOf } from "../scrape.ts";
+import type { LoadResult } from "../load/generator-ipc-messages.ts";
+import type { LoadGenerator, LoadRun } from "../load/generator-process-control.ts";
+import { loopDelayP99, scrapeMetrics, sumOf } from "../scrape-validator-metrics.ts";
 import { type Figure, fullMessagePayments, type Measurement, onFreshChain, type RunContext } from "./figure.ts";
 import { assertAllSettled, messagesFor, minWarmupMs, withoutSamples } from "./saturation.ts";
 

@@ -1,6 +1,7 @@
 /** Settled payments per second with as many simultaneous messages as needed for the highest rate. */
-import type { LoadGenerator } from "../load/generator.ts";
-import type { LoadResult } from "../load/protocol.ts";
+
+import type { LoadResult } from "../load/generator-ipc-messages.ts";
+import type { LoadGenerator } from "../load/generator-process-control.ts";
 import {
   type Figure,
   fullMessagePayments,

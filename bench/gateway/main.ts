@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { checkOut, resolveCommit, workingTree } from "../peers/build/checkout.ts";
 import { spread } from "../statistics.ts";
-import { type Load, measureGatewayCpu } from "./measure.ts";
+import { type Load, measureGatewayCpu } from "./measure-gateway-cpu.ts";
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,

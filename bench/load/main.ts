@@ -1,12 +1,19 @@
-/** The load generator: a separate process that its parent controls over a channel (`protocol.ts`). */
+/** The load generator: a separate process that its parent controls over a channel (`generator-ipc-messages.ts`). */
 import { setTimeout as delay, setImmediate as turn } from "node:timers/promises";
 import { createCometEngine, createCometMessageMaker } from "../peers/cometbft/load.ts";
 import { percentiles } from "../statistics.ts";
-import { createEngine, type Engine, type TrackedMessage } from "./engine.ts";
-import { type Interval, runClosedLoop, runOpenLoop, runSerialLoop, type Send, type Supply } from "./loops.ts";
-import { createMessageMaker, type PreparedMessage } from "./messages.ts";
-import type { LoadCommand, LoadEvent, LoadResult } from "./protocol.ts";
-import { createSample } from "./sample.ts";
+import { createSample } from "./bounded-downsampler.ts";
+import type { LoadCommand, LoadEvent, LoadResult } from "./generator-ipc-messages.ts";
+import {
+  type Interval,
+  runClosedLoop,
+  runOpenLoop,
+  runSerialLoop,
+  type Send,
+  type Supply,
+} from "./open-and-closed-loops.ts";
+import { createEngine, type Engine, type TrackedMessage } from "./send-and-track-messages.ts";
+import { createMessageMaker, type PreparedMessage } from "./signed-message-builder.ts";
 
 /** Time for messages to settle after the last one was sent, ms: an overloaded swarm has clients wait for up to 30 s. */
 const drainMs = 120_000;

@@ -17,14 +17,21 @@ import { systemClock } from "../../operator/kube/clock.ts";
 import { nodes, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";
 import { createMetrics, type Metrics } from "../../operator/kube/metrics.ts";
-import { arrayAt, isRecord, numberAt, pathOf, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  numberAt,
+  pathOf,
+  type StoredObject,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { startModelKubelet } from "../../operator/testing/model-kubelet.ts";
 import { createModelValidators, modelKey } from "../../operator/testing/model-validators.ts";
 import type { Measurement } from "../figures/figure.ts";
 import { describeHost, loadAverage } from "../host-info.ts";
+import { formatMarkdownTable, formatSpread } from "../markdown-result-table.ts";
 import { writeSection } from "../report.ts";
 import { percentiles, spread } from "../statistics.ts";
-import { formatMarkdownTable, formatSpread } from "../table.ts";
 
 const namespace = "default";
 const help = `npm run bench:operator -- [options]

@@ -7,17 +7,17 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { configMaps } from "../../operator/kube/kinds.ts";
-import { pathOf } from "../../operator/kube/objects.ts";
+import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
+import { benchmarkSwarm } from "../benchmark-swarm-spec.ts";
 import { fullMessagePayments, type Measurement, underLoad } from "../figures/figure.ts";
 import { startBenchFleet } from "../fleet.ts";
 import { describeHost, loadAverage } from "../host-info.ts";
-import type { LoadResult } from "../load/protocol.ts";
-import { benchmarkSwarm } from "../manifest.ts";
+import type { LoadResult } from "../load/generator-ipc-messages.ts";
+import { formatMarkdownTable, formatNumber, formatSpread } from "../markdown-result-table.ts";
 import { writeSection } from "../report.ts";
 import { type Percentiles, spread } from "../statistics.ts";
-import { formatMarkdownTable, formatNumber, formatSpread } from "../table.ts";
-import { type Fault, faults, slowMs } from "./faults.ts";
+import { type Fault, faults, slowMs } from "./faulty-validator-networking.ts";
 import { buildLinkConfig, floorOf, meanFloor, regions } from "./latency-matrix.ts";
 
 const help = `npm run bench:wan -- [options]

@@ -1,12 +1,12 @@
 /** Attaches to a running swarm through an API server. */
 
 import { readSeeds } from "../../devnet/devnet.ts";
-import { openSwarmView, type ViewOptions } from "../../devnet/swarm-view.ts";
+import { openSwarmView, type ViewOptions } from "../../devnet/live-swarm-state.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { listPages } from "../../operator/kube/list-pages.ts";
-import type { FaultInjector } from "./injector.ts";
+import type { FaultInjector } from "./injector-interface.ts";
 import type { OpenTargetResult } from "./target-swarm.ts";
 
 /** The fault injector, and how to dial the swarm's validators. */

@@ -1,8 +1,8 @@
 /** Reads the objects that selectors choose from. */
 import { nodes as nodeKind, pods as podKind } from "../../operator/kube/kinds.ts";
 import { listPages } from "../../operator/kube/list-pages.ts";
-import type { Kind, StoredObject } from "../../operator/kube/objects.ts";
-import type { ClusterSnapshot } from "./selector.ts";
+import type { Kind, StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import type { ClusterSnapshot } from "./pod-selector.ts";
 import type { TargetSwarm } from "./target-swarm.ts";
 
 /** `namespace` is the experiment's. Rejects when the API server does not respond. */

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { executeSteps } from "./execute-steps.ts";
-import { readExperiments } from "./experiment.ts";
-import type { FaultInjector } from "./injector.ts";
+import { readExperiments } from "./experiment-parser.ts";
+import type { FaultInjector } from "./injector-interface.ts";
 
 const read = readExperiments([join(import.meta.dirname, "../rolling-partition.yaml")]);
 if (read.kind === "invalid") throw new Error(read.problems.join("\n"));

@@ -1,7 +1,7 @@
 /** Carries out an experiment step by step, with any fault injector. */
 import { sleep } from "../../lib/async/sleep.ts";
-import type { Experiment } from "./experiment.ts";
-import type { FaultInjector } from "./injector.ts";
+import type { Experiment } from "./experiment-parser.ts";
+import type { FaultInjector } from "./injector-interface.ts";
 import { parseSteps, type Step } from "./steps.ts";
 
 /**

@@ -1,8 +1,8 @@
 /** The result of an experiment, for people and for programs. */
 import { bold, dim, green, red } from "../../cli/client/terminal.ts";
 import { formatMs } from "./duration.ts";
-import type { Bounds, Experiment } from "./experiment.ts";
-import type { Safety } from "./safety.ts";
+import type { Bounds, Experiment } from "./experiment-parser.ts";
+import type { Safety } from "./safety-checks.ts";
 
 /** Measured times in milliseconds. */
 export interface Measurements {

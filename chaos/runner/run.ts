@@ -5,9 +5,9 @@
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { executeSteps } from "./execute-steps.ts";
-import type { Experiment } from "./experiment.ts";
+import type { Experiment } from "./experiment-parser.ts";
 import { evaluateHypothesis, type Result } from "./result.ts";
-import { checkSafety } from "./safety.ts";
+import { checkSafety } from "./safety-checks.ts";
 import { awaitSteadyState } from "./steady-state.ts";
 import type { TargetSwarm } from "./target-swarm.ts";
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { SwarmView } from "../../devnet/live-swarm-state.ts";
 import type { SeatStatus } from "../../devnet/seat-status.ts";
 import { createSeatTracker } from "../../devnet/seat-tracker.ts";
-import type { SwarmView } from "../../devnet/swarm-view.ts";
 import { awaitSteadyState, unhealthyReason } from "./steady-state.ts";
 
 beforeEach(() => void vi.useFakeTimers());

@@ -2,7 +2,7 @@
  * The steady state of a swarm: every seat votes, every region is required, and blocks become final and settled under
  * load.
  */
-import type { SwarmView } from "../../devnet/swarm-view.ts";
+import type { SwarmView } from "../../devnet/live-swarm-state.ts";
 
 /** How long the swarm must stay healthy, because a fault's effect may appear just after its end. */
 const stabilizationMs = 3_000;

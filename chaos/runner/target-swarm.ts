@@ -1,8 +1,8 @@
 /** The swarm of an experiment: its API, its validators, and keys to pay with. */
 import type { Devnet } from "../../devnet/devnet.ts";
-import type { SwarmObserver } from "../../devnet/swarm-view.ts";
+import type { SwarmObserver } from "../../devnet/live-swarm-state.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
-import type { FaultInjector } from "./injector.ts";
+import type { FaultInjector } from "./injector-interface.ts";
 
 export interface TargetSwarm extends Pick<Devnet, "view" | "seeds"> {
   readonly api: ApiClient;

@@ -12,8 +12,8 @@ import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { type RecordedTrails, readTrailFiles, recordTrails, zoned } from "../../validator/testing/recorded-trails.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { parseDocumentedLines, parseDocumentedOutput } from "../testing/cluster.ts";
-import { createHome, type Home } from "../testing/run.ts";
+import { parseDocumentedLines, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
+import { createHome, type Home } from "../testing/run-cli-process.ts";
 
 let home: Home;
 let recorded: RecordedTrails;

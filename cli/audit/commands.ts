@@ -2,9 +2,9 @@
 import type { Command } from "commander";
 import { type OutputOptions, parseCount, parseDay, parseName, parseSeconds, parseTime } from "../parsing/arguments.ts";
 import type { CommandBuilder } from "../parsing/command-builder.ts";
-import type { SignDayOptions, VerifyDayOptions } from "./day.ts";
-import type { IncidentOptions } from "./incident.ts";
-import type { ResidencyOptions } from "./residency.ts";
+import type { ResidencyOptions } from "./data-residency-report.ts";
+import type { IncidentOptions } from "./incident-report.ts";
+import type { SignDayOptions, VerifyDayOptions } from "./sign-and-verify-day.ts";
 import type { AuditShowOptions, AuditVerifyOptions } from "./verify-and-show.ts";
 
 const genesis = [
@@ -49,13 +49,15 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option("--payment <uetr>", "show only this payment, and those that became final with it")
     .option(...genesis)
     .action((folders: readonly string[], options: ResidencyOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./residency.ts")).showResidency(folders, options, output)),
+      run(options, async (output) =>
+        (await import("./data-residency-report.ts")).showResidency(folders, options, output),
+      ),
     );
   addIncidentCommand(trailCommand, run);
   command("keys", "Create an auditor's keys, or those that are missing.", audit)
     .argument("<folder>", "folder for the keys, which only the auditor may read")
     .action((folder: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./auditor-keys.ts")).generateAuditorKeys(folder, output)),
+      run(options, async (output) => (await import("./auditor-keys-command.ts")).generateAuditorKeys(folder, output)),
     );
   command("sign", "Check the last checkpoint of a day, and sign that day's totals as the auditor.", audit)
     .argument("<location>", "folder with checkpoints, or a configuration of the checkpoint program")
@@ -68,7 +70,7 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: the oldest unsigned one that has ended", parseDay)
     .option("--trails <folder>", "folder with the audit trails, if they are not beside the checkpoints")
     .action((location: string, options: SignDayOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./day.ts")).signDay(location, options, output)),
+      run(options, async (output) => (await import("./sign-and-verify-day.ts")).signDay(location, options, output)),
     );
   command("verify-day", "Verify a day's totals that an auditor signed, offline.", audit)
     .argument("<file>", "file with the signed totals")
@@ -76,7 +78,7 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .requiredOption("--genesis <file>", "trusted genesis document")
     .option("--html <file>", "also write the totals to this file as an HTML document, for people")
     .action((file: string, options: VerifyDayOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./day.ts")).verifyDay(file, options, output)),
+      run(options, async (output) => (await import("./sign-and-verify-day.ts")).verifyDay(file, options, output)),
     );
 }
 
@@ -98,6 +100,6 @@ function addIncidentCommand(
     .option(...genesis)
     .option("--html <file>", "also write the draft to this file as an HTML document, which a person finishes")
     .action((folders: readonly string[], options: IncidentOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./incident.ts")).showIncident(folders, options, output)),
+      run(options, async (output) => (await import("./incident-report.ts")).showIncident(folders, options, output)),
     );
 }

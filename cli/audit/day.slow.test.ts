@@ -8,8 +8,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { failure, parseDocumentedOutput } from "../testing/cluster.ts";
-import { createHome, type Home } from "../testing/run.ts";
+import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
+import { createHome, type Home } from "../testing/run-cli-process.ts";
 
 let auditor: Home;
 let reader: Home;

@@ -8,10 +8,10 @@ import { verifierKey } from "../../protocol/audit/signed-trail-checkpoint.ts";
 import { batchRecord, buildTrail, firstKey, signer } from "../../protocol/audit/testing/trails.ts";
 import { encodeGossip } from "../../protocol/codec/gossip.ts";
 import { digest, epoch, seatIndex, view } from "../../protocol/consensus/types.ts";
-import { makeAuditorKeys } from "../client/auditor-keys.ts";
+import { makeAuditorKeys } from "../client/auditor-key-folder.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { parseDocumentedLines, parseDocumentedOutput } from "../testing/cluster.ts";
-import { createHome, type Home } from "../testing/run.ts";
+import { parseDocumentedLines, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
+import { createHome, type Home } from "../testing/run-cli-process.ts";
 
 let home: Home;
 beforeEach(() => {

@@ -2,7 +2,7 @@
 import { parse } from "yaml";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
-import { isRecord, pathOf } from "../../operator/kube/objects.ts";
+import { isRecord, pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { classifyFailure } from "../../operator/kube/writer.ts";
 
 /** Field manager of everything that user-facing tools apply. */

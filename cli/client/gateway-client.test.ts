@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { expect, test, vi } from "vitest";
-import { sampleFiles } from "../../devnet/view/sample-payments.ts";
+import { sampleFiles } from "../../devnet/view/send-sample-payments.ts";
 import { isFinal, readCreditTransfer, submitFile, withTodaysDate } from "./gateway-client.ts";
 import { groupThousands, paymentTable } from "./terminal.ts";
 

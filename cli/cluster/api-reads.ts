@@ -1,9 +1,9 @@
 /** API server reads, each with a timeout and a readable message for every failure. */
 import { listPages } from "../../operator/kube/list-pages.ts";
-import { type Kind, pathOf, readObject, type StoredObject } from "../../operator/kube/objects.ts";
+import { type Kind, pathOf, readObject, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { exitCodes } from "../output/exit-codes.ts";
-import type { ClusterAccess } from "./cluster-access.ts";
-import { type Failed, failed, failureOf } from "./failures.ts";
+import { type Failed, failed, failureOf } from "./api-error-messages.ts";
+import type { ClusterAccess } from "./select-api-server.ts";
 
 /** Time limit of one request, ms. */
 export const requestTimeoutMs = 15_000;

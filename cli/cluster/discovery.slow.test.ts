@@ -2,7 +2,14 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { type Cluster, createCluster, failure, mapResource, podResource, swarmResource } from "../testing/cluster.ts";
+import {
+  type Cluster,
+  createCluster,
+  failure,
+  mapResource,
+  podResource,
+  swarmResource,
+} from "../testing/api-server-fixture.ts";
 import { markAsDevnet, pod, putQuickstart, regions, setPodPorts } from "../testing/quickstart.ts";
 
 /** Port of the discard service, where nothing listens. */

@@ -1,5 +1,5 @@
 /** Selects a swarm's pods by their labels, and reads their readiness. */
-import { arrayAt, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 
 /** Label of every object of a swarm, with the swarm's name. */
 export const instanceLabel = "app.kubernetes.io/instance";

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { WebSocketHandler } from "@kubernetes/client-node/dist/web-socket-handler.js";
-import type { ClusterAccess } from "./cluster-access.ts";
+import type { ClusterAccess } from "./select-api-server.ts";
 
 export interface ForwardedPort {
   /** Port on this machine's loopback address. */

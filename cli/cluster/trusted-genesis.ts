@@ -2,8 +2,8 @@
 import { type TrustedGenesis, trustGenesis } from "../../operator/proof-verification.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { exitCodes } from "../output/exit-codes.ts";
-import { findGenesis, type OpenAccess } from "./discovery.ts";
-import { type Failed, failed } from "./failures.ts";
+import { type Failed, failed } from "./api-error-messages.ts";
+import { findGenesis, type OpenAccess } from "./find-swarm-endpoints.ts";
 
 type GenesisResult = { readonly kind: "trusted"; readonly genesis: TrustedGenesis } | Failed;
 

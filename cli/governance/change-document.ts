@@ -6,10 +6,10 @@ import { parse, stringify } from "yaml";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { minorUnits } from "../../operator/api/spec/amounts.ts";
 import { issueToProblems } from "../../operator/api/validation-errors.ts";
-import { isRecord, type JsonRecord, textAt } from "../../operator/kube/objects.ts";
+import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { currencyOf } from "../../protocol/ledger/currencies.ts";
 import { type ActionDocument, actionSchema } from "../../protocol/ledger/governance-transaction.ts";
-import { type Failed, failed } from "../cluster/failures.ts";
+import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 
 const fieldsByKind = new Map(actionSchema.options.map(({ shape }) => [shape.kind.value as string, Object.keys(shape)]));

@@ -8,7 +8,13 @@ import { digest } from "../../protocol/consensus/types.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import { actionSchema, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, failure, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import {
+  type Cluster,
+  createCluster,
+  failure,
+  parseDocumentedOutput,
+  swarmResource,
+} from "../testing/api-server-fixture.ts";
 import { healthyStatus, quickstart } from "../testing/quickstart.ts";
 import { readChange } from "./change-document.ts";
 

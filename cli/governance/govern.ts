@@ -8,7 +8,7 @@ import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { createKeyring, type Keyring } from "../../lib/keys/keyring.ts";
 import type { Signer } from "../../lib/keys/signer.ts";
 import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts";
-import type { StoredObject } from "../../operator/kube/objects.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
@@ -23,12 +23,12 @@ import {
 } from "../../protocol/ledger/governance-transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import { bold, green, red } from "../client/terminal.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
-import { type Failed, failed } from "../cluster/failures.ts";
+import { type Failed, failed } from "../cluster/api-error-messages.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { GovernResult } from "../output/schemas.ts";
-import { isFailed, sendOrder, swarmReader } from "../swarms/swarm-actions.ts";
+import { isFailed, sendOrder, swarmReader } from "../swarms/replace-restart-hibernate-wake.ts";
 import { waitForSwarm } from "../swarms/wait.ts";
 import { formatChange, readChange } from "./change-document.ts";
 

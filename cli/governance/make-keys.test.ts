@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
-import { createHome } from "../testing/run.ts";
+import { createHome } from "../testing/run-cli-process.ts";
 
 const manifests = join(import.meta.dirname, "../../manifests");
 

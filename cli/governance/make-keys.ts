@@ -6,11 +6,11 @@ import { randomBytes } from "node:crypto";
 import { stringify } from "yaml";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
-import type { KubeObject } from "../../operator/kube/objects.ts";
+import type { KubeObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { delegateKey, institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
-import { readManifests } from "../swarms/manifests.ts";
+import { readManifests } from "../swarms/read-manifest-files.ts";
 
 /** Writes YAML to standard output: the Secrets, then the swarm. Needs no API server. */
 export function makeKeys(file: string, output: Output): ExitCode {

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { checkRecoveryStatement } from "../../protocol/ledger/disaster-recovery.ts";
-import { type Cluster, createCluster } from "../testing/cluster.ts";
+import { type Cluster, createCluster } from "../testing/api-server-fixture.ts";
 import { condition } from "../testing/quickstart.ts";
 
 const checkpoints = "validatorswarm.io/v1alpha1/swarmcheckpoints";

@@ -4,10 +4,10 @@ import { openGovernanceKey } from "../../lib/keys/governance-key.ts";
 import { createKeyring } from "../../lib/keys/keyring.ts";
 import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, textAt } from "../../operator/kube/objects.ts";
+import { arrayAt, isRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { getObject } from "../cluster/api-reads.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 

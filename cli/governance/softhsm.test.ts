@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { createSoftHsm, hasSoftHsm, needsSoftHsm, type SoftHsm } from "../../lib/keys/testing/softhsm.ts";
 import { parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
-import { type Cluster, createCluster, swarmResource } from "../testing/cluster.ts";
+import { type Cluster, createCluster, swarmResource } from "../testing/api-server-fixture.ts";
 import { healthyStatus, quickstart } from "../testing/quickstart.ts";
 
 const seeds = [1, 2].map((fill) => Buffer.alloc(32, fill));

@@ -9,14 +9,14 @@ import {
   recordOutputSchema,
   residencyOutputSchema,
   trailsResultSchema,
-} from "../audit/schemas.ts";
+} from "../audit/json-output-schemas.ts";
 import {
   balanceResultSchema,
   checkResultSchema,
   proofResultSchema,
   submitResultSchema,
   verifyResultSchema,
-} from "../payments/schemas.ts";
+} from "../payments/json-output-schemas.ts";
 import { amount, count, flag, text } from "./schema-fields.ts";
 
 const problem = z.object({

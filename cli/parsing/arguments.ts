@@ -1,6 +1,6 @@
 /** Parsers of command arguments: each parses a text, or throws a message that says what was expected. */
 import { InvalidArgumentError } from "commander";
-import { isName, nameRule } from "../cluster/names.ts";
+import { isName, nameRule } from "../cluster/object-name-validation.ts";
 
 export interface OutputOptions {
   readonly output: "text" | "json";

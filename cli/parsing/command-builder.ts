@@ -1,7 +1,7 @@
 /** Declares commands: their shared options, and the API server that they run against. */
 import { type Command, Option } from "commander";
-import type { AccessOptions, ClusterAccess } from "../cluster/cluster-access.ts";
-import type { OpenAccess } from "../cluster/discovery.ts";
+import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
+import type { AccessOptions, ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitMeanings } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { type OutputOptions, parseName, parseUrl } from "./arguments.ts";
@@ -30,7 +30,7 @@ export function createCommandBuilder(program: Command, { plugin, outputOf, end }
     use: (cluster: ClusterAccess, output: Output) => Promise<ExitCode>,
   ): Promise<void> {
     const output = outputOf(options);
-    const { openAccess } = await import("../cluster/cluster-access.ts");
+    const { openAccess } = await import("../cluster/select-api-server.ts");
     const found = openAccess(options, plugin);
     if (found.kind === "none") return end(output.fail(found.code, found.reason));
     end(await use(found.cluster, output));
@@ -42,7 +42,7 @@ export function createCommandBuilder(program: Command, { plugin, outputOf, end }
     options: O,
     use: (open: OpenAccess, output: Output) => Promise<ExitCode>,
   ): Promise<void> {
-    const { openAccess } = await import("../cluster/cluster-access.ts");
+    const { openAccess } = await import("../cluster/select-api-server.ts");
     end(await use(() => openAccess(options, plugin), outputOf(options)));
   }
 

@@ -1,8 +1,8 @@
 /** Completes names that the API server knows, within a short time limit and without errors. */
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { listObjects } from "../cluster/api-reads.ts";
-import { openAccess } from "../cluster/cluster-access.ts";
 import { instanceLabel, seatLabel } from "../cluster/pods.ts";
+import { openAccess } from "../cluster/select-api-server.ts";
 
 /** Short, because completion is interactive. */
 const completionTimeoutMs = 2_000;

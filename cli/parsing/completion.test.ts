@@ -4,9 +4,9 @@ import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import { createProgram } from "../program.ts";
-import { createCluster, failure, podResource, swarmResource } from "../testing/cluster.ts";
+import { createCluster, failure, podResource, swarmResource } from "../testing/api-server-fixture.ts";
 import { putQuickstart } from "../testing/quickstart.ts";
-import { createHome, mainFile } from "../testing/run.ts";
+import { createHome, mainFile } from "../testing/run-cli-process.ts";
 import { completeCommandLine } from "./completion.ts";
 
 describe("from the command tree", () => {

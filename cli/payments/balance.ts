@@ -2,11 +2,11 @@
 import { problemOf } from "../client/gateway-client.ts";
 import { type GatewayAddress, type GatewayResponse, requestGateway } from "../client/gateway-http.ts";
 import { groupThousands, table } from "../client/terminal.ts";
-import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/discovery.ts";
+import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import type { BalanceResult } from "./schemas.ts";
+import type { BalanceResult } from "./json-output-schemas.ts";
 
 const balanceTimeoutMs = 10_000;
 

@@ -1,11 +1,11 @@
 /** Commands on payments and their proofs. Each command's code is loaded only when it runs. */
 import { Option } from "commander";
-import type { GatewayOptions } from "../cluster/discovery.ts";
+import type { GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
 import { collectUrls, parseName, parseSeconds } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
-import type { CheckOptions } from "./check.ts";
-import type { ProofOptions } from "./proof.ts";
+import type { ProofOptions } from "./fetch-proof-command.ts";
 import type { SubmitOptions } from "./submit.ts";
+import type { CheckOptions } from "./validate-payment-files.ts";
 import type { VerifyChainOptions } from "./verify-chain.ts";
 import type { VerifyOptions } from "./verify-proof.ts";
 
@@ -33,7 +33,7 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
     )
     .action((files: readonly string[], options: ClusterCommandOptions<CheckOptions & GatewayOptions>) =>
       withLazyCluster(options, async (open, output) =>
-        (await import("./check.ts")).checkFiles(open, files, options, output),
+        (await import("./validate-payment-files.ts")).checkFiles(open, files, options, output),
       ),
     );
   onGateway(command("balance", "Show a bank's balances and limits, and what it has paid today."))
@@ -57,7 +57,7 @@ export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster 
     )
     .action((uetr: string, options: ClusterCommandOptions<ProofOptions>) =>
       withLazyCluster(options, async (open, output) =>
-        (await import("./proof.ts")).showProof(open, uetr, options, output),
+        (await import("./fetch-proof-command.ts")).showProof(open, uetr, options, output),
       ),
     );
   onSwarm(command("verify-proof", "Verify a proof offline, from the genesis document alone."))

@@ -8,8 +8,8 @@ import { startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gate
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { until } from "../../operator/kube/testing/until.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { failure, parseDocumentedOutput } from "../testing/cluster.ts";
-import { createHome, type Home } from "../testing/run.ts";
+import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
+import { createHome, type Home } from "../testing/run-cli-process.ts";
 
 const sample = join(import.meta.dirname, "../../manifests/samples/pacs.008.xml");
 

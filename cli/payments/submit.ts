@@ -10,10 +10,10 @@ import {
 } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
 import { bold, paymentTable, red } from "../client/terminal.ts";
-import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/discovery.ts";
+import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { SubmitResult } from "./schemas.ts";
+import type { SubmitResult } from "./json-output-schemas.ts";
 
 export interface SubmitOptions {
   readonly as?: string;

@@ -5,7 +5,13 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { branch, forged, genesisDocument, proofOf, serveBlocks } from "../../operator/fork/testing/branches.ts";
 import { encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, mapResource, parseDocumentedOutput, podResource } from "../testing/cluster.ts";
+import {
+  type Cluster,
+  createCluster,
+  mapResource,
+  parseDocumentedOutput,
+  podResource,
+} from "../testing/api-server-fixture.ts";
 import { markAsDevnet, putQuickstart, regions, setPodPorts } from "../testing/quickstart.ts";
 
 const main = branch("main", { length: 30 });

@@ -5,12 +5,12 @@ import { type Comparison, compareChains, createHttpMember, type Member } from ".
 import { finalityDocument } from "../../protocol/ledger/finality-proof.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal.ts";
 import { noSignal } from "../cluster/api-reads.ts";
-import { inCluster, type OpenAccess } from "../cluster/discovery.ts";
+import { inCluster, type OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrustedGenesis } from "../cluster/trusted-genesis.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ChainResult } from "../output/schemas.ts";
-import { findMembers, readCheckpoints } from "./final-blocks.ts";
+import { findMembers, readCheckpoints } from "./final-block-sources.ts";
 
 export interface VerifyChainOptions {
   readonly member?: readonly string[];

@@ -6,11 +6,11 @@ import { type TrustedGenesis, verifyOffline } from "../../operator/proof-verific
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import { readInput } from "../client/read-file.ts";
 import { bold, dim, green, groupThousands, red } from "../client/terminal.ts";
-import type { OpenAccess } from "../cluster/discovery.ts";
+import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrustedGenesis } from "../cluster/trusted-genesis.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { VerifyResult } from "./schemas.ts";
+import type { VerifyResult } from "./json-output-schemas.ts";
 
 export interface VerifyOptions {
   readonly swarm?: string;

@@ -3,9 +3,15 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
-import { statusReply } from "../../operator/kube/testing/object-storage.ts";
+import { statusReply } from "../../operator/kube/testing/api-server-store.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, failure, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import {
+  type Cluster,
+  createCluster,
+  failure,
+  parseDocumentedOutput,
+  swarmResource,
+} from "../testing/api-server-fixture.ts";
 import { quickstart, quickstartFile, scalableQuickstart } from "../testing/quickstart.ts";
 
 let cluster: Cluster;

@@ -1,19 +1,19 @@
 /** `swarm apply -f FILE…`: server-side apply of swarms and checkpoints. */
 import { isDeepStrictEqual } from "node:util";
-import { type Change, classifyChange } from "../../operator/api/change-classes.ts";
+import { type Change, classifyChange } from "../../operator/api/spec-change-effects.ts";
 import type { Problem } from "../../operator/api/validation-errors.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
-import { isRecord, type JsonRecord, pathOf, readObject } from "../../operator/kube/objects.ts";
+import { isRecord, type JsonRecord, pathOf, readObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { classifyFailure, type FieldConflict } from "../../operator/kube/writer.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal.ts";
+import { failureOf } from "../cluster/api-error-messages.ts";
 import { sendRequest } from "../cluster/api-reads.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
-import { failureOf } from "../cluster/failures.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ApplyResult } from "../output/schemas.ts";
-import { type Manifest, readManifests } from "./manifests.ts";
+import { type Manifest, readManifests } from "./read-manifest-files.ts";
 
 export interface ApplyOptions {
   readonly filename: readonly string[];

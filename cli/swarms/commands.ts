@@ -48,14 +48,14 @@ export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuild
     )
     .action((seat: string, options: ClusterCommandOptions) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./swarm-actions.ts")).requestReplacement(cluster, seat, output),
+        (await import("./replace-restart-hibernate-wake.ts")).requestReplacement(cluster, seat, output),
       ),
     );
   onCluster(command("restart", "Restart all validators of a swarm, a few at a time, so that payments continue."))
     .argument("<name>", "name of the swarm", parseName)
     .action((named: string, options: ClusterCommandOptions) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./swarm-actions.ts")).requestRestart(cluster, named, output),
+        (await import("./replace-restart-hibernate-wake.ts")).requestRestart(cluster, named, output),
       ),
     );
   const descriptions = {
@@ -67,7 +67,7 @@ export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuild
       .argument("<name>", "name of the swarm", parseName)
       .action((named: string, options: ClusterCommandOptions) =>
         inCluster(options, async (cluster, output) =>
-          (await import("./swarm-actions.ts")).setHibernation(cluster, named, verb, output),
+          (await import("./replace-restart-hibernate-wake.ts")).setHibernation(cluster, named, verb, output),
         ),
       );
 }

@@ -1,8 +1,8 @@
 /** `explain`, `logs` and `delete`. */
 import type { ServerResponse } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { explanationData } from "../../operator/api/explanation.ts";
-import { statusReply } from "../../operator/kube/testing/object-storage.ts";
+import { explanationData } from "../../operator/api/plan-explanation-config-map.ts";
+import { statusReply } from "../../operator/kube/testing/api-server-store.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import {
   type Cluster,
@@ -13,7 +13,7 @@ import {
   parseDocumentedOutput,
   podResource,
   swarmResource,
-} from "../testing/cluster.ts";
+} from "../testing/api-server-fixture.ts";
 import { condition, healthyStatus, pod, putQuickstart, quickstart } from "../testing/quickstart.ts";
 
 let cluster: Cluster;

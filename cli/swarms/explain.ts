@@ -1,11 +1,11 @@
 /** `swarm explain NAME`: what the operator will do next, why, and what blocks it. */
 
-import { explanationName, formatExplanation, readExplanation } from "../../operator/api/explanation.ts";
+import { explanationName, formatExplanation, readExplanation } from "../../operator/api/plan-explanation-config-map.ts";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { arrayAt, textAt } from "../../operator/kube/objects.ts";
+import { arrayAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { bold, dim, yellow } from "../client/terminal.ts";
 import { getObject } from "../cluster/api-reads.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ExplainResult } from "../output/schemas.ts";

@@ -2,12 +2,12 @@
 
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { pods } from "../../operator/kube/kinds.ts";
-import { pathOf, type StoredObject } from "../../operator/kube/objects.ts";
+import { pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { readBoundedLines } from "../../operator/kube/response-reader.ts";
 import { noSignal } from "../cluster/api-reads.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
-import { localAddressOf } from "../cluster/discovery.ts";
+import { localAddressOf } from "../cluster/find-swarm-endpoints.ts";
 import { podsOf } from "../cluster/pods.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 
 /** Figures that one validator reports about itself. */
 export interface LiveMetrics {

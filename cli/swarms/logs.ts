@@ -1,14 +1,14 @@
 /** `swarm logs SEAT|POD` */
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { pathOf, type StoredObject } from "../../operator/kube/objects.ts";
+import { pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { type Failed, failed, failureOf } from "../cluster/api-error-messages.ts";
 import { getObject, listObjects, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
-import { type Failed, failed, failureOf } from "../cluster/failures.ts";
 import { seatLabel } from "../cluster/pods.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { LogLine } from "../output/schemas.ts";
-import { identityOf } from "./swarm-actions.ts";
+import { identityOf } from "./replace-restart-hibernate-wake.ts";
 
 export interface LogsOptions {
   readonly follow: boolean;

@@ -1,10 +1,16 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { StoredObject } from "../../operator/kube/objects.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, parseDocumentedOutput, podResource, swarmResource } from "../testing/cluster.ts";
+import {
+  type Cluster,
+  createCluster,
+  parseDocumentedOutput,
+  podResource,
+  swarmResource,
+} from "../testing/api-server-fixture.ts";
 import { pod, putQuickstart } from "../testing/quickstart.ts";
-import { former, revision, rolloutStatus } from "../testing/rollout.ts";
+import { former, revision, rolloutStatus } from "../testing/rollout-status-fixture.ts";
 import { outcomeOf, refusalReason } from "./rollout.ts";
 import { statusLines } from "./status-format.ts";
 import { buildSwarmReport } from "./status-report.ts";

@@ -1,16 +1,16 @@
 /** `swarm promote`, `pause`, `resume`, `rollback`: manual control of the current blue-green rollout. */
 
-import { isRecord, type StoredObject } from "../../operator/kube/objects.ts";
+import { isRecord, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { formatRolloutCommand, readRolloutCommand, rolloutAnnotation } from "../../operator/objects/names.ts";
 import type { RolloutCommand } from "../../operator/plan/desired-state.ts";
 import { dim, green, progressText, red } from "../client/terminal.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
-import { failed } from "../cluster/failures.ts";
+import { failed } from "../cluster/api-error-messages.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { RolloutControlResult, RolloutReport } from "../output/schemas.ts";
+import { formatSentOrder, sendOrder, swarmReader } from "./replace-restart-hibernate-wake.ts";
 import { buildSwarmReport } from "./status-report.ts";
-import { formatSentOrder, sendOrder, swarmReader } from "./swarm-actions.ts";
 import { waitForSwarm } from "./wait.ts";
 
 type RolloutVerb = RolloutCommand["word"];

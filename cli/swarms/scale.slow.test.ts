@@ -1,7 +1,13 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, failure, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import {
+  type Cluster,
+  createCluster,
+  failure,
+  parseDocumentedOutput,
+  swarmResource,
+} from "../testing/api-server-fixture.ts";
 import { condition, healthyStatus, scalableQuickstart } from "../testing/quickstart.ts";
 
 let cluster: Cluster;

@@ -2,12 +2,12 @@
 
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
-import { isRecord, numberAt, pathOf, type StoredObject } from "../../operator/kube/objects.ts";
+import { isRecord, numberAt, pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold, dim, green } from "../client/terminal.ts";
+import { failureOf } from "../cluster/api-error-messages.ts";
 import { getObject, sendRequest } from "../cluster/api-reads.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
-import { failureOf } from "../cluster/failures.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ScaleResult, SwarmReport } from "../output/schemas.ts";

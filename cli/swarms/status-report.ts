@@ -2,7 +2,13 @@
  * Combines a swarm's objects and live figures into one report. Anything unreadable is shown as absent, never as good.
  */
 import { z } from "zod";
-import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  numberAt,
+  type StoredObject,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { isReady, podsOf, readinessOf } from "../cluster/pods.ts";
 import { type RegionReport, type SeatReport, type SwarmReport, statusParts } from "../output/schemas.ts";
 import type { LiveMetrics } from "./live-metrics.ts";

@@ -2,8 +2,8 @@
 import { sleep, systemClock } from "../../operator/kube/clock.ts";
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { instanceLabel } from "../cluster/pods.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { type LiveMetrics, scrapeValidators } from "./live-metrics.ts";

@@ -9,7 +9,7 @@ import {
   parseDocumentedOutput,
   podResource,
   swarmResource,
-} from "../testing/cluster.ts";
+} from "../testing/api-server-fixture.ts";
 import {
   condition,
   healthyStatus,

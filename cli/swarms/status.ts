@@ -1,8 +1,8 @@
 /** `swarm status [NAME]` */
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { getObject, listObjects } from "../cluster/api-reads.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { instanceLabel } from "../cluster/pods.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { scrapeValidators } from "./live-metrics.ts";

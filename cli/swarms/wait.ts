@@ -2,8 +2,8 @@
 import { systemClock } from "../../operator/kube/clock.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { type Observation, startListWatch } from "../../operator/kube/list-watch.ts";
-import type { StoredObject } from "../../operator/kube/objects.ts";
-import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import type { Output } from "../output/output.ts";
 
 export type WaitResult<T> =

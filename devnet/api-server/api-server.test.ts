@@ -7,7 +7,14 @@ import { afterAll, describe, expect, test } from "vitest";
 import type { ApiClient, ApiResponse, ContentType } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, type JsonRecord, type Kind, pathOf, textAt } from "../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  type JsonRecord,
+  type Kind,
+  pathOf,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { type ApiServer, createApiServer } from "./api-server.ts";
 
 const root = mkdtempSync(join(tmpdir(), "api-server-"));

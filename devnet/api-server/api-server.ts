@@ -4,16 +4,16 @@
  */
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import type { Clock } from "../../operator/kube/clock.ts";
+import { decideDelete, decidePatch } from "./create-update-delete-logic.ts";
 import { type Credentials, createCredentials, kubeconfigText, writeKubeconfig } from "./credentials.ts";
 import { createCollector } from "./garbage-collector.ts";
 import { type HttpServer, startHttpServer } from "./http-server.ts";
 import { createInProcessClient } from "./in-process-client.ts";
-import type { KubeletHooks } from "./kubelet-hooks.ts";
+import type { KubeletHooks } from "./log-and-eviction-subresources.ts";
 import { createHandler } from "./request-handler.ts";
 import { type Resource, resourceOf } from "./resources.ts";
 import { servedKinds } from "./served-kinds.ts";
 import { type Entry, openStore } from "./store.ts";
-import { decideDelete, decidePatch } from "./write-decisions.ts";
 
 export interface ApiServerOptions {
   /** Directory of the objects, created if needed; absent: they are kept in memory only. One process at a time. */

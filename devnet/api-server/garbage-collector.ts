@@ -2,10 +2,11 @@
  * The garbage collector. It deletes objects without remaining owners in the background, and does what a deletion asks
  * for first (`Foreground`, `Orphan`) before it removes the finalizer.
  */
+
+import { collectorFinalizers } from "./create-update-delete-logic.ts";
 import { isObject, type JsonObject, listAt, objectAt, stringAt } from "./json.ts";
 import { finalizersOf } from "./metadata.ts";
 import type { Entry, Store } from "./store.ts";
-import { collectorFinalizers } from "./write-decisions.ts";
 
 export interface CollectorActions {
   readonly remove: (entry: Entry) => void;

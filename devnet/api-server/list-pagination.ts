@@ -1,11 +1,11 @@
 /** Lists, whole or in pages. A page's token names the version and the last entry: the server keeps no state for it. */
 import type { Clock } from "../../operator/kube/clock.ts";
 import { isObject, type JsonObject, parseJson, stringAt } from "./json.ts";
+import { tableOf, wantsTable } from "./kubectl-table-response.ts";
 import type { Resource } from "./resources.ts";
 import { badRequest, expired, ok, type Reply } from "./responses.ts";
 import { parseSelectors } from "./selectors.ts";
 import type { Entry, Store } from "./store.ts";
-import { tableOf, wantsTable } from "./table.ts";
 
 export interface ListSource {
   readonly store: Store;

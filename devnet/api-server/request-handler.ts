@@ -1,19 +1,19 @@
 /** Handles in-process and HTTPS requests: routes them, executes them, and responds once the result is durable. */
 
 import { createAliasStore } from "./alias-store.ts";
+import type { Target, WriteDecision } from "./create-update-delete-logic.ts";
 import { namespaceNotFound, namespaceReply, namespacesFixed, serveDiscovery } from "./discovery.ts";
-import type { KubeletHooks } from "./kubelet-hooks.ts";
-import { evict, openLog } from "./kubelet-hooks.ts";
+import { tableOf, wantsTable } from "./kubectl-table-response.ts";
 import { listReply } from "./list-pagination.ts";
+import type { KubeletHooks } from "./log-and-eviction-subresources.ts";
+import { evict, openLog } from "./log-and-eviction-subresources.ts";
 import { type PathTarget, parseRequestPath } from "./request-path.ts";
 import { objectRefOf, type Resource } from "./resources.ts";
 import { internalError, methodNotAllowed, notFound, ok, type Reply, statusError, unknownPath } from "./responses.ts";
-import { scaleOf } from "./scale.ts";
+import { scaleOf } from "./scale-subresource.ts";
 import type { HandlerResult, ServerRequest } from "./server-request.ts";
 import type { Store } from "./store.ts";
-import { tableOf, wantsTable } from "./table.ts";
 import { parseWatchRequest, watchLines } from "./watch.ts";
-import type { Target, WriteDecision } from "./write-decisions.ts";
 import { commitWrite, handleWrite, type WriteOptions } from "./write-handler.ts";
 
 export interface Handler {

@@ -1,5 +1,5 @@
 /** Resource types, by their names in paths and stored records. */
-import { apiVersionOf } from "../../operator/kube/objects.ts";
+import { apiVersionOf } from "../../operator/kube/object-types-and-accessors.ts";
 import type { ObjectRef } from "./responses.ts";
 import type { ServedKind } from "./served-kinds.ts";
 

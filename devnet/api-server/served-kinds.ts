@@ -17,7 +17,7 @@ import {
   swarmCheckpoints,
   validatorSwarms,
 } from "../../operator/kube/kinds.ts";
-import type { Kind } from "../../operator/kube/objects.ts";
+import type { Kind } from "../../operator/kube/object-types-and-accessors.ts";
 import { type Admission, admitCheckpoint, admitSwarm } from "./admission.ts";
 import { admitAny, admitConfig, admitPod, type BuiltInAdmission } from "./built-in-admission.ts";
 import type { JsonObject } from "./json.ts";

@@ -1,5 +1,17 @@
 /** Handles write requests: parses query, headers and body, decides, and stores the result unless it is a dry run. */
 import type { Clock } from "../../operator/kube/clock.ts";
+import {
+  type DeleteOptions,
+  decideApply,
+  decideCreate,
+  decideDelete,
+  decidePatch,
+  decideReplace,
+  type PatchKind,
+  type Target,
+  type WriteContext,
+  type WriteDecision,
+} from "./create-update-delete-logic.ts";
 import { exceedsDepth, isObject, type JsonObject, mergePatch, objectAt, stringAt, without } from "./json.ts";
 import { objectRefOf } from "./resources.ts";
 import {
@@ -12,21 +24,9 @@ import {
   success,
   tooLarge,
 } from "./responses.ts";
-import { scaleOf, scaleToPatch } from "./scale.ts";
+import { scaleOf, scaleToPatch } from "./scale-subresource.ts";
 import type { ServerRequest } from "./server-request.ts";
 import type { Entry, Store } from "./store.ts";
-import {
-  type DeleteOptions,
-  decideApply,
-  decideCreate,
-  decideDelete,
-  decidePatch,
-  decideReplace,
-  type PatchKind,
-  type Target,
-  type WriteContext,
-  type WriteDecision,
-} from "./write-decisions.ts";
 
 /** Deepest nesting allowed in a body. Pods have fewer than 20 levels, definitions of types a few more. */
 const maxDepth = 128;

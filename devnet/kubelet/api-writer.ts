@@ -1,6 +1,12 @@
 /** The kubelet's writes to the API: statuses, node bindings and pod deletions. */
 import type { ApiClient } from "../../operator/kube/api-client.ts";
-import { type JsonRecord, type Kind, pathOf, readObject, type StoredObject } from "../../operator/kube/objects.ts";
+import {
+  type JsonRecord,
+  type Kind,
+  pathOf,
+  readObject,
+  type StoredObject,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { classifyFailure } from "../../operator/kube/writer.ts";
 
 export const kubeletManager = "kubelet";

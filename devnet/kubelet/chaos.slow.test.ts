@@ -7,7 +7,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
-import type { StoredObject } from "../../operator/kube/objects.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import type { Kubelet } from "./kubelet.ts";
 import { isReady } from "./pod-status.ts";
 import { createKubeletFixture, type KubeletFixture, statusOf } from "./testing/kubelet-fixture.ts";

@@ -20,7 +20,7 @@ import {
   type ObjectKey,
   type StoredObject,
   textAt,
-} from "../../operator/kube/objects.ts";
+} from "../../operator/kube/object-types-and-accessors.ts";
 import type { RunResult } from "../../operator/kube/work-queue.ts";
 import { createWriter } from "../../operator/kube/writer.ts";
 import type { Addresses } from "../addresses.ts";
@@ -33,9 +33,9 @@ import type { ImageStore } from "./images.ts";
 import { hasLabels, isSafeName, label, swarmOf } from "./labels.ts";
 import type { ClaimResult } from "./mounts.ts";
 import { nodeStatus, nodesOf } from "./nodes.ts";
+import type { Placement } from "./pod-reconciler-dependencies.ts";
 import { type PodPlan, portOf, readPod, referencesOf } from "./pod-spec.ts";
 import { isTerminal } from "./pod-status.ts";
-import type { Placement } from "./pods-options.ts";
 import { selectNode } from "./scheduling.ts";
 import { formatTimestamp } from "./terminated-state.ts";
 import type { Claims } from "./volume-claims.ts";

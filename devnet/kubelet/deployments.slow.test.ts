@@ -9,7 +9,7 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../../operator/kube/kinds.ts";
-import type { StoredObject } from "../../operator/kube/objects.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
 import { sourcesImage } from "./images.ts";
 import { createKubeletFixture, type KubeletFixture, ready, statusOf } from "./testing/kubelet-fixture.ts";

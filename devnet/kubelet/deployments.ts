@@ -5,7 +5,12 @@
  */
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { type JsonRecord, numberAt, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import {
+  type JsonRecord,
+  numberAt,
+  type StoredObject,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { isReady, isTerminal } from "./pod-status.ts";
 
 const hashLabel = "pod-template-hash";

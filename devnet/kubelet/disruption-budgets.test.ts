@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { podDisruptionBudgets, pods } from "../../operator/kube/kinds.ts";
-import type { StoredObject } from "../../operator/kube/objects.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { computeBudgetStatus, evaluateEviction } from "./disruption-budgets.ts";
 import { isReady } from "./pod-status.ts";
 import { createKubeletFixture, statusOf } from "./testing/kubelet-fixture.ts";

@@ -1,5 +1,11 @@
 /** PodDisruptionBudgets: how many selected pods may be evicted, and whether a given one may. Pure. */
-import { isRecord, type JsonRecord, numberAt, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import {
+  isRecord,
+  type JsonRecord,
+  numberAt,
+  type StoredObject,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { matchesSelector } from "./labels.ts";
 import { isReady, isTerminal } from "./pod-status.ts";
 

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { nodes, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
-import type { StoredObject } from "../../operator/kube/objects.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { identifyProcess } from "../process-identity.ts";
 import { createKubeletFixture, type KubeletFixture, ready, statusOf } from "./testing/kubelet-fixture.ts";
 

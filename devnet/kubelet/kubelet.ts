@@ -18,24 +18,24 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../../operator/kube/kinds.ts";
-import { type Kind, keyOf, type ObjectKey, type StoredObject } from "../../operator/kube/objects.ts";
+import { type Kind, keyOf, type ObjectKey, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { createWorkQueue, type RunResult } from "../../operator/kube/work-queue.ts";
 import type { Addresses } from "../addresses.ts";
-import type { Backoff } from "../backoff.ts";
 import { linkRulesSuffix } from "../links/link-rules.ts";
 import type { Links } from "../links/links.ts";
 import { createProcessRuntime } from "../process-runtime.ts";
+import type { Backoff } from "../restart-backoff.ts";
 import { createKubeletWriter } from "./api-writer.ts";
+import { hostEnvironment } from "./container-env-and-args.ts";
 import { type Controllers, createControllers } from "./controllers.ts";
-import { hostEnvironment } from "./environment.ts";
+import { kubeletLayout } from "./directory-layout.ts";
 import { createEvictions, type Evict } from "./evictions.ts";
 import { createImageStore } from "./images.ts";
 import { swarmOf } from "./labels.ts";
-import { kubeletLayout } from "./layout.ts";
 import { type LogOptions, readLog } from "./logs.ts";
 import { sweepPods } from "./mounts.ts";
+import { createPods } from "./pod-reconciler.ts";
 import { referencesOf } from "./pod-spec.ts";
-import { createPods } from "./pods.ts";
 import { systemErrorMessage } from "./system-errors.ts";
 import { createClaims } from "./volume-claims.ts";
 

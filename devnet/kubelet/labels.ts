@@ -1,5 +1,5 @@
 /** Label selectors, and the labels that the kubelet reads. */
-import { arrayAt, isRecord, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import { arrayAt, isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 
 export const label = {
   instance: "app.kubernetes.io/instance",

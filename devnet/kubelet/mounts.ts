@@ -11,8 +11,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { isRecord, type ObjectKey, type StoredObject } from "../../operator/kube/objects.ts";
-import type { PodLayout } from "./layout.ts";
+import { isRecord, type ObjectKey, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import type { PodLayout } from "./directory-layout.ts";
 import { type ContainerSpec, fileName, type PodPlan, type VolumeSpec } from "./pod-spec.ts";
 
 /** Objects that a pod's files come from. */

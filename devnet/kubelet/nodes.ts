@@ -1,5 +1,11 @@
 /** The devnet's nodes: one for each region of a swarm. Pure. */
-import { arrayAt, isRecord, type JsonRecord, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  type JsonRecord,
+  type StoredObject,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { isSafeName, type Labels, label } from "./labels.ts";
 
 export interface NodeSpec {

@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { StoredObject } from "../../operator/kube/objects.ts";
-import { resolveCommand } from "./environment.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { resolveCommand } from "./container-env-and-args.ts";
+import { kubeletLayout, podPath } from "./directory-layout.ts";
 import { createImageStore, digestOfBundle, sourcesImage } from "./images.ts";
-import { kubeletLayout, podPath } from "./layout.ts";
 import { mountVolumes, preparePod, type VolumeSources } from "./mounts.ts";
 import { type PodPlan, readPod } from "./pod-spec.ts";
 

@@ -3,16 +3,16 @@
  * a back-off, its image, its ports, its volumes.
  */
 import { backoffDelayMs } from "../../lib/async/backoff.ts";
-import type { StoredObject } from "../../operator/kube/objects.ts";
-import type { Backoff } from "../backoff.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { isPortFree } from "../port-allocator.ts";
-import { resolveCommand } from "./environment.ts";
+import type { Backoff } from "../restart-backoff.ts";
+import { resolveCommand } from "./container-env-and-args.ts";
 import { mountVolumes, preparePod, type VolumeSources } from "./mounts.ts";
+import type { Processes } from "./pod-process-supervisor.ts";
+import type { PodsOptions } from "./pod-reconciler-dependencies.ts";
 import { type PodPlan, readPod, referencesOf } from "./pod-spec.ts";
 import type { PodState } from "./pod-state.ts";
 import { isTerminal } from "./pod-status.ts";
-import type { PodsOptions } from "./pods-options.ts";
-import type { Processes } from "./processes.ts";
 import { systemErrorMessage } from "./system-errors.ts";
 import type { VolumeLocks } from "./volume-locks.ts";
 

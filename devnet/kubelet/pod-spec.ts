@@ -1,6 +1,6 @@
 /** The fields of a Pod that the kubelet reads; it ignores all others. */
 import { z } from "zod";
-import { keyOf, numberAt, type ObjectKey, type StoredObject } from "../../operator/kube/objects.ts";
+import { keyOf, numberAt, type ObjectKey, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { isSafeName } from "./labels.ts";
 
 const name = z.string().min(1).max(253);

@@ -7,9 +7,9 @@ import {
   numberAt,
   type ObjectKey,
   type StoredObject,
-} from "../../operator/kube/objects.ts";
+} from "../../operator/kube/object-types-and-accessors.ts";
+import type { Probe } from "./http-probe.ts";
 import { type ContainerState, isTerminal } from "./pod-status.ts";
-import type { Probe } from "./probes.ts";
 import { readTerminated, type Terminated, unknownTerminatedState } from "./terminated-state.ts";
 
 export interface PodState {

@@ -1,5 +1,5 @@
 /** Writes a pod's status in the form of the Kubernetes API. Pure. */
-import { arrayAt, isRecord, type JsonRecord, textAt } from "../../operator/kube/objects.ts";
+import { arrayAt, isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { formatTimestamp, type Terminated } from "./terminated-state.ts";
 
 /** State of a container. Times are in milliseconds since 1970. */

@@ -1,5 +1,5 @@
 /** Chooses a node for a pod. Nodes are regions of one machine, so labels only have to match. */
-import { isRecord, type StoredObject } from "../../operator/kube/objects.ts";
+import { isRecord, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { hasLabels } from "./labels.ts";
 import type { PodPlan } from "./pod-spec.ts";
 

@@ -1,6 +1,6 @@
 /** How a container ended, in the form of its status. */
 import { constants } from "node:os";
-import { isRecord, type JsonRecord, numberAt, textAt } from "../../operator/kube/objects.ts";
+import { isRecord, type JsonRecord, numberAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 
 /** `state.terminated` of a container status. */
 export interface Terminated {

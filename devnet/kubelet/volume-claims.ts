@@ -8,9 +8,9 @@ import { rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { replaceFile, syncFolder } from "../../lib/fs/durable-files.ts";
 import type { Clock } from "../../operator/kube/clock.ts";
-import { keyOf, type ObjectKey, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import { keyOf, type ObjectKey, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import type { KubeletLayout } from "./directory-layout.ts";
 import { isSafeName } from "./labels.ts";
-import type { KubeletLayout } from "./layout.ts";
 import type { ClaimResult } from "./mounts.ts";
 
 /** File in a volume's directory that holds the uid of its claim. */

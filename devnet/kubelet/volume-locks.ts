@@ -1,5 +1,5 @@
 /** Exclusive volume locks by pod: two processes on one volume could sign with the same key. */
-import type { ObjectKey } from "../../operator/kube/objects.ts";
+import type { ObjectKey } from "../../operator/kube/object-types-and-accessors.ts";
 
 export interface VolumeLocks {
   /** Locks all claims for a pod; or none, and returns the one that another pod holds. */

@@ -17,7 +17,7 @@ import {
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Devnet } from "../devnet.ts";
-import type { ValidatorLink } from "../validator-link.ts";
+import type { ValidatorLink } from "../validator-status-stream.ts";
 
 export interface Load {
   /** Messages acknowledged so far, by key in hexadecimal. */

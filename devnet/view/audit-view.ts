@@ -1,9 +1,9 @@
 /** Reads the state of audit trails from the validators' metrics, which Grafana shows too. */
 
-import { parseExposition } from "../../operator/observe/samples/exposition.ts";
-import { fetchText } from "../../operator/observe/samples/source.ts";
+import { fetchText } from "../../operator/observe/samples/metrics-source-interface.ts";
+import { parseExposition } from "../../operator/observe/samples/prometheus-text-parser.ts";
 import type { ConsoleAudit, ConsoleTrail } from "../console/data-source.ts";
-import type { SwarmView } from "../swarm-view.ts";
+import type { SwarmView } from "../live-swarm-state.ts";
 
 const recordsMetric = "audit_trail_records";
 const unarchivedMetric = "audit_trail_unarchived_bytes";

@@ -14,12 +14,12 @@ import type {
   ConsoleSwarm,
 } from "../console/data-source.ts";
 import type { LiveStats } from "../live-stats.ts";
+import type { SwarmObserver, SwarmView } from "../live-swarm-state.ts";
 import { hex } from "../seat-status.ts";
 import type { SeatView } from "../seat-tracker.ts";
-import type { SwarmObserver, SwarmView } from "../swarm-view.ts";
 import { followAudit } from "./audit-view.ts";
-import { readPayments } from "./payments.ts";
 import { explainProof, fetchProofBytes } from "./proof-view.ts";
+import { readPayments } from "./read-block-payments.ts";
 import { describeRollout, followShadows } from "./rollout-view.ts";
 
 /** Past events that a newly opened page still gets. */

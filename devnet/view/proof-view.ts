@@ -1,6 +1,6 @@
 /** Explains a payment's proof after verifying it offline against this chain's genesis. */
 import { readFileSync } from "node:fs";
-import { fetchProof } from "../../cli/client/proofs.ts";
+import { fetchProof } from "../../cli/client/fetch-payment-proof.ts";
 import { groupThousands } from "../../cli/client/terminal.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { type TrustedGenesis, trustGenesis, verifyOffline } from "../../operator/proof-verification.ts";
@@ -8,8 +8,8 @@ import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import { decodeProof, type Proof } from "../../protocol/ledger/settlement-proof.ts";
 import type { ConsoleProof, ConsoleProofStep } from "../console/data-source.ts";
+import type { SwarmView } from "../live-swarm-state.ts";
 import { hex } from "../seat-status.ts";
-import type { SwarmView } from "../swarm-view.ts";
 
 const requestProof = ({ links }: SwarmView, uetr: string) =>
   fetchProof(

@@ -7,8 +7,8 @@ import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import type { ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { AdminService, type ShadowReport } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ConsoleIdentity, ConsoleRollout, ConsoleShadow } from "../console/data-source.ts";
+import type { SwarmObserver } from "../live-swarm-state.ts";
 import { hex } from "../seat-status.ts";
-import type { SwarmObserver } from "../swarm-view.ts";
 
 type Status = NonNullable<ValidatorSwarmStatus["rollout"]>;
 

@@ -1,10 +1,10 @@
 import { expect, test, vi } from "vitest";
 import { status as statusSchema } from "../../operator/api/status.ts";
 import type { LiveStats, SwarmStats } from "../live-stats.ts";
+import type { SwarmObserver } from "../live-swarm-state.ts";
 import type { SeatStatus } from "../seat-status.ts";
 import { createSeatTracker } from "../seat-tracker.ts";
-import type { Seat } from "../seats.ts";
-import type { SwarmObserver } from "../swarm-view.ts";
+import type { Seat } from "../seat-type.ts";
 import { formatSummaryLine, printLine, renderDashboard, rolloutLine, showDashboard } from "./terminal-dashboard.ts";
 
 const seat = (region: string): Seat => ({

@@ -3,7 +3,7 @@
 import { bold, cyan, dim, green, progressText, red, table, useColour, yellow } from "../../cli/client/terminal.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import type { LiveStats, SwarmStats } from "../live-stats.ts";
-import type { SwarmObserver, SwarmView } from "../swarm-view.ts";
+import type { SwarmObserver, SwarmView } from "../live-swarm-state.ts";
 
 const redrawMs = 500;
 const plainMs = 5_000;

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import type { InvalidSpec } from "../../operator/api/testing/invalid-spec-types.ts";
 import { invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
-import type { InvalidSpec } from "../../operator/api/testing/types.ts";
 import type { ApiFailure } from "../../operator/kube/api-client.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
-import { scenario } from "../fixtures.ts";
-import { bodyOf, installCrds, namespace, type Suite } from "./suite.ts";
+import { arrayAt, isRecord, numberAt, pathOf, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { scenario } from "../vitest-helpers.ts";
+import { bodyOf, installCrds, namespace, type Suite } from "./api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../..");
 const definitions = ["validatorswarms", "swarmcheckpoints"];

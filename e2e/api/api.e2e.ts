@@ -3,17 +3,17 @@
  * kube-controller-manager, without nodes.
  */
 import { afterAll, beforeAll, describe } from "vitest";
-import { buildBinary } from "../control-plane/build.ts";
+import { buildBinary } from "../control-plane/build-kubernetes-binary.ts";
 import { startControlPlane } from "../control-plane/control-plane.ts";
 import { defineAdmissionScenarios } from "./admission.ts";
+import { createSuite, namespace } from "./api-clients-fixture.ts";
 import { defineContractScenarios } from "./contract.ts";
 import { defineDevnetScenarios } from "./devnet-kubectl.ts";
 import { defineElectionScenarios } from "./leader-election.ts";
 import { defineListWatchScenarios } from "./list-watch.ts";
-import { defineOrderAttributionScenarios } from "./order-attribution.ts";
 import { definePodLifecycleScenarios } from "./pod-lifecycle.ts";
-import { defineReconcileScenarios } from "./reconcile.ts";
-import { createSuite, namespace } from "./suite.ts";
+import { defineReconcileScenarios } from "./swarm-lifecycle-scenarios.ts";
+import { defineOrderAttributionScenarios } from "./user-attribution-policy.ts";
 import { defineWriteScenarios } from "./write-semantics.ts";
 
 const binary = await buildBinary(console.log);

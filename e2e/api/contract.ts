@@ -1,8 +1,8 @@
 /** Runs the contract tests, which every API server has to pass, against this one: the tests read KUBECONFIG. */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
-import { scenario } from "../fixtures.ts";
-import type { Suite } from "./suite.ts";
+import { scenario } from "../vitest-helpers.ts";
+import type { Suite } from "./api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../..");
 const timeoutMs = 300_000;

@@ -10,10 +10,10 @@ import { runProcess } from "../../lib/testing/run-process.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { events, pods } from "../../operator/kube/kinds.ts";
-import { type JsonRecord, type Kind, pathOf } from "../../operator/kube/objects.ts";
-import { runDocCommands } from "../doc-runner.ts";
-import { scenario, useCleanup } from "../fixtures.ts";
-import { bodyOf, type Suite } from "./suite.ts";
+import { type JsonRecord, type Kind, pathOf } from "../../operator/kube/object-types-and-accessors.ts";
+import { runDocCommands } from "../doc-command-runner.ts";
+import { scenario, useCleanup } from "../vitest-helpers.ts";
+import { bodyOf, type Suite } from "./api-clients-fixture.ts";
 
 const pod = "quickstart-eu-west-0-g1";
 const running = {

@@ -9,7 +9,7 @@ import { runController } from "../../operator/kube/controller-runtime.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import { createMetrics } from "../../operator/kube/metrics.ts";
-import { keyOf } from "../../operator/kube/objects.ts";
+import { keyOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { electionConfig } from "./election-config.ts";
 
 const name = process.argv[2] ?? "";

@@ -6,7 +6,15 @@ import type { ApiClient, ApiRequest } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { type Informers, startInformers } from "../../operator/kube/informers.ts";
 import { configMaps, nodes, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, type Kind, keyOf, pathOf, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  type Kind,
+  keyOf,
+  pathOf,
+  type StoredObject,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { createWorkQueue, type RunResult } from "../../operator/kube/work-queue.ts";
 
 /** Serves a pod's address in place of its containers. */

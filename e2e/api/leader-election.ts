@@ -13,11 +13,11 @@ import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";
-import { textAt } from "../../operator/kube/objects.ts";
+import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
-import { scenario, useCleanup } from "../fixtures.ts";
+import { scenario, useCleanup } from "../vitest-helpers.ts";
+import { bodyOf, pollUntil, type Suite } from "./api-clients-fixture.ts";
 import { electionConfig } from "./election-config.ts";
-import { bodyOf, pollUntil, type Suite } from "./suite.ts";
 
 const takeoverMs = 30_000;
 

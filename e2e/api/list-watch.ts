@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { beforeAll } from "vitest";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
+import type { Change } from "../../operator/kube/informer-cache.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import {
   type ListWatch,
@@ -10,11 +11,10 @@ import {
   type Observation,
   startListWatch,
 } from "../../operator/kube/list-watch.ts";
-import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/objects.ts";
-import type { Change } from "../../operator/kube/store.ts";
+import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
-import { scenario } from "../fixtures.ts";
-import { bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
+import { scenario } from "../vitest-helpers.ts";
+import { bodyOf, namespace, pollUntil, type Suite } from "./api-clients-fixture.ts";
 
 /** Excludes the namespace's other config maps, such as the cluster's certificate. */
 const label = "validatorswarm.io/e2e";

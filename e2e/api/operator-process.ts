@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { createWriteStream, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { isRecord, type JsonRecord, textAt } from "../../operator/kube/objects.ts";
-import type { Suite } from "./suite.ts";
+import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import type { Suite } from "./api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../..");
 

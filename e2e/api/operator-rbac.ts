@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { clusterPermissions, ownNamespacePermissions, swarmPermissions } from "../../operator/cluster/rbac.ts";
 import { certificates } from "../../operator/kube/kinds.ts";
-import { textAt } from "../../operator/kube/objects.ts";
+import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import type { AuditedRequest, ControlPlane } from "../control-plane/control-plane.ts";
+import { installCrds, pollUntil, type Suite } from "./api-clients-fixture.ts";
 import { startOperatorProcess, writeAccountKubeconfig } from "./operator-process.ts";
-import { installCrds, pollUntil, type Suite } from "./suite.ts";
 
 const root = join(import.meta.dirname, "../..");
 /** The operator's service account in the cluster-wide manifest. */

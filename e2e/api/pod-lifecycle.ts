@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { configMaps, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, type KubeObject, pathOf, textAt } from "../../operator/kube/objects.ts";
+import { arrayAt, isRecord, type KubeObject, pathOf, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { mountPath, relativePath } from "../../operator/objects/mounts.ts";
 import { verifyPossession } from "../../protocol/crypto/bls.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { scenario } from "../fixtures.ts";
+import { scenario } from "../vitest-helpers.ts";
+import { bodyOf, namespace, pollUntil, type Suite } from "./api-clients-fixture.ts";
 import { createAddressAllocator, startFakeKubelet } from "./fake-kubelet.ts";
-import { bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
-import { createValidatorRunner } from "./validator-runner.ts";
+import { createValidatorRunner } from "./fake-pod-validator-processes.ts";
 
 const finalizer = "validatorswarm.io/identity";
 const name = "identity";

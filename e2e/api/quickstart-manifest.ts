@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { arrayAt, isRecord, type JsonRecord } from "../../operator/kube/objects.ts";
+import { arrayAt, isRecord, type JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
 
 const root = join(import.meta.dirname, "../..");
 

@@ -17,11 +17,11 @@ import {
   readObject,
   type StoredObject,
   textAt,
-} from "../../operator/kube/objects.ts";
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { controllerReference } from "../../operator/kube/owner-reference.ts";
 import { createWriter } from "../../operator/kube/writer.ts";
-import { scenario } from "../fixtures.ts";
-import { bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
+import { scenario } from "../vitest-helpers.ts";
+import { bodyOf, namespace, pollUntil, type Suite } from "./api-clients-fixture.ts";
 
 const signal = new AbortController().signal;
 

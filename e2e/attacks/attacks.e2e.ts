@@ -9,10 +9,10 @@ import { join } from "node:path";
 import { beforeAll } from "vitest";
 import { type Percentiles, percentiles } from "../../bench/statistics.ts";
 import { sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
-import { attacks, LARGEST_FILES } from "./attacks.ts";
-import { openPayments } from "./payment-load.ts";
-import { type Swarm, startSwarm, stopProcess, type Target } from "./swarm.ts";
+import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
+import { attacks, LARGEST_FILES } from "./denial-of-service-attacks.ts";
+import { type Swarm, startSwarm, stopProcess, type Target } from "./mtls-swarm-fixture.ts";
+import { openPayments } from "./payment-latency-probe.ts";
 
 const portBase = 24_400;
 /**
@@ -48,7 +48,7 @@ async function watchProbes({ validators, gateway }: Target, stopped: AbortSignal
 
 /** Starts an attack; the returned function ends it. */
 async function startAttack(name: string, target: Target): Promise<() => Promise<void>> {
-  const attacker = fork(join(import.meta.dirname, "attacker.ts"));
+  const attacker = fork(join(import.meta.dirname, "attack-child-process.ts"));
   const inPlace = once(attacker, "message");
   attacker.send({ name, target });
   const end = () => stopProcess(attacker, "SIGKILL");

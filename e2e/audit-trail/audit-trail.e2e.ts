@@ -1,10 +1,10 @@
 /** `npm run e2e:audit-trail` tests what auditors rely on, at full size. */
 import { join } from "node:path";
 import { describe } from "vitest";
-import { scenario, useLogDirectory } from "../fixtures.ts";
+import { scenario, useLogDirectory } from "../vitest-helpers.ts";
 import { testArchiveOutage } from "./archive-outage.ts";
-import { testStandaloneVerification } from "./signed-day.ts";
 import { defineTamperScenarios, expectVerdict } from "./tamper-detection.ts";
+import { testStandaloneVerification } from "./verify-signed-day-standalone.ts";
 
 const records = Number(process.env["TRAIL_RECORDS"] ?? 1_000_000);
 const directory = useLogDirectory("evidence-");

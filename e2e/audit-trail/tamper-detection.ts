@@ -5,7 +5,7 @@ import { beforeAll } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
 import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tiled-merkle-tree.ts";
-import { scenario } from "../fixtures.ts";
+import { scenario } from "../vitest-helpers.ts";
 import { type TamperedFiles, type TrailFixture, writeTrailFixture } from "./trail-fixture.ts";
 
 const program = join(import.meta.dirname, "../../cli/main.ts");

@@ -9,9 +9,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { beforeEach } from "vitest";
 import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
-import { copyExperiments, findExceededBounds } from "../chaos-bounds.ts";
-import { scenario, useCleanup } from "../fixtures.ts";
-import { checkSchemas } from "./schemas.ts";
+import { copyExperiments, findExceededBounds } from "../scale-chaos-time-limits.ts";
+import { scenario, useCleanup } from "../vitest-helpers.ts";
+import { checkSchemas } from "./chaos-mesh-schema-generator.ts";
 
 const root = join(import.meta.dirname, "../..");
 /** One experiment of each kind that works on one machine; `e2e:crashes` kills processes, `e2e:rollouts` delays links. */

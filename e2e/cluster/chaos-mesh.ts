@@ -5,8 +5,8 @@ import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import type { ImageFile } from "../../tools/image/config.ts";
 import { buildOciArchive } from "../../tools/image/oci-archive.ts";
-import type { Tools } from "../control-plane/build.ts";
-import { buildPrograms, moduleDirectory } from "../programs/build.ts";
+import type { Tools } from "../control-plane/build-kubernetes-binary.ts";
+import { buildPrograms, moduleDirectory } from "../programs/build-third-party-binaries.ts";
 import type { AnyCluster } from "./cluster.ts";
 import { pauseImage } from "./node-config.ts";
 

@@ -5,9 +5,9 @@
 import { globSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildOciArchive } from "../../tools/image/oci-archive.ts";
-import type { Binary } from "../control-plane/build.ts";
+import type { Binary } from "../control-plane/build-kubernetes-binary.ts";
 import { type ApiServerAccess, type ControlPlane, startControlPlane } from "../control-plane/control-plane.ts";
-import { buildPrograms } from "../programs/build.ts";
+import { buildPrograms } from "../programs/build-third-party-binaries.ts";
 import { installPackages, nodePackages } from "./apt-packages.ts";
 import { closeNetwork, type Network, openNetwork, setLink } from "./network.ts";
 import { type ClusterNode, routerUser, startNode } from "./node.ts";

@@ -7,9 +7,9 @@ import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buildImageLayers } from "../../tools/image/layers.ts";
 import { buildOciArchive } from "../../tools/image/oci-archive.ts";
-import { buildBinary } from "../control-plane/build.ts";
-import { commands, runDaemonCommand } from "../control-plane/daemon.ts";
-import { buildPrograms } from "../programs/build.ts";
+import { buildBinary } from "../control-plane/build-kubernetes-binary.ts";
+import { commands, runDaemonCommand } from "../control-plane/daemon-up-down-commands.ts";
+import { buildPrograms } from "../programs/build-third-party-binaries.ts";
 import { startCluster } from "./cluster.ts";
 
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"];

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Binary } from "../control-plane/build.ts";
+import type { Binary } from "../control-plane/build-kubernetes-binary.ts";
 import { issueServer } from "../control-plane/certificates.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
 import { connectNode, type Network } from "./network.ts";

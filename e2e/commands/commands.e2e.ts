@@ -7,7 +7,7 @@ import { beforeAll, test } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { scaleInterval } from "../../lib/testing/scaled-clock.ts";
 import { startDevnetProcess } from "../console/devnet-process.ts";
-import { runDocCommands } from "../doc-runner.ts";
+import { runDocCommands } from "../doc-command-runner.ts";
 import { copySources } from "./clean-checkout.ts";
 import { quickstartCommands, smokeCommands } from "./smoke-commands.ts";
 

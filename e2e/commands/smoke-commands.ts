@@ -1,6 +1,6 @@
 /**
  * Smoke runs of programs that normally take minutes or need other options. Each does real work and fails when the
- * program is broken. doc-runner.test.ts compares the documented options with these.
+ * program is broken. doc-command-runner.test.ts compares the documented options with these.
  */
 export const smokeCommands: Readonly<Record<string, string>> = {
   image: "npm run image",
@@ -47,11 +47,11 @@ npx swarm delete quickstart --wait`;
  * does.
  */
 export const coveredElsewhere: Readonly<Record<string, string>> = {
-  "kubectl apply --server-side": "e2e/api/reconcile.ts",
+  "kubectl apply --server-side": "e2e/api/swarm-lifecycle-scenarios.ts",
   "npm run bench --peer": "a comparison benchmark that needs Go; run manually",
   "npm run chaos": "e2e/chaos/chaos.e2e.ts",
   "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
-  "npm run check": "tools/test.ts runs its parts",
+  "npm run check": "tools/run-checks-and-tests.ts runs its parts",
   "npm run verify": "it runs this suite",
   "npm start --file": "e2e/console/devnet-process.ts",
   "npm start --port-base": "e2e/console/devnet-process.ts",
@@ -66,7 +66,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm audit --zone": "cli/audit/chains.slow.test.ts",
   "swarm pause": "cli/swarms/rollout.test.ts",
   "swarm promote": "cli/swarms/rollout.test.ts",
-  "swarm restart": "cli/swarms/swarm-actions.test.ts",
+  "swarm restart": "cli/swarms/replace-restart-hibernate-wake.test.ts",
   "swarm resume": "cli/swarms/rollout.test.ts",
   "swarm wake": "e2e/operator/operator.e2e.ts",
 };

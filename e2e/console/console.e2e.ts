@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import type { Browser, Page } from "playwright-core";
 import { beforeAll, describe, expect, test } from "vitest";
-import { useCleanup, useLogDirectory } from "../fixtures.ts";
+import { useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 import { browserTimeoutMs, openBrowser } from "./browser.ts";
 import { type DevnetProcess, startDevnetProcess } from "./devnet-process.ts";
 import { type RolloutPage, regions, rolloutStatus, startRolloutPage } from "./rollout-fixture.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { lockFilePath } from "../../cli/client/data-directory.ts";
+import { lockFilePath } from "../../cli/client/devnet-directory-layout.ts";
 import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 
 export interface DevnetProcess {

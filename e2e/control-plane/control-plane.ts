@@ -10,10 +10,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { Authority, IssuedCertificate } from "../../operator/certificates/authority.ts";
-import { isRecord, numberAt, textAt } from "../../operator/kube/objects.ts";
-import type { Binary, Tools } from "./build.ts";
+import { isRecord, numberAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import type { Binary, Tools } from "./build-kubernetes-binary.ts";
 import { createPlaneAuthority, generateTokenKeys, issueClient, issueServer } from "./certificates.ts";
-import { type Component, startComponent } from "./component.ts";
+import { type Component, startComponent } from "./component-process.ts";
 import { createTempDirectory } from "./temp-directory.ts";
 
 /** The control plane's addresses, and settings for its nodes. */

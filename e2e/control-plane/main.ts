@@ -3,9 +3,9 @@
  * and returns; it runs until `down` or the machine's shutdown. Only one runs at a time.
  */
 import { dirname } from "node:path";
-import { buildBinary } from "./build.ts";
+import { buildBinary } from "./build-kubernetes-binary.ts";
 import { startControlPlane } from "./control-plane.ts";
-import { commands, runDaemonCommand } from "./daemon.ts";
+import { commands, runDaemonCommand } from "./daemon-up-down-commands.ts";
 
 const [, , argument] = process.argv;
 const command = commands.find((each) => each === argument);

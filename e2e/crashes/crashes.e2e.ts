@@ -12,8 +12,8 @@ import type { Devnet } from "../../devnet/devnet.ts";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { findUnsettled, type Load, startLoad } from "../../devnet/load/load-generator.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 import { isSteady, startQuickstart } from "../rollouts/harness.ts";
+import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 
 const portBase = 18_600;
 /** Few large messages: two cores cannot execute many blocks on seven validators. */

@@ -11,12 +11,12 @@ import { beforeAll } from "vitest";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { fetchChecked, loadContract } from "../../gateway/testing/openapi-client.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 import { startQuickstart } from "../rollouts/harness.ts";
-import { mutateDocument } from "../schemas/mutations.ts";
 import { supportedMessages } from "../schemas/official-schemas.ts";
 import { createSeededRandom } from "../schemas/random.ts";
+import { mutateDocument } from "../schemas/xml-document-mutator.ts";
 import { installXmllint, validateGatewayOutput, validateWithXmllint } from "../schemas/xmllint.ts";
+import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 import { generatePaymentDocument, payee, payer } from "./payment-generator.ts";
 import { findChangedElements } from "./xml-diff.ts";
 
@@ -54,7 +54,7 @@ let turnsMs: readonly number[];
 beforeAll(async () => {
   installXmllint();
   documents = generateDocuments(Number(process.env["DOCUMENTS"] ?? 10_000));
-  const programs = { gateway: join(import.meta.dirname, "metered-gateway.ts") };
+  const programs = { gateway: join(import.meta.dirname, "gateway-event-loop-monitor.ts") };
   const devnet = await startQuickstart({ portBase, directory, programs });
   defer(() => devnet.close());
   base = devnet.view.endpoints.gateway;

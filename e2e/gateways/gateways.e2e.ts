@@ -8,8 +8,8 @@ import { randomUUID } from "node:crypto";
 import { beforeAll } from "vitest";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { banks, type GatewayProcess, type Swarm, startSwarm } from "../attacks/swarm.ts";
-import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
+import { banks, type GatewayProcess, type Swarm, startSwarm } from "../attacks/mtls-swarm-fixture.ts";
+import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 import { openBank } from "./bank-client.ts";
 
 const portBase = 24_600;

@@ -11,12 +11,19 @@ import { expect } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import { pods } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, type JsonRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  type JsonRecord,
+  numberAt,
+  pathOf,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import packageJson from "../../package.json" with { type: "json" };
+import { bodyOf, pollUntil, type Suite } from "../api/api-clients-fixture.ts";
 import { startOperatorProcess, writeAccountKubeconfig } from "../api/operator-process.ts";
 import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
-import { bodyOf, pollUntil, type Suite } from "../api/suite.ts";
-import { scenario } from "../fixtures.ts";
+import { scenario } from "../vitest-helpers.ts";
 import { testEditorPolicy } from "./editor-policy.ts";
 
 const root = join(import.meta.dirname, "../..");

@@ -1,8 +1,8 @@
 /** Tests, on a real API server, what a user can set whose only permission is to edit swarms. */
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
+import { pollUntil, type Suite } from "../api/api-clients-fixture.ts";
 import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
-import { pollUntil, type Suite } from "../api/suite.ts";
 
 const object = loadQuickstartManifest();
 const { apiVersion } = object;

@@ -8,11 +8,11 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { beforeAll } from "vitest";
-import { textAt } from "../../operator/kube/objects.ts";
+import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { mountPath, relativePath } from "../../operator/objects/mounts.ts";
-import { runDocCommands } from "../doc-runner.ts";
-import { scenario } from "../fixtures.ts";
-import { runContainer, type UnpackedImage, unpackImage } from "./container.ts";
+import { runDocCommands } from "../doc-command-runner.ts";
+import { scenario } from "../vitest-helpers.ts";
+import { runContainer, type UnpackedImage, unpackImage } from "./minimal-container-runtime.ts";
 
 const root = join(import.meta.dirname, "../..");
 

@@ -3,8 +3,8 @@
  * manifest on a real API server. Needs root and util-linux.
  */
 import { afterAll, describe } from "vitest";
-import { createSuite } from "../api/suite.ts";
-import { buildBinary } from "../control-plane/build.ts";
+import { createSuite } from "../api/api-clients-fixture.ts";
+import { buildBinary } from "../control-plane/build-kubernetes-binary.ts";
 import { startControlPlane } from "../control-plane/control-plane.ts";
 import { defineChartScenarios } from "./chart.ts";
 import { defineImageScenarios } from "./image.ts";

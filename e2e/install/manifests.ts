@@ -1,8 +1,8 @@
 /** Applies every file in manifests/ to a real API server with kubectl. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { installCrds, type Suite } from "../api/suite.ts";
-import { scenario } from "../fixtures.ts";
+import { installCrds, type Suite } from "../api/api-clients-fixture.ts";
+import { scenario } from "../vitest-helpers.ts";
 
 const root = join(import.meta.dirname, "../..");
 const namespace = "examples";

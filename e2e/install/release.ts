@@ -5,12 +5,12 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writ
 import { join } from "node:path";
 import { beforeAll, expect } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import type { Suite } from "../api/suite.ts";
+import type { Suite } from "../api/api-clients-fixture.ts";
 import { installPackages } from "../cluster/apt-packages.ts";
 import { copySources } from "../commands/clean-checkout.ts";
-import type { Tools } from "../control-plane/build.ts";
-import { runDocCommands, type Terminal } from "../doc-runner.ts";
-import { scenario } from "../fixtures.ts";
+import type { Tools } from "../control-plane/build-kubernetes-binary.ts";
+import { runDocCommands, type Terminal } from "../doc-command-runner.ts";
+import { scenario } from "../vitest-helpers.ts";
 
 export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tools): void {
   const home = join(plane.directory, "release-home");

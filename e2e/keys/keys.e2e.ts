@@ -11,8 +11,8 @@ import { createKeyring } from "../../lib/keys/keyring.ts";
 import { createSoftHsm, softHsmModule, userPin } from "../../lib/keys/testing/softhsm.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { installPackages } from "../cluster/apt-packages.ts";
-import { runDocCommands } from "../doc-runner.ts";
-import { scenario } from "../fixtures.ts";
+import { runDocCommands } from "../doc-command-runner.ts";
+import { scenario } from "../vitest-helpers.ts";
 
 const root = join(import.meta.dirname, "../..");
 

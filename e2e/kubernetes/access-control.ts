@@ -14,15 +14,15 @@ import {
   tlsSecret,
 } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
-import { restrictedContainer } from "../../operator/objects/security.ts";
+import { restrictedContainer } from "../../operator/objects/pod-security-context.ts";
+import { pollUntil, type Suite } from "../api/api-clients-fixture.ts";
 import { writeAccountKubeconfig } from "../api/operator-process.ts";
-import { pollUntil, type Suite } from "../api/suite.ts";
-import { runDocCommands } from "../doc-runner.ts";
-import { namespace, repository, swarm } from "./bank-fixture.ts";
+import { runDocCommands } from "../doc-command-runner.ts";
 import { operatorNamespace } from "./install.ts";
+import { terminalOf } from "./on-call-shell-fixture.ts";
+import { namespace, repository, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 import { listValidatorPods } from "./swarm-watcher.ts";
-import { terminalOf } from "./terminal.ts";
 
 /**
  * The validator's reason for ending a connection without a client certificate; TLS 1.3 reports it after the handshake.

@@ -7,13 +7,13 @@ import { Agent, request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { pollUntil } from "../api/suite.ts";
+import { pollUntil } from "../api/api-clients-fixture.ts";
 import { findFreePorts } from "../control-plane/control-plane.ts";
 import { type Prometheus, startPrometheus } from "../monitoring/prometheus.ts";
 import { buildScrapeJobs } from "../monitoring/prometheus-config.ts";
-import { buildPrograms } from "../programs/build.ts";
-import { gateway, gatewayHost, namespace } from "./bank-fixture.ts";
+import { buildPrograms } from "../programs/build-third-party-binaries.ts";
 import { createHostService } from "./host-service.ts";
+import { gateway, gatewayHost, namespace } from "./production-manifest-fixture.ts";
 import type { LocalScenarioContext, ScenarioContext } from "./scenario-context.ts";
 import { isReconciled } from "./swarm-watcher.ts";
 

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
-import { copyExperiments, findExceededBounds } from "../chaos-bounds.ts";
 import { installChaosMesh } from "../cluster/chaos-mesh.ts";
-import { namespace, swarm } from "./bank-fixture.ts";
+import { copyExperiments, findExceededBounds } from "../scale-chaos-time-limits.ts";
+import { namespace, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 
 const root = join(import.meta.dirname, "../..");

@@ -1,12 +1,12 @@
 /** The cluster of the Kubernetes suites: one on this machine, or an existing one. */
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createSuite } from "../api/suite.ts";
+import { createSuite } from "../api/api-clients-fixture.ts";
 import { type AnyCluster, type Cluster, startCluster } from "../cluster/cluster.ts";
-import { buildBinary, type Tools } from "../control-plane/build.ts";
-import { useCleanup, useFailureCheck } from "../fixtures.ts";
-import { namespace } from "./bank-fixture.ts";
+import { buildBinary, type Tools } from "../control-plane/build-kubernetes-binary.ts";
+import { useCleanup, useFailureCheck } from "../vitest-helpers.ts";
 import { findInstalledTools, openExistingCluster } from "./existing-cluster.ts";
+import { namespace } from "./production-manifest-fixture.ts";
 import { loadReleases } from "./upgrade.ts";
 
 /**

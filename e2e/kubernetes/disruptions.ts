@@ -1,14 +1,14 @@
 /** Failures and maintenance of nodes and pods. Each scenario returns its summary once the swarm has recovered. */
 import assert from "node:assert/strict";
 import { persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
-import { pathOf } from "../../operator/kube/objects.ts";
+import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { seatLabel } from "../../operator/objects/names.ts";
-import { runDocCommands } from "../doc-runner.ts";
-import { namespace } from "./bank-fixture.ts";
+import { runDocCommands } from "../doc-command-runner.ts";
 import { operatorNamespace } from "./install.ts";
+import { terminalOf } from "./on-call-shell-fixture.ts";
+import { namespace } from "./production-manifest-fixture.ts";
 import type { LocalScenarioContext, ScenarioContext } from "./scenario-context.ts";
 import { isReconciled, listValidatorPods } from "./swarm-watcher.ts";
-import { terminalOf } from "./terminal.ts";
 
 const seats = 8;
 const recoveryTimeoutMs = 240_000;

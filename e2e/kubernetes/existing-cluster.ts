@@ -4,9 +4,15 @@ import { copyFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { nodes as nodeKind } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, readObject, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  readObject,
+  type StoredObject,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import type { AnyCluster } from "../cluster/cluster.ts";
-import type { Tools } from "../control-plane/build.ts";
+import type { Tools } from "../control-plane/build-kubernetes-binary.ts";
 import { createKubectl } from "../control-plane/control-plane.ts";
 import { createTempDirectory } from "../control-plane/temp-directory.ts";
 

@@ -1,8 +1,8 @@
 /** `npm run e2e:first-payment`: follows docs/operations/install.md on a cluster of its own. */
-import { scenario } from "../fixtures.ts";
+import { scenario } from "../vitest-helpers.ts";
 import { useCluster } from "./cluster-fixture.ts";
-import { testFirstPayment } from "./first-payment.ts";
-import { openTerminal } from "./terminal.ts";
+import { testFirstPayment } from "./install-guide-walkthrough.ts";
+import { openTerminal } from "./on-call-shell-fixture.ts";
 
 const openCluster = useCluster();
 

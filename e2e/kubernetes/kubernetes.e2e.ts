@@ -8,10 +8,9 @@ import assert from "node:assert/strict";
 import { afterAll, beforeAll, describe, test } from "vitest";
 import { scaleInterval, startStopwatch } from "../../lib/testing/scaled-clock.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { scenario, useCleanup } from "../fixtures.ts";
+import { scenario, useCleanup } from "../vitest-helpers.ts";
 import { applyDefaultDeny, testNetworkAccess, testSecretAccess } from "./access-control.ts";
 import { testAutoscaling } from "./autoscaling.ts";
-import { openBank } from "./bank-fixture.ts";
 import { testChaosExperiments } from "./chaos.ts";
 import { existingKubeconfig, useCluster } from "./cluster-fixture.ts";
 import {
@@ -23,17 +22,18 @@ import {
   testVolumeLoss,
 } from "./disruptions.ts";
 import { applySwarm, gatewayAddresses, installChart } from "./install.ts";
+import { openTerminal } from "./on-call-shell-fixture.ts";
+import { startPayments } from "./payment-load.ts";
+import { openBank } from "./production-manifest-fixture.ts";
 import {
   testCertificateRotation,
   testDisasterRecovery,
   testGovernance,
   testRunbooks,
   testSeatReplacement,
-} from "./on-call.ts";
-import { startPayments } from "./payment-load.ts";
+} from "./runbook-scenarios.ts";
 import type { LocalScenarioContext, ScenarioContext } from "./scenario-context.ts";
 import { watchBlocks, watchSwarm } from "./swarm-watcher.ts";
-import { openTerminal } from "./terminal.ts";
 import { testTracing } from "./tracing.ts";
 import { testUpgrade } from "./upgrade.ts";
 

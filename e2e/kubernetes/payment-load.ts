@@ -10,7 +10,7 @@ import { type Contract, parseContract } from "../../gateway/testing/openapi-clie
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { IssuedCertificate } from "../../operator/certificates/authority.ts";
-import { gatewayHost } from "./bank-fixture.ts";
+import { gatewayHost } from "./production-manifest-fixture.ts";
 
 export interface PaymentsOptions {
   /** Addresses of gateways, `address:port`; any may be down. */

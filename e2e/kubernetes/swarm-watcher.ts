@@ -6,14 +6,20 @@ import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts
 import { systemClock } from "../../operator/kube/clock.ts";
 import { pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";
-import { arrayAt, pathOf, readObject, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  pathOf,
+  readObject,
+  type StoredObject,
+  textAt,
+} from "../../operator/kube/object-types-and-accessors.ts";
 import { seatLabel, tlsSecret } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../../validator/rpc/settlement-service.ts";
-import { bodyOf, type Suite } from "../api/suite.ts";
+import { bodyOf, type Suite } from "../api/api-clients-fixture.ts";
 import { subscribeTo, waitForCondition } from "../wait.ts";
-import { namespace, swarm } from "./bank-fixture.ts";
+import { namespace, swarm } from "./production-manifest-fixture.ts";
 
 export interface SwarmWatcher {
   readonly status: () => ValidatorSwarmStatus | undefined;

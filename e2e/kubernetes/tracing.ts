@@ -1,8 +1,8 @@
 /** Traces of payments, as an OpenTelemetry Collector receives them from the swarm. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { arrayAt, isRecord, textAt } from "../../operator/kube/objects.ts";
-import { pollUntil } from "../api/suite.ts";
+import { arrayAt, isRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { pollUntil } from "../api/api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
 import type { LocalScenarioContext } from "./scenario-context.ts";
 

@@ -6,12 +6,12 @@ import type { Plugin } from "esbuild";
 import { buildImageLayers } from "../../tools/image/layers.ts";
 import { buildOciArchive } from "../../tools/image/oci-archive.ts";
 import type { AnyCluster } from "../cluster/cluster.ts";
-import { runDocCommands } from "../doc-runner.ts";
+import { runDocCommands } from "../doc-command-runner.ts";
 import { createPatchPlugin, nextRelease } from "../rollouts/release-builds.ts";
-import { namespace, repository, swarm } from "./bank-fixture.ts";
+import { terminalOf } from "./on-call-shell-fixture.ts";
+import { namespace, repository, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 import { isReconciled } from "./swarm-watcher.ts";
-import { terminalOf } from "./terminal.ts";
 
 const seats = 8;
 const rolloutTimeoutMs = 300_000;

@@ -15,9 +15,9 @@ import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
 import { openS3Store } from "../../validator/checkpoint/s3-store.ts";
 import { archiveTrails } from "../../validator/checkpoint/trail-archive.ts";
 import type { TrailSource } from "../../validator/checkpoint/validator-checkpoint-reader.ts";
+import { openPayer, startPaymentLoad } from "../rollouts/chain-independent-payment-sender.ts";
 import { startSwarm } from "../rollouts/harness.ts";
-import { openPayer, startPaymentLoad } from "../rollouts/replayable-payments.ts";
-import type { ObjectStoreServer } from "./server.ts";
+import type { ObjectStoreServer } from "./start-s3-server.ts";
 
 const outageMs = 1_000 * Number(process.env["STORE_OUTAGE_SECONDS"] ?? 15);
 const loadIntervalMs = 500;

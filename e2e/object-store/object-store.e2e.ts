@@ -5,11 +5,11 @@
  */
 import { join } from "node:path";
 import { beforeAll, describe } from "vitest";
-import { scenario, useLogDirectory } from "../fixtures.ts";
+import { scenario, useLogDirectory } from "../vitest-helpers.ts";
 import { testArchiveOutage } from "./archive-outage.ts";
 import { cases } from "./conformance-cases.ts";
 import { startSeaweedfs } from "./seaweedfs.ts";
-import { startObjectStore } from "./server.ts";
+import { startObjectStore } from "./start-s3-server.ts";
 import { openStoreFixture, type Server, type StoreFixture } from "./store-fixture.ts";
 import { testTesseraFsck } from "./tessera-fsck.ts";
 

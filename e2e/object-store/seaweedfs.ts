@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import { type ObjectStoreServer, startStoreProcess } from "./server.ts";
+import { type ObjectStoreServer, startStoreProcess } from "./start-s3-server.ts";
 
 /** Release 4.53. The sum is that of its sources, whose own go.mod pins everything else. */
 const source = "github.com/seaweedfs/seaweedfs@v0.0.0-20261109003541-7506e5f91cd6";

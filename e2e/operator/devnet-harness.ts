@@ -13,7 +13,7 @@ import { systemClock } from "../../operator/kube/clock.ts";
 import { persistentVolumeClaims, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import { type ListWatch, startListWatch } from "../../operator/kube/list-watch.ts";
-import { type Kind, pathOf, type StoredObject } from "../../operator/kube/objects.ts";
+import { type Kind, pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { subscribeTo, waitForCondition } from "../wait.ts";
 
 export const swarm = "quickstart";

@@ -12,7 +12,7 @@ import { afterAll, expect } from "vitest";
 import { lastVotes, votesAfter } from "../../chaos/runner/vote-log.ts";
 import { createRandom } from "../../lib/random.ts";
 import { scaledNow, scaleInterval, sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { scenario, useFailureCheck, useLogDirectory } from "../fixtures.ts";
+import { scenario, useFailureCheck, useLogDirectory } from "../vitest-helpers.ts";
 import {
   createDevnetHarness,
   isReconciled,

@@ -1,5 +1,5 @@
 /** `node e2e/programs/main.ts [NAME…]`: builds the named programs, or all of them, and prints their paths. */
-import { buildPrograms, programNames } from "./build.ts";
+import { buildPrograms, programNames } from "./build-third-party-binaries.ts";
 
 const args = process.argv.slice(2);
 const unknown = args.filter((word) => !programNames.some((name) => name === word));

@@ -10,7 +10,7 @@ import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
-import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/objects.ts";
+import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import {
   findCondition,
   isSteady,

@@ -8,7 +8,7 @@ import type { Devnet } from "../../devnet/devnet.ts";
 import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { deployments, statefulSets } from "../../operator/kube/kinds.ts";
-import { pathOf } from "../../operator/kube/objects.ts";
+import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { gatewayName, greenGatewayName } from "../../operator/objects/names.ts";
 import {
   findCondition,

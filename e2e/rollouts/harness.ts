@@ -6,7 +6,7 @@ import { parse, stringify } from "yaml";
 import { type Devnet, type DevnetOptions, startDevnet } from "../../devnet/devnet.ts";
 import { parseValidatorSwarm, type ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
-import { pathOf } from "../../operator/kube/objects.ts";
+import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { formatRolloutCommand, rolloutAnnotation } from "../../operator/objects/names.ts";
 import type { RolloutCommand } from "../../operator/plan/desired-state.ts";
 import { waitForCondition } from "../wait.ts";

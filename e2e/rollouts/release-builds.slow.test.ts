@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, expect, test } from "vitest";
+import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { createImageStore } from "../../devnet/kubelet/images.ts";
-import { kubeletLayout } from "../../devnet/kubelet/layout.ts";
 import { patch } from "../../lib/testing/patch.ts";
 import {
   brokenReleases,

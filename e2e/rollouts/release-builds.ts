@@ -7,9 +7,9 @@ import { mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
 import type { Plugin } from "esbuild";
-import { hostEnvironment } from "../../devnet/kubelet/environment.ts";
+import { hostEnvironment } from "../../devnet/kubelet/container-env-and-args.ts";
+import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { digestOfBundle } from "../../devnet/kubelet/images.ts";
-import { kubeletLayout } from "../../devnet/kubelet/layout.ts";
 import { type Edit, patch } from "../../lib/testing/patch.ts";
 import { bundleInto, root } from "../../tools/image/bundle.ts";
 

@@ -4,14 +4,14 @@
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { scenario, useLogDirectory } from "../fixtures.ts";
-import { adjacent } from "./adjacent-releases.ts";
+import { scenario, useLogDirectory } from "../vitest-helpers.ts";
 import { blueGreen } from "./blue-green.ts";
 import { canary } from "./canary.ts";
 import { faultyReleases } from "./faulty-releases.ts";
 import { gateways } from "./gateways.ts";
 import { killedOperator } from "./killed-operator.ts";
-import { restore } from "./restore.ts";
+import { adjacent } from "./protocol-version-upgrade.ts";
+import { restore } from "./restore-from-checkpoint.ts";
 import { shadow } from "./shadow-execution.ts";
 
 /** Each scenario has its own directory and ports, so that none disturbs another. */

@@ -14,7 +14,7 @@ import { parseConfig } from "../../gateway/runtime/config.ts";
 import { BANKS, startSwarm } from "../../gateway/testing/fake-swarm.ts";
 import { fetchChecked } from "../../gateway/testing/openapi-client.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
-import { mutateDocument } from "./mutations.ts";
+import { mutateDocument } from "./xml-document-mutator.ts";
 
 const cases = join(import.meta.dirname, "../../gateway/cases");
 /** Time at which the cases were written. */

@@ -6,13 +6,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, test } from "vitest";
 import { parseCreditTransfer } from "../../gateway/iso20022/pacs008-parser.ts";
-import { expectNoFaults, scenario } from "../fixtures.ts";
+import { expectNoFaults, scenario } from "../vitest-helpers.ts";
 import { generateDocument } from "./document-generator.ts";
 import { collectGatewayOutputs } from "./gateway-outputs.ts";
-import { mutateDocument } from "./mutations.ts";
 import { supportedMessages } from "./official-schemas.ts";
 import { createSeededRandom } from "./random.ts";
 import { renderTables, tablesFile } from "./table-generator.ts";
+import { mutateDocument } from "./xml-document-mutator.ts";
 import { installXmllint, validateGatewayOutput, validateWithXmllint } from "./xmllint.ts";
 
 const root = join(import.meta.dirname, "../..");

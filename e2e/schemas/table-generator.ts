@@ -1,6 +1,6 @@
 /** Generates the gateway's tables from the official schemas. */
 import { loadSchema, supportedMessages } from "./official-schemas.ts";
-import { addSchema, type Tables } from "./xsd.ts";
+import { addSchema, type Tables } from "./xsd-to-table-converter.ts";
 
 /** Path of the generated file. */
 export const tablesFile = "gateway/iso20022/schema/generated-xsd-tables.ts";

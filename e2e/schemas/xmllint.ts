@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installPackages } from "../cluster/apt-packages.ts";
-import { findRuleViolations } from "./message-rules.ts";
+import { findRuleViolations } from "./iso20022-cross-element-rules.ts";
 import { loadSchema } from "./official-schemas.ts";
 
 /** Returns each document's first schema error; undefined for a valid one. */

@@ -3,7 +3,7 @@
 (* Replays what the shipped validators signed in a simulated world. Each   *)
 (* line must be a step of Simplex. Any other line has no successor,        *)
 (* which TLC reports as a deadlock.                                        *)
-(* The module Trace is written for each world (traces.ts):                 *)
+(* The module Trace is written for each world (votes-to-tla-trace.ts):                 *)
 (*   Steps   sequence of [rule, member, of]                                *)
 (***************************************************************************)
 EXTENDS Simplex, Sequences, Trace

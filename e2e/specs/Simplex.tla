@@ -7,7 +7,7 @@
 (* is the most that they can do. So the votes of correct members are the   *)
 (* only state, and certificates follow from them.                          *)
 (*                                                                         *)
-(* model-instances.ts generates the module World for each check and trace: *)
+(* tla-model-instances.ts generates the module World for each check and trace: *)
 (*   Correct, Faulty   sets of members                                     *)
 (*   Power             [epoch -> [member -> power]]                        *)
 (*   Quorum            [epoch -> power]                                    *)

@@ -12,10 +12,10 @@ import { runOnAllCores } from "../../operator/plan/model-checker/child-process.t
 import type { History } from "../../validator/simulator/run-history-types.ts";
 import { runSeed } from "../../validator/simulator/run-seed.ts";
 import { installPackages } from "../cluster/apt-packages.ts";
-import { type Check, checks } from "./checks.ts";
-import { type ModelInstance, renderMemberConstants, renderWorldModule } from "./model-instances.ts";
+import { type Check, checks } from "./tla-model-check-cases.ts";
+import { type ModelInstance, renderMemberConstants, renderWorldModule } from "./tla-model-instances.ts";
 import { runTlc } from "./tlc.ts";
-import { buildTrace, renderTraceModule, type Step } from "./traces.ts";
+import { buildTrace, renderTraceModule, type Step } from "./votes-to-tla-trace.ts";
 
 const help = `npm run specs -- [--seeds N] [--from K]
 

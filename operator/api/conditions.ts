@@ -1,6 +1,6 @@
 /** Conditions as in the Kubernetes API. */
 import { z } from "zod";
-import { anyText, listMap } from "./spec/fields.ts";
+import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
 /** Conditions of a ValidatorSwarm. The operator sets all of them in its first reconcile. */
 export const swarmConditions = {

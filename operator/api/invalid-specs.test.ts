@@ -3,10 +3,10 @@ import { describe, expect, test } from "vitest";
 import { kinds } from "./crd/definitions.ts";
 import { withDefaults } from "./crd/structural-schema.ts";
 import type { SwarmVersion } from "./rules/swarm-rules.ts";
-import { findViolations } from "./testing/admission.ts";
+import type { InvalidSpec } from "./testing/invalid-spec-types.ts";
 import { invalidSpecs, withEdits } from "./testing/invalid-specs.ts";
+import { findViolations } from "./testing/offline-cel-evaluator.ts";
 import { readQuickstartDocument } from "./testing/quickstart.ts";
-import type { InvalidSpec } from "./testing/types.ts";
 import { checkChange, checkValidatorSwarm } from "./validator-swarm.ts";
 
 const quickstart: unknown = readQuickstartDocument();

@@ -4,8 +4,8 @@
 import { z } from "zod";
 import { parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
-import { anyText, listMap } from "./spec/fields.ts";
 import { metric } from "./spec/rollout.ts";
+import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
 const count = () => z.int().min(0);
 const time = () => z.iso.datetime();

@@ -4,7 +4,7 @@ import { apiVersion, metadata, parseStored, withoutNulls } from "./common.ts";
 import { checkpointConditions, conditionsSchema, withoutUnknownConditions } from "./conditions.ts";
 import { checkpointChangeRules, checkpointRules } from "./rules/checkpoint-rules.ts";
 import { evaluateChangeRules, evaluateRules } from "./rules/rule.ts";
-import { anyText, integer, shortName } from "./spec/fields.ts";
+import { anyText, integer, shortName } from "./spec/schema-field-builders.ts";
 import { destination } from "./spec/storage.ts";
 import { issueToProblems, type Problem } from "./validation-errors.ts";
 

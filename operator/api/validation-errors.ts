@@ -1,6 +1,6 @@
 /** Describes what is wrong with an object, in sentences that name the field and the fix. */
 import type { z } from "zod";
-import { toSentence } from "./spec/fields.ts";
+import { toSentence } from "./spec/schema-field-builders.ts";
 
 /** One problem: its place, and a sentence with the fix. */
 export interface Problem {

@@ -2,12 +2,12 @@
 import { afterAll, expect, test } from "vitest";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { persistentVolumeClaims, statefulSets } from "../kube/kinds.ts";
-import { numberAt } from "../kube/objects.ts";
+import { numberAt } from "../kube/object-types-and-accessors.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { revisionOf } from "../plan/revision.ts";
 import { ensureGateways } from "./gateways.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
-import { applyGatewayRetainPolicy, expandVolumes } from "./volumes.ts";
+import { applyGatewayRetainPolicy, expandVolumes } from "./volume-expansion-and-retention.ts";
 
 const [namespace, name] = ["bank", "production-gateway"];
 const labels = swarmLabels("production", "gateway");

@@ -13,7 +13,7 @@ import {
   objectKey,
   type StoredObject,
   textAt,
-} from "../kube/objects.ts";
+} from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
 import { type GatewayInput, gatewayObjects, gatewayPods } from "../objects/gateway.ts";
 import { greenGatewayName } from "../objects/names.ts";
@@ -21,7 +21,7 @@ import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
-import { trackWrite } from "./expectations.ts";
+import { trackWrite } from "./pending-write-expectations.ts";
 import { removeObject } from "./remove-object.ts";
 import { resolveRevision } from "./revisions.ts";
 
@@ -85,7 +85,7 @@ async function ensureObject(context: GatewayContext, kind: Kind, object: KubeObj
 
 /**
  * A StatefulSet's templates of volume claims cannot change, so they are applied as they are. The volumes themselves
- * grow (`volumes.ts`).
+ * grow (`volume-expansion-and-retention.ts`).
  */
 function withClaimsOf(known: StoredObject, object: KubeObject): KubeObject {
   const [was, spec] = [known["spec"], object["spec"]];

@@ -2,14 +2,14 @@
 import { afterAll, expect, test } from "vitest";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, persistentVolumeClaims, podDisruptionBudgets, pods } from "../kube/kinds.ts";
-import type { Kind } from "../kube/objects.ts";
+import type { Kind } from "../kube/object-types-and-accessors.ts";
 import type { JsonObject } from "../kube/testing/field-ownership.ts";
 import { swarmOf } from "../objects/names.ts";
 import { readLock } from "../objects/state-config-maps.ts";
 import type { Action } from "../plan/actions.ts";
 import { revisionOf } from "../plan/revision.ts";
+import { updateRunningPods } from "./in-place-pod-updates.ts";
 import { type PerformContext, performAction } from "./perform-action.ts";
-import { updateRunningPods } from "./running-pods.ts";
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 
 const namespace = "bank";

@@ -13,8 +13,8 @@ import {
   swarmCheckpoints,
   validatorSwarms,
 } from "../kube/kinds.ts";
-import { buildManifest } from "../kube/manifest.ts";
-import { isRecord, type Kind, type KubeObject, keyOf, objectKey } from "../kube/objects.ts";
+import { isRecord, type Kind, type KubeObject, keyOf, objectKey } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { RemoveOptions, WriteFailure, WriteResult } from "../kube/writer.ts";
 import { budgetObject } from "../objects/disruption-budget.ts";
 import { genesisName, identityFinalizer, swarmFinalizer, swarmSubject } from "../objects/names.ts";
@@ -23,11 +23,11 @@ import { serviceObject } from "../objects/service.ts";
 import { genesisObject, lockObject } from "../objects/state-config-maps.ts";
 import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
 import { keyRecord, volumeObject } from "../objects/volume.ts";
-import type { CallResult, Validators } from "../observe/validators.ts";
+import type { CallResult, Validators } from "../observe/validator-client-interface.ts";
 import type { Action } from "../plan/actions.ts";
-import type { Budget, IdentityLabels, Snapshot } from "../plan/snapshot.ts";
+import type { Budget, IdentityLabels, Snapshot } from "../plan/observed-state-types.ts";
 import type { ApplyContext } from "./context.ts";
-import type { InstitutionKeys, KeyResult, RecoveryRead } from "./keys.ts";
+import type { InstitutionKeys, KeyResult, RecoveryRead } from "./read-key-secrets.ts";
 import { buildConfiguration } from "./validator-config.ts";
 
 export interface PerformContext extends ApplyContext {

@@ -1,6 +1,6 @@
 /** Deletes objects that are no longer needed. */
 
-import { type Kind, keyOf, type StoredObject } from "../kube/objects.ts";
+import { type Kind, keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RemoveOptions } from "../kube/writer.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";

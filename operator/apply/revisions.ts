@@ -4,14 +4,14 @@
  */
 import type { ValidatorSwarmSpec, ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
-import { keyOf, objectKey } from "../kube/objects.ts";
+import { keyOf, objectKey } from "../kube/object-types-and-accessors.ts";
 import { revisionAnnotation, revisionName } from "../objects/names.ts";
 import { readRevision, revisionObject } from "../objects/state-config-maps.ts";
 import { revisionOf, specOfRevision } from "../plan/revision.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
-import { trackWrite } from "./expectations.ts";
+import { trackWrite } from "./pending-write-expectations.ts";
 import { removeObject } from "./remove-object.ts";
 
 /**

@@ -3,10 +3,10 @@ import { swarmConditions } from "../api/conditions.ts";
 import { type Condition, readStatus, type ValidatorSwarmStatus } from "../api/status.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
-import type { ObjectKey, StoredObject } from "../kube/objects.ts";
+import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { formatTime } from "../plan/time.ts";
 import { sameJson } from "./compare.ts";
-import type { Expectations } from "./expectations.ts";
+import type { Expectations } from "./pending-write-expectations.ts";
 
 /** Why a reconcile ended without a plan or before its actions: a CamelCase reason and a message. */
 export interface Finding {

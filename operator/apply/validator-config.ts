@@ -1,13 +1,13 @@
 /** Builds validators' ConfigMaps: one with each pod, and again if it is deleted while the pod runs. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/objects.ts";
+import { type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { identityOf, regionLabel, revisionAnnotation } from "../objects/names.ts";
 import { configObject, withFormerRegion } from "../objects/validator-config.ts";
-import type { IdentityLabels, Snapshot } from "../plan/snapshot.ts";
+import type { IdentityLabels, Snapshot } from "../plan/observed-state-types.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
-import { trackWrite } from "./expectations.ts";
+import { trackWrite } from "./pending-write-expectations.ts";
 import { resolveRevision } from "./revisions.ts";
 
 export interface ConfigurationContext extends ApplyContext {

@@ -3,9 +3,9 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import { systemClock } from "../kube/clock.ts";
-import { keyOf, type StoredObject, textAt } from "../kube/objects.ts";
+import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { statusReply } from "../kube/testing/api-server-store.ts";
 import { createFixture, type Fixture } from "../kube/testing/fixture.ts";
-import { statusReply } from "../kube/testing/object-storage.ts";
 import { createWriter } from "../kube/writer.ts";
 import { createCertificates } from "./swarm-certificates.ts";
 

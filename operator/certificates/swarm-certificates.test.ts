@@ -12,7 +12,15 @@ import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ApiResponse } from "../kube/api-client.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import { secrets, validatorSwarms } from "../kube/kinds.ts";
-import { type JsonRecord, type Kind, keyOf, pathOf, readObject, type StoredObject, textAt } from "../kube/objects.ts";
+import {
+  type JsonRecord,
+  type Kind,
+  keyOf,
+  pathOf,
+  readObject,
+  type StoredObject,
+  textAt,
+} from "../kube/object-types-and-accessors.ts";
 import { createWriter } from "../kube/writer.ts";
 import { checkpointSubject, checkpointTlsSecret, operatorSubject, swarmSubject } from "../objects/names.ts";
 import { createCertificates } from "./swarm-certificates.ts";

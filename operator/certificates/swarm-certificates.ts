@@ -6,11 +6,10 @@
 import { X509Certificate } from "node:crypto";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import type { CredentialTexts } from "../cluster/credentials.ts";
+import type { CredentialTexts } from "../cluster/client-certificate-reloader.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
 import { secrets } from "../kube/kinds.ts";
-import { buildManifest } from "../kube/manifest.ts";
 import {
   type KubeObject,
   keyOf,
@@ -19,8 +18,9 @@ import {
   readObject,
   type StoredObject,
   textAt,
-} from "../kube/objects.ts";
+} from "../kube/object-types-and-accessors.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { Writer } from "../kube/writer.ts";
 import {
   checkpointSubject,

@@ -4,10 +4,10 @@ import { checkSwarmCheckpoint, readCheckpointStatus, type SwarmCheckpoint } from
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { pods, swarmCheckpoints } from "../kube/kinds.ts";
-import { keyOf, type StoredObject, textAt } from "../kube/objects.ts";
-import { type Destination, isAbandoned, readTermination } from "../objects/checkpoint-run.ts";
+import { keyOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { type Destination, isAbandoned, readTermination } from "../objects/checkpoint-job-pod.ts";
 import { checkpointLabel, scheduledLabel } from "../objects/names.ts";
-import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoint-snapshot.ts";
+import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoint-planner-input.ts";
 
 /** A valid SwarmCheckpoint. */
 export interface ReadCheckpoint {

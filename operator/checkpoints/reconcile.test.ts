@@ -3,7 +3,7 @@ import { afterAll, expect, test } from "vitest";
 import { checkpoints } from "../api/spec/storage.ts";
 import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
-import { statusReply } from "../kube/testing/object-storage.ts";
+import { statusReply } from "../kube/testing/api-server-store.ts";
 import { planSwarmCheckpoints, reconcileCheckpoints } from "./reconcile.ts";
 
 const namespace = "bank";

@@ -6,18 +6,18 @@ import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { contains, sameJson } from "../apply/compare.ts";
 import type { ApplyContext } from "../apply/context.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import { trackWrite } from "../apply/expectations.ts";
+import { trackWrite } from "../apply/pending-write-expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
-import { isSmaller, sizeOf } from "../apply/volumes.ts";
+import { isSmaller, sizeOf } from "../apply/volume-expansion-and-retention.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
 import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
-import { type Kind, type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/objects.ts";
+import { type Kind, type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
-import { isAbandoned, runName, runObjects } from "../objects/checkpoint-run.ts";
+import { isAbandoned, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
 import { checkpointLabel, checkpointVolume } from "../objects/names.ts";
 import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
 import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints.ts";
-import type { IdentityLabels } from "../plan/snapshot.ts";
+import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { type ObservedCheckpoints, observeCheckpoints, policyOf } from "./observe.ts";
 
 interface CheckpointsInput extends Pick<ApplyContext, "swarm" | "spec" | "objects"> {

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { createExpectations } from "../apply/expectations.ts";
+import { createExpectations } from "../apply/pending-write-expectations.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import type { ObjectCache } from "../kube/informers.ts";
-import { keyOf, type StoredObject } from "../kube/objects.ts";
+import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RemoveOptions, RemoveResult, Writer } from "../kube/writer.ts";
 import { restoreLabel } from "../objects/names.ts";
 import { reconcileRestore } from "./restore.ts";

@@ -11,10 +11,10 @@ import { removeObject } from "../apply/remove-object.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
-import { keyOf, objectKey, type StoredObject, textAt } from "../kube/objects.ts";
-import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-run.ts";
+import { keyOf, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
-import type { IdentityLabels } from "../plan/snapshot.ts";
+import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { parseRunResult } from "./observe.ts";
 
 export interface RestoreInput extends Pick<ApplyContext, "swarm" | "spec" | "objects"> {

@@ -1,7 +1,7 @@
 /** What the API server records about the author of a change, and how the operator reads it. */
 import { expect, test } from "vitest";
-import { evaluate } from "../api/testing/admission.ts";
-import type { StoredObject } from "../kube/objects.ts";
+import { evaluate } from "../api/testing/offline-cel-evaluator.ts";
+import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import { orderedByAnnotation, restartAnnotation, rolloutAnnotation } from "../objects/names.ts";
 import { authorOf, readUserCommands } from "../objects/user-commands.ts";
 import { attributionVariables } from "./attribution-policy.ts";

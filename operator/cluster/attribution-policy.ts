@@ -2,11 +2,12 @@
  * Has the API server record in each swarm and checkpoint which user made each change, so that audit trails can name the
  * user. A mutating admission policy does this for every client, and overwrites names that a client sets itself.
  */
-import { buildManifest } from "../kube/manifest.ts";
-import type { ObjectMeta } from "../kube/objects.ts";
+
+import type { ObjectMeta } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { orderedByAnnotation } from "../objects/names.ts";
 import { commandAnnotations } from "../objects/user-commands.ts";
-import { editorRequests } from "./editor-policy.ts";
+import { editorRequests } from "./spec-allowlist-admission-policy.ts";
 
 const annotationsOf = (object: string) =>
   `${object} != null && has(${object}.metadata.annotations) ? ${object}.metadata.annotations : {}`;

@@ -4,7 +4,7 @@ import { parseConfig as parseGatewayConfig } from "../../gateway/runtime/config.
 import { parseConfig } from "../../validator/config.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { arrayAt, type KubeObject, type StoredObject, textAt } from "../kube/objects.ts";
+import { arrayAt, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { type GatewayInput, gatewayObjects } from "../objects/gateway.ts";
 import { readNode } from "../objects/node.ts";
 import { podObject } from "../objects/pod.ts";

@@ -1,6 +1,6 @@
 /** A Kubernetes cluster as a platform: every pod has its own address, and the headless Service gives it a name. */
 import { peersService, tlsSecret } from "../objects/names.ts";
-import type { PeerTarget, Platform } from "../objects/platform.ts";
+import type { PeerTarget, Platform } from "../objects/platform-interface.ts";
 
 const ports = { rpc: 7101, metrics: 7102 };
 const gatewayPort = 8443;

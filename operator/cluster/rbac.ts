@@ -19,7 +19,7 @@ import {
   swarmCheckpoints,
   validatorSwarms,
 } from "../kube/kinds.ts";
-import type { Kind } from "../kube/objects.ts";
+import type { Kind } from "../kube/object-types-and-accessors.ts";
 
 export type Verb = "get" | "list" | "watch" | "create" | "update" | "patch" | "delete";
 

@@ -1,8 +1,8 @@
 /** Deletion: preconditions, finalizers, and garbage collection by owner. */
 import { expect, test } from "vitest";
 import { configMaps, pods, secrets } from "../kube/kinds.ts";
-import { arrayAt, type JsonRecord, textAt } from "../kube/objects.ts";
-import { bodyOf, failureOf, recordAt, type Session, uidOf, versionOf } from "./session.ts";
+import { arrayAt, type JsonRecord, textAt } from "../kube/object-types-and-accessors.ts";
+import { bodyOf, failureOf, recordAt, type Session, uidOf, versionOf } from "./api-server-fixture.ts";
 
 const isGone = (object: unknown) => object === undefined;
 const deletionOf = (object: unknown) => textAt(recordAt(object, "metadata"), "deletionTimestamp");

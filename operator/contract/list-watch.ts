@@ -4,8 +4,16 @@
  */
 import { expect, test } from "vitest";
 import { configMaps, pods } from "../kube/kinds.ts";
-import { arrayAt, textAt } from "../kube/objects.ts";
-import { bodyOf, failureOf, recordAt, type Session, versionOf, type WatchedEvent, watchEvents } from "./session.ts";
+import { arrayAt, textAt } from "../kube/object-types-and-accessors.ts";
+import {
+  bodyOf,
+  failureOf,
+  recordAt,
+  type Session,
+  versionOf,
+  type WatchedEvent,
+  watchEvents,
+} from "./api-server-fixture.ts";
 
 const nameOf = (object: unknown) => textAt(recordAt(object, "metadata"), "name");
 

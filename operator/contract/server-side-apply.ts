@@ -1,10 +1,10 @@
 /** Server-side apply: ownership of fields, conflicts, and removal of fields that are no longer given. */
 import { expect, test } from "vitest";
 import { configMaps, pods, validatorSwarms } from "../kube/kinds.ts";
-import { arrayAt, textAt } from "../kube/objects.ts";
+import { arrayAt, textAt } from "../kube/object-types-and-accessors.ts";
 import { classifyFailure } from "../kube/writer.ts";
+import { bodyOf, failureOf, recordAt, type Session, versionOf } from "./api-server-fixture.ts";
 import { quickstart } from "./quickstart.ts";
-import { bodyOf, failureOf, recordAt, type Session, versionOf } from "./session.ts";
 
 const { metadata: _, ...swarm } = quickstart;
 

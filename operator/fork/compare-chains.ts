@@ -2,8 +2,8 @@
 
 import { type Finality, verifyFinality } from "../../protocol/ledger/finality-proof.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
-import { tryParseJson } from "../kube/objects.ts";
-import { fetchText } from "../observe/samples/source.ts";
+import { tryParseJson } from "../kube/object-types-and-accessors.ts";
+import { fetchText } from "../observe/samples/metrics-source-interface.ts";
 import { blocksOf, evaluateChains, type Holder, type Verdict } from "./bisect.ts";
 
 /**

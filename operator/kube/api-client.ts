@@ -8,7 +8,7 @@ import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from
 import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from "node:https";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { type Clock, waitForAbort } from "./clock.ts";
-import { arrayAt, isRecord, type JsonRecord, numberAt, textAt, tryParseJson } from "./objects.ts";
+import { arrayAt, isRecord, type JsonRecord, numberAt, textAt, tryParseJson } from "./object-types-and-accessors.ts";
 import { readBounded, readBoundedLines } from "./response-reader.ts";
 
 /** Content type of a request body. */

@@ -9,7 +9,7 @@ import { type InformerOptions, type Informers, type ObjectCache, startInformers 
 import { type ElectionEvent, type ElectionTimes, type Leadership, runElection } from "./leader-election.ts";
 import type { Observation } from "./list-watch.ts";
 import type { Metrics } from "./metrics.ts";
-import type { Kind, ObjectKey } from "./objects.ts";
+import type { Kind, ObjectKey } from "./object-types-and-accessors.ts";
 import { createWorkQueue, type QueueLimits, type RunResult, type WorkQueue } from "./work-queue.ts";
 import { createWriter, type Writer } from "./writer.ts";
 

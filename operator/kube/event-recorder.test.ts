@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createEventRecorder, type EventLimits, type EventRecorder, type Report } from "./event-recorder.ts";
-import { readObject, type StoredObject } from "./objects.ts";
+import { readObject, type StoredObject } from "./object-types-and-accessors.ts";
 import { configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
 import { createManualTime, type ManualTime, type TestClock } from "./testing/manual-clock.ts";
 import { until } from "./testing/until.ts";

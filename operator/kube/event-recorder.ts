@@ -9,9 +9,9 @@ import type { ApiClient, ContentType } from "./api-client.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { events } from "./kinds.ts";
 import { microTime } from "./lease.ts";
-import { buildManifest, type Manifest } from "./manifest.ts";
-import { pathOf, type StoredObject } from "./objects.ts";
+import { pathOf, type StoredObject } from "./object-types-and-accessors.ts";
 import { createTokenBucket, type Rate, type TokenBucket } from "./token-bucket.ts";
+import { buildManifest, type Manifest } from "./typed-manifest-builder.ts";
 
 export interface Report {
   readonly type: "Normal" | "Warning";

@@ -1,11 +1,11 @@
 /** All collections that a controller watches: one list and watch for each kind and namespace, read as one. */
 import type { ApiClient } from "./api-client.ts";
 import type { Clock } from "./clock.ts";
+import type { Change } from "./informer-cache.ts";
 import { type ListWatch, type ListWatchTuning, type Observation, startListWatch } from "./list-watch.ts";
-import type { Kind, ObjectKey, StoredObject } from "./objects.ts";
+import { collectionsOf, type Scope } from "./namespace-scope.ts";
+import type { Kind, ObjectKey, StoredObject } from "./object-types-and-accessors.ts";
 import { createParentIndex } from "./parent-index.ts";
-import { collectionsOf, type Scope } from "./scope.ts";
-import type { Change } from "./store.ts";
 
 /** Kind to watch, and the mapping from its objects to the keys to reconcile. */
 export interface WatchedKind {

@@ -1,5 +1,5 @@
 /** Resource types that the operator, its tools and the devnet read and write. */
-import type { Kind } from "./objects.ts";
+import type { Kind } from "./object-types-and-accessors.ts";
 
 function grouped(group: string, version: string, plural: string, kind: string, namespaced = true): Kind {
   return { group, version, plural, kind, namespaced };

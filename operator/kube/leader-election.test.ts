@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { defaultTimes, validateTimes } from "./leader-election.ts";
-import { createElection, type Election } from "./testing/candidates.ts";
 import { createFixture, type Fixture } from "./testing/fixture.ts";
+import { createElection, type Election } from "./testing/leader-election-fixture.ts";
 
 const lease = { resource: "coordination.k8s.io/v1/leases", namespace: "system", name: "operator" };
 

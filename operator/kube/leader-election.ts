@@ -12,7 +12,7 @@ import type { ApiClient, ApiFailure } from "./api-client.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { leases } from "./kinds.ts";
 import { type Lease, type LeaseClaim, leaseObject, microTime, readLease } from "./lease.ts";
-import { pathOf } from "./objects.ts";
+import { pathOf } from "./object-types-and-accessors.ts";
 
 export interface ElectionTimes {
   /** Time that a candidate waits after the last change of the lease that it saw. */

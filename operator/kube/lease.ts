@@ -1,7 +1,14 @@
 /** Reads and writes the Lease object of a leader election. */
 import { leases } from "./kinds.ts";
-import { buildManifest } from "./manifest.ts";
-import { isRecord, type KubeObject, numberAt, readObject, type StoredObject, textAt } from "./objects.ts";
+import {
+  isRecord,
+  type KubeObject,
+  numberAt,
+  readObject,
+  type StoredObject,
+  textAt,
+} from "./object-types-and-accessors.ts";
+import { buildManifest } from "./typed-manifest-builder.ts";
 
 export interface Lease {
   readonly object: StoredObject;

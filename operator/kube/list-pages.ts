@@ -1,7 +1,7 @@
 /** Lists a collection page by page, as one consistent state. */
 import { type ApiClient, type ApiFailure, createFailure } from "./api-client.ts";
-import type { Kind, StoredObject } from "./objects.ts";
-import { arrayAt, isRecord, pathOf, readObject, textAt } from "./objects.ts";
+import type { Kind, StoredObject } from "./object-types-and-accessors.ts";
+import { arrayAt, isRecord, pathOf, readObject, textAt } from "./object-types-and-accessors.ts";
 
 /** Choice of objects in a collection, with selectors as in kubectl. */
 export interface Selection {

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type ApiClient, createFailure } from "./api-client.ts";
 import { systemClock } from "./clock.ts";
+import type { Change } from "./informer-cache.ts";
 import {
   isOlder,
   type ListWatchOptions,
@@ -8,7 +9,6 @@ import {
   type Observation,
   startListWatch,
 } from "./list-watch.ts";
-import type { Change } from "./store.ts";
 import type { Fault } from "./testing/faults.ts";
 import { configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
 import { createManualTime } from "./testing/manual-clock.ts";

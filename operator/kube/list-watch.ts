@@ -6,8 +6,8 @@
 import { type ApiClient, type ApiFailure, createFailure } from "./api-client.ts";
 import { type Backoff, backoffDelay, defaultBackoff } from "./backoff.ts";
 import { type Clock, sleep } from "./clock.ts";
+import { type Change, createStore, type Store } from "./informer-cache.ts";
 import { listPages, type Selection } from "./list-pages.ts";
-import { type Change, createStore, type Store } from "./store.ts";
 import { isExpired, type WatchEvent, watchOnce } from "./watch-stream.ts";
 
 /** Event for metrics and the log; nothing depends on it. */

@@ -1,7 +1,7 @@
 /** The operator's metrics as prom-client objects in their own registry, made from the metrics table. */
 import { collectDefaultMetrics, Registry } from "prom-client";
 import { registerMetrics } from "../../lib/metrics.ts";
-import { type MetricName, type MetricRow, metricTable } from "./metrics-table.ts";
+import { type MetricName, type MetricRow, metricTable } from "./metric-definitions.ts";
 
 type LabelsOf<Name extends MetricName> = Readonly<Record<keyof (typeof metricTable)[Name]["labels"] & string, string>>;
 type NamesOf<Type extends MetricRow["type"]> = {

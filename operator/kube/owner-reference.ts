@@ -1,5 +1,5 @@
 /** Owner references, by which the garbage collector deletes dependants and a change finds the controller in charge. */
-import type { OwnerReference, StoredObject } from "./objects.ts";
+import type { OwnerReference, StoredObject } from "./object-types-and-accessors.ts";
 
 /**
  * Builds the reference that makes `owner` the controller of a dependant. It does not block the owner's deletion; the

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { StoredObject } from "./objects.ts";
+import { createStore } from "./informer-cache.ts";
+import type { StoredObject } from "./object-types-and-accessors.ts";
 import { createParentIndex } from "./parent-index.ts";
-import { createStore } from "./store.ts";
 
 const part = ({ metadata }: StoredObject) => metadata.labels?.["parent"];
 

@@ -1,7 +1,7 @@
 /** Indexes a collection's objects by their parent object. */
 
-import type { ObjectKey, StoredObject } from "./objects.ts";
-import type { Change } from "./store.ts";
+import type { Change } from "./informer-cache.ts";
+import type { ObjectKey, StoredObject } from "./object-types-and-accessors.ts";
 
 export interface ParentIndex {
   /** Records a change; it must be called for every change of the collection, in order. */

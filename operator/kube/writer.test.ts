@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { createFailure, failureFromStatus } from "./api-client.ts";
-import { readObject, type StoredObject } from "./objects.ts";
+import { readObject, type StoredObject } from "./object-types-and-accessors.ts";
+import { statusReply } from "./testing/api-server-store.ts";
 import { configMap, configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
-import { statusReply } from "./testing/object-storage.ts";
 import { classifyFailure, createWriter, type Writer } from "./writer.ts";
 
 let fixture: Fixture;

@@ -4,7 +4,6 @@
  */
 import type { V1DeleteOptions } from "@kubernetes/client-node";
 import type { ApiClient, ApiFailure, ContentType } from "./api-client.ts";
-import type { Manifest } from "./manifest.ts";
 import {
   type JsonRecord,
   type Kind,
@@ -13,7 +12,8 @@ import {
   readObject,
   type StoredObject,
   type Subresource,
-} from "./objects.ts";
+} from "./object-types-and-accessors.ts";
+import type { Manifest } from "./typed-manifest-builder.ts";
 
 /** A field that another field manager owns. */
 export interface FieldConflict {

@@ -3,9 +3,16 @@
  * others.
  */
 
-import { buildManifest } from "../kube/manifest.ts";
-import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
-import type { Budget } from "../plan/snapshot.ts";
+import {
+  arrayAt,
+  isRecord,
+  type KubeObject,
+  numberAt,
+  type StoredObject,
+  textAt,
+} from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import type { Budget } from "../plan/observed-state-types.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { seatLabel, swarmLabels } from "./names.ts";
 

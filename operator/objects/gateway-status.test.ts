@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { readQuickstart } from "../api/testing/quickstart.ts";
-import type { StoredObject } from "../kube/objects.ts";
+import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import { readGateways } from "./gateway-status.ts";
 import { swarmLabels } from "./names.ts";
 

@@ -1,7 +1,7 @@
 /** Reads the gateways' workloads and pods: how many accept payments, and which revision they run. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
-import type { Gateways, GreenGateway } from "../plan/snapshot.ts";
+import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import type { Gateways, GreenGateway } from "../plan/observed-state-types.ts";
 import { type Component, gatewayName, greenGatewayName, revisionAnnotation, swarmLabels } from "./names.ts";
 import { historyOf, isOnLostNode, isReady, mainContainerStatus } from "./pod.ts";
 

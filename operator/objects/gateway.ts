@@ -6,9 +6,9 @@ import { createHash } from "node:crypto";
 import { toMillionths } from "../api/rules/quantities.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
-import { buildManifest } from "../kube/manifest.ts";
-import type { Kind, KubeObject, StoredObject } from "../kube/objects.ts";
-import type { IdentityLabels } from "../plan/snapshot.ts";
+import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import {
@@ -23,9 +23,9 @@ import {
   swarmLabels,
   withAnnotationNames,
 } from "./names.ts";
-import type { Platform } from "./platform.ts";
+import type { Platform } from "./platform-interface.ts";
 import { tracingEnv } from "./pod.ts";
-import { restrictedContainer, restrictedPod, schedulingFields } from "./security.ts";
+import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
 
 export interface GatewayInput {
   readonly swarm: StoredObject;

@@ -1,6 +1,6 @@
 /** Metadata of the objects that the operator creates for a swarm. */
 
-import type { StoredObject } from "../kube/objects.ts";
+import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 
 type Labels = Readonly<Record<string, string>>;

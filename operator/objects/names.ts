@@ -1,8 +1,8 @@
 /** Names and labels of a swarm's objects, and how to find an object's swarm, seat and generation from them. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import type { StoredObject } from "../kube/objects.ts";
+import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RolloutCommand } from "../plan/desired-state.ts";
-import type { IdentityLabels } from "../plan/snapshot.ts";
+import type { IdentityLabels } from "../plan/observed-state-types.ts";
 
 /** Field manager, reporting controller and `managed-by` label. */
 export const operatorName = "validatorswarm.io-operator";

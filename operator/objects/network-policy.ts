@@ -3,8 +3,8 @@
  * others from calling at all.
  */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { buildManifest } from "../kube/manifest.ts";
-import type { KubeObject, StoredObject } from "../kube/objects.ts";
+import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
 

@@ -1,7 +1,7 @@
 /** Reads nodes for the planner. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { arrayAt, isRecord, type StoredObject, textAt } from "../kube/objects.ts";
-import type { Node } from "../plan/snapshot.ts";
+import { arrayAt, isRecord, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import type { Node } from "../plan/observed-state-types.ts";
 import { nodeSelectorOf } from "./pod.ts";
 
 /** Set by an administrator who knows that the machine is off, and so confirms that its pods have ended (KEP-2268). */

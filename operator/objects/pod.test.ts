@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { StoredObject } from "../kube/objects.ts";
+import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import { portAddress, readPod } from "./pod.ts";
 
 const metadata = {

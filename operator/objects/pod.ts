@@ -2,11 +2,18 @@
 import type { V1PodSpec, V1PreferredSchedulingTerm } from "@kubernetes/client-node";
 import { announcedAddresses } from "../api/rules/seat-names.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { buildManifest, type Manifest } from "../kube/manifest.ts";
-import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  type KubeObject,
+  numberAt,
+  type StoredObject,
+  textAt,
+} from "../kube/object-types-and-accessors.ts";
+import { buildManifest, type Manifest } from "../kube/typed-manifest-builder.ts";
 import type { PodLocation } from "../plan/actions.ts";
+import type { IdentityLabels, Pod } from "../plan/observed-state-types.ts";
 import { placingsOf, resourcesOf } from "../plan/revision.ts";
-import type { IdentityLabels, Pod } from "../plan/snapshot.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { mountPath, secretMount, workingDir } from "./mounts.ts";
 import {
@@ -25,8 +32,8 @@ import {
   swarmLabels,
   userPodMetadata,
 } from "./names.ts";
-import type { Platform } from "./platform.ts";
-import { restrictedContainer, restrictedPod } from "./security.ts";
+import type { Platform } from "./platform-interface.ts";
+import { restrictedContainer, restrictedPod } from "./pod-security-context.ts";
 
 /** Variables that bound the freed memory that a validator keeps (docs/operations/running-a-validator.md). */
 const allocatorEnv = [

@@ -4,9 +4,9 @@
  */
 
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { buildManifest } from "../kube/manifest.ts";
-import type { KubeObject, StoredObject } from "../kube/objects.ts";
-import type { IdentityLabels } from "../plan/snapshot.ts";
+import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { identityLabels, seatLabel, swarmLabels, withAnnotationNames } from "./names.ts";
 

@@ -12,9 +12,9 @@ import { policyOf } from "../checkpoints/observe.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { buildGenesisDocument } from "../genesis-document.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
+import type { MemberChange } from "../plan/governance-transaction-types.ts";
 import { specOfRevision } from "../plan/revision.ts";
-import type { MemberChange } from "../plan/transactions.ts";
-import { runObjects } from "./checkpoint-run.ts";
+import { runObjects } from "./checkpoint-job-pod.ts";
 import { gatewayObjects } from "./gateway.ts";
 import { networkPolicyObject } from "./network-policy.ts";
 import { podObject } from "./pod.ts";
@@ -26,9 +26,9 @@ import { volumeObject } from "./volume.ts";
 const elsewhere: Readonly<Record<string, string>> = {
   "genesis.institutions[].name": "For people.",
   "canary.description": "For people.",
-  autoscaling: "operator/api/testing/invalid-rules.ts: it bounds `replicas`.",
-  "authority.keySecretName": "e2e/api/reconcile.ts",
-  restoreFrom: "e2e/rollouts/restore.ts",
+  autoscaling: "operator/api/testing/invalid-field-combinations.ts: it bounds `replicas`.",
+  "authority.keySecretName": "e2e/api/swarm-lifecycle-scenarios.ts",
+  restoreFrom: "e2e/rollouts/restore-from-checkpoint.ts",
   "monitoring.prometheus": "e2e/rollouts/canary.ts",
   "tls.issuerRef": "operator/certificates/cert-manager.test.ts",
   "tls.selfManaged": "operator/certificates/swarm-certificates.test.ts",

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { type StoredObject, textAt } from "../kube/objects.ts";
-import type { ValidatorSet } from "../plan/snapshot.ts";
+import { type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import type { ValidatorSet } from "../plan/observed-state-types.ts";
 import { genesisObject, readGenesis } from "./state-config-maps.ts";
 
 const metadata = { name: "quickstart", uid: "1", resourceVersion: "1" };

@@ -5,13 +5,20 @@
  */
 import { z } from "zod";
 import { parseStored } from "../api/common.ts";
-import { type Explanation, explanationData, explanationName } from "../api/explanation.ts";
+import { type Explanation, explanationData, explanationName } from "../api/plan-explanation-config-map.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { buildManifest } from "../kube/manifest.ts";
-import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
+import {
+  arrayAt,
+  isRecord,
+  type KubeObject,
+  numberAt,
+  type StoredObject,
+  textAt,
+} from "../kube/object-types-and-accessors.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/observed-state-types.ts";
 import { revisionOf, revisionText } from "../plan/revision.ts";
-import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/snapshot.ts";
 import { unownedMetadata } from "./metadata.ts";
 import { auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
 import { tryParseJson } from "./validator-config.ts";

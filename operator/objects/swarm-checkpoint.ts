@@ -1,7 +1,7 @@
 /** Builds requests for checkpoints outside the volumes. */
 import { apiVersion } from "../api/common.ts";
 import type { SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
-import type { KubeObject, StoredObject } from "../kube/objects.ts";
+import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { unownedMetadata } from "./metadata.ts";
 import { scheduledLabel, swarmLabels } from "./names.ts";
 

@@ -5,7 +5,7 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { isRecord, type StoredObject, textAt } from "../kube/objects.ts";
+import { isRecord, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import {
   governanceAnnotation,
   orderedByAnnotation,

@@ -1,10 +1,10 @@
 import { generateKeyPairSync } from "node:crypto";
 import { expect, test } from "vitest";
 import { parseConfig } from "../../validator/config.ts";
-import { gateway } from "../api/spec/access.ts";
+import { gateway } from "../api/spec/exposure-gateway-monitoring.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
-import { textAt } from "../kube/objects.ts";
-import type { Platform } from "./platform.ts";
+import { textAt } from "../kube/object-types-and-accessors.ts";
+import type { Platform } from "./platform-interface.ts";
 import { configObject } from "./validator-config.ts";
 
 const { spec } = readQuickstart();

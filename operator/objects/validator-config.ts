@@ -8,13 +8,13 @@ import { parseStored } from "../api/common.ts";
 import { announcedAddresses } from "../api/rules/seat-names.ts";
 import { region as regionSchema } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { buildManifest } from "../kube/manifest.ts";
-import { isRecord, type KubeObject, type StoredObject } from "../kube/objects.ts";
-import type { IdentityLabels } from "../plan/snapshot.ts";
+import { isRecord, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { relativePath, tlsFilesOf } from "./mounts.ts";
 import { checkpointSubject, identityLabels, operatorSubject, regionAnnotation, swarmSubject } from "./names.ts";
-import type { Platform } from "./platform.ts";
+import type { Platform } from "./platform-interface.ts";
 
 export interface ConfigInput {
   readonly swarm: StoredObject;

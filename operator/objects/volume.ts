@@ -1,10 +1,10 @@
 /** The volume of an identity. Its keys are created on it, and their public halves recorded in its annotations. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { buildManifest } from "../kube/manifest.ts";
-import type { KubeObject, StoredObject } from "../kube/objects.ts";
-import { textAt } from "../kube/objects.ts";
-import type { IdentityLabels, Volume } from "../plan/snapshot.ts";
-import type { PublicKeys } from "../plan/transactions.ts";
+import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
+import { textAt } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import type { PublicKeys } from "../plan/governance-transaction-types.ts";
+import type { IdentityLabels, Volume } from "../plan/observed-state-types.ts";
 import { unownedMetadata } from "./metadata.ts";
 import { identityLabels, identityOf, keyAnnotations } from "./names.ts";
 

@@ -10,8 +10,8 @@ import { parseGenesis } from "../../protocol/ledger/genesis.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import { buildTransaction, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import { systemClock } from "../kube/clock.ts";
-import type { Report } from "../plan/snapshot.ts";
-import type { Transaction, TransactionBody } from "../plan/transactions.ts";
+import type { Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
+import type { Report } from "../plan/observed-state-types.ts";
 import {
   createGovernanceClient,
   type SignedTransaction,

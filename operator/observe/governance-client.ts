@@ -15,8 +15,8 @@ import {
   ownerKey,
 } from "../../protocol/ledger/governance-transaction.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
-import type { Report, TransactionOutcome } from "../plan/snapshot.ts";
-import type { MemberChange, Transaction, TransactionBody } from "../plan/transactions.ts";
+import type { MemberChange, Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
+import type { Report, TransactionOutcome } from "../plan/observed-state-types.ts";
 import { createGovernanceRelay, type GovernanceRelay } from "./governance-relay.ts";
 import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
 import type { ReportCollector } from "./reports/report-collector.ts";

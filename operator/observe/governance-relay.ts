@@ -10,11 +10,11 @@ import { checkAuthorization, isStaleTransaction } from "../../protocol/ledger/go
 import { parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { Clock } from "../kube/clock.ts";
-import { keyOf, type StoredObject } from "../kube/objects.ts";
+import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../objects/names.ts";
 import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
 import type { ReportCollector } from "./reports/report-collector.ts";
-import type { Validators } from "./validators.ts";
+import type { Validators } from "./validator-client-interface.ts";
 
 /** Outcome of the transaction. */
 export type TransactionStatus = NonNullable<GovernanceStatus["transaction"]>;

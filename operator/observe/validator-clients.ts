@@ -3,16 +3,22 @@
  * swarm when it is first seen.
  */
 
-import { createForkWatch, type ForkWatch } from "../fork/watch.ts";
+import { createForkWatch, type ForkWatch } from "../fork/periodic-fork-check.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
-import type { ObjectKey } from "../kube/objects.ts";
+import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
 import { createGovernanceClient, type GovernanceClient } from "./governance-client.ts";
 import type { Credentials, ReportTarget } from "./reports/connection.ts";
 import { createReportCollector, type ReportCollector, untried } from "./reports/report-collector.ts";
-import { readEndpoints } from "./samples/endpoints.ts";
 import { prometheusSource } from "./samples/prometheus.ts";
 import { createSampler, type Sampler, type SamplerConfig } from "./samples/sampler.ts";
-import type { CallResult, SampleWatch, Subscription, Validators, ValidatorTarget } from "./validators.ts";
+import { readEndpoints } from "./samples/scrape-validator-endpoints.ts";
+import type {
+  CallResult,
+  SampleWatch,
+  Subscription,
+  Validators,
+  ValidatorTarget,
+} from "./validator-client-interface.ts";
 
 export interface ValidatorClientsOptions {
   /** Called when a swarm's reports have changed in a way that the planner acts on. */

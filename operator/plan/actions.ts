@@ -4,8 +4,9 @@
  * creations fail when the name exists, deletions carry the uid, and changes to the disruption lock and budgets carry
  * the resourceVersion.
  */
-import type { Budget, Disruption, ValidatorSet } from "./snapshot.ts";
-import type { MemberChange, PublicKeys, Transaction } from "./transactions.ts";
+
+import type { MemberChange, PublicKeys, Transaction } from "./governance-transaction-types.ts";
+import type { Budget, Disruption, ValidatorSet } from "./observed-state-types.ts";
 
 /** Where an identity runs. */
 export interface PodLocation {

@@ -1,5 +1,5 @@
 /** Writes an analysis's findings for a status. */
-import type { Finding } from "../analysis/verdict.ts";
+import type { Finding } from "../analysis/promote-or-abort-verdict.ts";
 
 export const serializeFindings = (findings: readonly Finding[]): Finding[] =>
   findings.map(({ changedValue, othersValue, excess, t, p, ...finding }) => ({

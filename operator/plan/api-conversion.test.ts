@@ -1,14 +1,14 @@
 /** The planner's types match those of the API. */
 import { describe, expect, test } from "vitest";
-import { evaluateAnalysis } from "../analysis/verdict.ts";
+import { evaluateAnalysis } from "../analysis/promote-or-abort-verdict.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import { status as statusSchema } from "../api/status.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import { desiredOf, memoryOf, toStatus } from "./api-conversion.ts";
 import type { CanaryStatus } from "./canary.ts";
-import { observe } from "./model-checker/observe.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { emptyWorld, now, type Scenario } from "./model-checker/world.ts";
+import { observe } from "./model-checker/world-to-snapshot.ts";
 import { solveLayout } from "./placement.ts";
 
 const { spec } = readQuickstart();

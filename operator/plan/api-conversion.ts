@@ -14,8 +14,8 @@ import {
 import type { GreenRollout } from "./blue-green/rollout-state.ts";
 import type { CanaryStatus } from "./canary.ts";
 import type { Desired } from "./desired-state.ts";
+import type { CanaryTrial, DisruptionLock, PlannerState, Snapshot } from "./observed-state-types.ts";
 import { canaryOf, placingsOf, resourcesOf, revisionOf } from "./revision.ts";
-import type { CanaryTrial, DisruptionLock, PlannerState, Snapshot } from "./snapshot.ts";
 import type { SwarmStatus } from "./status.ts";
 import { formatTime, parseTime } from "./time.ts";
 

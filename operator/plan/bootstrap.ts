@@ -3,11 +3,11 @@
  * made from them.
  */
 import { isRollingBack } from "./blue-green/rollout-state.ts";
-import { act, type Decision, wait } from "./decisions.ts";
 import { type Facts, type Identity, keysOf, type Seat } from "./derived-facts.ts";
 import { identityName } from "./desired-state.ts";
-import type { SetMember, ValidatorSet } from "./snapshot.ts";
-import type { MemberChange } from "./transactions.ts";
+import type { MemberChange } from "./governance-transaction-types.ts";
+import type { SetMember, ValidatorSet } from "./observed-state-types.ts";
+import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export const servicesOf = (swarm: string) => [
   { service: `${swarm}-peers`, role: "peers" as const },

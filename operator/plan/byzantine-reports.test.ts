@@ -1,14 +1,14 @@
 /** Reports with arbitrary content never make the planner throw, and without proof they change nothing. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { explanationData, readExplanation } from "../api/explanation.ts";
+import { explanationData, readExplanation } from "../api/plan-explanation-config-map.ts";
 import { readChain } from "./chain-state.ts";
 import { explainPlan, explanationOf } from "./explain.ts";
-import { observe } from "./model-checker/observe.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { now } from "./model-checker/world.ts";
+import { observe } from "./model-checker/world-to-snapshot.ts";
+import type { Claim, Report, Snapshot } from "./observed-state-types.ts";
 import { plan } from "./plan.ts";
-import type { Claim, Report, Snapshot } from "./snapshot.ts";
 import { scenarioOf } from "./testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);

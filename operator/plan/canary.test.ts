@@ -1,16 +1,16 @@
 /** Canary trials from beginning to end: which seats are chosen, what the trial waits for, how it ends. */
 import { describe, expect, test } from "vitest";
-import type { SeatWindow } from "../analysis/window.ts";
+import type { SeatWindow } from "../analysis/measurement-window-types.ts";
 import { memoryOf, toStatus } from "./api-conversion.ts";
 import { nextTrial } from "./canary.ts";
 import { deriveFacts } from "./derived-facts.ts";
 import type { Desired, DesiredCanary } from "./desired-state.ts";
-import { observe } from "./model-checker/observe.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { specOf } from "./model-checker/scenarios.ts";
 import { copyWorld, editRegion, now, type World } from "./model-checker/world.ts";
+import { observe } from "./model-checker/world-to-snapshot.ts";
+import type { CanaryTrial, Snapshot } from "./observed-state-types.ts";
 import { type Plan, plan } from "./plan.ts";
-import type { CanaryTrial, Snapshot } from "./snapshot.ts";
 import { afterSpecChange, conditionIn, runRounds, scenarioOf } from "./testing/model.ts";
 
 const minute = 60_000;

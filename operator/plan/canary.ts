@@ -3,14 +3,14 @@
  * seats are written before a pod is restarted, and measurements are kept there too, so that the trial survives a
  * restart of the operator. Only evidence promotes the overrides; any other end sends the seats back to the spec.
  */
-import { evaluateAnalysis, type Tally, type Verdict, withWindow } from "../analysis/verdict.ts";
+import { evaluateAnalysis, type Tally, type Verdict, withWindow } from "../analysis/promote-or-abort-verdict.ts";
 import { type Chain, isNodeReachable } from "./chain-state.ts";
-import { type Decision, wait } from "./decisions.ts";
 import type { Facts, Identity, Seat } from "./derived-facts.ts";
 import type { DesiredCanary } from "./desired-state.ts";
 import { describeWindowWait } from "./maintenance-windows.ts";
+import type { CanaryOutcome, CanaryTrial } from "./observed-state-types.ts";
 import { regionPower } from "./placement.ts";
-import type { CanaryOutcome, CanaryTrial } from "./snapshot.ts";
+import { type Decision, wait } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 
 /** How long one seat may take to vote with the overrides, at first and after an interruption, ms. */

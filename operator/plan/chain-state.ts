@@ -7,8 +7,8 @@
 import { power } from "../../protocol/consensus/types.ts";
 import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
 import type { Desired } from "./desired-state.ts";
+import type { Pod, Report, SetMember, Snapshot, ValidatorSet, Volume } from "./observed-state-types.ts";
 import { powerOf } from "./placement.ts";
-import type { Pod, Report, SetMember, Snapshot, ValidatorSet, Volume } from "./snapshot.ts";
 
 /** Greatest age of a fresh report, ms. */
 export const maxReportAgeMs = 30_000;

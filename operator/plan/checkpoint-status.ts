@@ -1,7 +1,7 @@
 /** The status of a SwarmCheckpoint: what its runs reported, as conditions. */
 import type { SwarmCheckpointStatus } from "../api/swarm-checkpoint.ts";
-import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoint-snapshot.ts";
-import type { Condition } from "./snapshot.ts";
+import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoint-planner-input.ts";
+import type { Condition } from "./observed-state-types.ts";
 import { formatTime } from "./time.ts";
 
 /** Runs for one checkpoint before it is given up. */

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checkpoints as checkpointsSpec } from "../api/spec/storage.ts";
-import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoint-snapshot.ts";
+import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoint-planner-input.ts";
 import { type CheckpointAction, planCheckpoints } from "./checkpoints.ts";
 
 const noon = Date.UTC(2026, 10, 23, 12, 0, 0);

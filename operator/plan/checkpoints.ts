@@ -3,10 +3,10 @@
  * like that of the seats, and separate from it: checkpoints take no power, so they need no disruption lock.
  */
 import type { SwarmCheckpointStatus } from "../api/swarm-checkpoint.ts";
-import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoint-snapshot.ts";
+import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoint-planner-input.ts";
 import { conditionOf, maxAttempts, notPruned, statusAfter } from "./checkpoint-status.ts";
 import { parseCron } from "./maintenance-windows.ts";
-import type { CheckpointSummary, Condition } from "./snapshot.ts";
+import type { CheckpointSummary, Condition } from "./observed-state-types.ts";
 import { formatTime } from "./time.ts";
 
 export type CheckpointAction =

@@ -3,12 +3,12 @@ import { describe, expect, test } from "vitest";
 import { readChain } from "./chain-state.ts";
 import { emptyMemory } from "./derived-facts.ts";
 import type { Desired } from "./desired-state.ts";
-import { observe } from "./model-checker/observe.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { type Flaw, keysFor, now, type World } from "./model-checker/world.ts";
+import { observe } from "./model-checker/world-to-snapshot.ts";
+import type { ConditionType, Report, SetMember } from "./observed-state-types.ts";
 import { plan } from "./plan.ts";
-import type { ConditionType, Report, SetMember } from "./snapshot.ts";
 import { scenarioOf, traceOf } from "./testing/model.ts";
 
 const banks = ["bank-1", "bank-2", "bank-3"];

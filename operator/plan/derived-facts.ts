@@ -5,9 +5,18 @@
 import { blueName, greenName, isBlue, isGreen, isSuccessor } from "./blue-green/rollout-state.ts";
 import { type Chain, convictedIn, freshReports, isNodeReachable, readChain } from "./chain-state.ts";
 import type { Desired } from "./desired-state.ts";
+import type { PublicKeys } from "./governance-transaction-types.ts";
+import type {
+  LossReason,
+  PlannerState,
+  Pod,
+  Report,
+  SeatMemory,
+  SetMember,
+  Snapshot,
+  Volume,
+} from "./observed-state-types.ts";
 import { type Layout, type SeatPlan, solveLayout } from "./placement.ts";
-import type { LossReason, PlannerState, Pod, Report, SeatMemory, SetMember, Snapshot, Volume } from "./snapshot.ts";
-import type { PublicKeys } from "./transactions.ts";
 
 export interface Identity {
   readonly name: string;

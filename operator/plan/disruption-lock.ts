@@ -7,13 +7,13 @@ import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import type { Action } from "./actions.ts";
 import { isRollingBack } from "./blue-green/rollout-state.ts";
 import { type Chain, convictedIn, freshReports, maxReportAgeMs } from "./chain-state.ts";
-import type { Decision } from "./decisions.ts";
 import type { Facts } from "./derived-facts.ts";
-import { heightOf } from "./membership.ts";
+import { heightOf } from "./learner-and-parameter-changes.ts";
 import { movedPower } from "./membership-steps.ts";
+import type { Disruption, DisruptionLock, RefusedTransaction, SetMember } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPower } from "./placement.ts";
 import { isBroken, isOutdated } from "./rolling-update.ts";
-import type { Disruption, DisruptionLock, RefusedTransaction, SetMember } from "./snapshot.ts";
+import type { Decision } from "./sub-planner-decision-types.ts";
 
 /**
  * How long to wait before a transaction that is in no block is submitted again, ms: an epoch ends within a second or

@@ -4,10 +4,10 @@
  * do without. The API server counts ready pods, so that both hold while the operator is down.
  */
 import type { Chain } from "./chain-state.ts";
-import { act, type Decision } from "./decisions.ts";
 import type { Facts } from "./derived-facts.ts";
+import type { Budget, SetMember } from "./observed-state-types.ts";
 import { byZone, powerOf, regionPower } from "./placement.ts";
-import type { Budget, SetMember } from "./snapshot.ts";
+import { act, type Decision } from "./sub-planner-decision-types.ts";
 
 /**
  * Names of the two budgets. No swarm has a name with a dot, so that the second name never collides with another swarm's

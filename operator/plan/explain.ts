@@ -1,5 +1,5 @@
 /** Explains a plan in words: the next actions, their reasons, and what blocks the rest. */
-import { type Explanation, formatExplanation } from "../api/explanation.ts";
+import { type Explanation, formatExplanation } from "../api/plan-explanation-config-map.ts";
 import type { Action } from "./actions.ts";
 import type { Plan } from "./plan.ts";
 

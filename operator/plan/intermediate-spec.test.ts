@@ -1,7 +1,7 @@
 /** The suggested intermediate spec does lead to a spec that no single step reaches. */
 import { expect, test } from "vitest";
 import type { Desired } from "./desired-state.ts";
-import { converge, diffFromSpec } from "./model-checker/converge.ts";
+import { converge, diffFromSpec } from "./model-checker/convergence-check.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { copyWorld, type World } from "./model-checker/world.ts";
 import { createWorldCache } from "./model-checker/world-cache.ts";

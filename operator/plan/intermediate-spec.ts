@@ -5,8 +5,8 @@
  */
 import { type Desired, seatName, seatsOf, splitPower } from "./desired-state.ts";
 import { stepTowards } from "./membership-steps.ts";
+import type { SetMember } from "./observed-state-types.ts";
 import { solveLayout } from "./placement.ts";
-import type { SetMember } from "./snapshot.ts";
 
 /** Maximum extra seats in the intermediate spec. */
 const maxExtraSeats = 64;

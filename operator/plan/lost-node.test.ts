@@ -1,11 +1,11 @@
 /** What happens to a seat whose node is unreachable, and what the status reports. */
 import { expect, test } from "vitest";
-import { observe } from "./model-checker/observe.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { votingPower } from "./model-checker/voting.ts";
 import { copyWorld, editRegion, now, type Scenario } from "./model-checker/world.ts";
+import { observe } from "./model-checker/world-to-snapshot.ts";
+import type { Snapshot } from "./observed-state-types.ts";
 import { plan } from "./plan.ts";
-import type { Snapshot } from "./snapshot.ts";
 import { runRounds, scenarioOf } from "./testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);

@@ -2,9 +2,9 @@
 import { describe, expect, test } from "vitest";
 import type { Desired } from "./desired-state.ts";
 import { describeWindowWait } from "./maintenance-windows.ts";
-import { observe } from "./model-checker/observe.ts";
 import { findScenario, runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { now } from "./model-checker/world.ts";
+import { observe } from "./model-checker/world-to-snapshot.ts";
 import { plan } from "./plan.ts";
 import { conditionIn } from "./testing/model.ts";
 

@@ -3,8 +3,8 @@
  * way.
  */
 import type { Desired } from "./desired-state.ts";
+import type { SetMember } from "./observed-state-types.ts";
 import { faultPower, findLostGuarantee } from "./placement.ts";
-import type { SetMember } from "./snapshot.ts";
 
 /** A seat's power before and after. */
 export interface Change {

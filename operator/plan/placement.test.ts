@@ -4,8 +4,8 @@ import { describe, expect, test } from "vitest";
 import { type Desired, splitPower } from "./desired-state.ts";
 import { specOf } from "./model-checker/scenarios.ts";
 import { keysFor } from "./model-checker/world.ts";
+import type { Node } from "./observed-state-types.ts";
 import { faultPower, findLostGuarantee, regionPowers, solveLayout } from "./placement.ts";
-import type { Node } from "./snapshot.ts";
 
 const node = (name: string, region: string, zone: string, change: Partial<Node> = {}): Node => ({
   name,

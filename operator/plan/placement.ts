@@ -9,7 +9,7 @@ import { power } from "../../protocol/consensus/types.ts";
 import { computeThresholds, coversResidency } from "../../protocol/consensus/voting-power.ts";
 import type { PodLocation } from "./actions.ts";
 import { type Desired, seatName, seatsOf, splitPower } from "./desired-state.ts";
-import type { Node } from "./snapshot.ts";
+import type { Node } from "./observed-state-types.ts";
 
 /** One seat of the layout. */
 export interface SeatPlan {

@@ -1,12 +1,12 @@
 /** The planner's next steps for one swarm, with their reasons and waits. */
 import { describe, expect, test } from "vitest";
 import { explainPlan } from "./explain.ts";
-import { observe } from "./model-checker/observe.ts";
 import { performPrefix, planFor } from "./model-checker/operator.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { copyWorld, editRegion, emptyWorld, now, tick, type World } from "./model-checker/world.ts";
+import { observe } from "./model-checker/world-to-snapshot.ts";
+import type { Snapshot } from "./observed-state-types.ts";
 import { type Plan, plan } from "./plan.ts";
-import type { Snapshot } from "./snapshot.ts";
 import { afterSpecChange, conditionIn, scenarioOf, traceFrom } from "./testing/model.ts";
 import { formatTime } from "./time.ts";
 

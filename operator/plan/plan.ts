@@ -7,20 +7,20 @@ import { type GatewayRevisions, gatewayRevisions } from "./blue-green/gateways.t
 import { planBlueGreen } from "./blue-green/plan.ts";
 import { planGenesis, planIdentities, planKeys, planServices } from "./bootstrap.ts";
 import { planCanary, type SamplingRequest, samplingRequestOf } from "./canary.ts";
-import { planConvictions } from "./convictions.ts";
-import { type Decision, wait } from "./decisions.ts";
 import { deriveFacts, type Facts } from "./derived-facts.ts";
 import type { Desired } from "./desired-state.ts";
 import { type Claim, planLock } from "./disruption-lock.ts";
+import { planConvictions } from "./equivocator-key-replacement.ts";
 import { planBudgets } from "./evictions.ts";
-import { planDeletion, planFinalizer, planHibernation } from "./lifecycle.ts";
-import { planDismissals, planExternalMembers, planParameters } from "./membership.ts";
+import { planDeletion, planFinalizer, planHibernation } from "./hibernation-and-deletion.ts";
+import { planDismissals, planExternalMembers, planParameters } from "./learner-and-parameter-changes.ts";
+import type { Snapshot } from "./observed-state-types.ts";
 import { planProtocol } from "./protocol-upgrade.ts";
 import { planPods, planReplacements, planRetirement } from "./repair.ts";
 import { planRollout } from "./rolling-update.ts";
 import { planScale } from "./scale.ts";
-import type { Snapshot } from "./snapshot.ts";
 import { computeStatus, type SwarmStatus } from "./status.ts";
+import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export interface Plan {
   /** Actions in order; the first that fails ends the round. */

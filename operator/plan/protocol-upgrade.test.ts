@@ -3,11 +3,11 @@ import { expect, test } from "vitest";
 import type { Facts } from "./derived-facts.ts";
 import { deriveFacts } from "./derived-facts.ts";
 import type { Desired } from "./desired-state.ts";
-import { observe } from "./model-checker/observe.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { now, type Scenario } from "./model-checker/world.ts";
+import { observe } from "./model-checker/world-to-snapshot.ts";
+import type { RehearsedFork, Report, Snapshot } from "./observed-state-types.ts";
 import { noticeBlocks, planProtocol } from "./protocol-upgrade.ts";
-import type { RehearsedFork, Report, Snapshot } from "./snapshot.ts";
 
 const base = specOf([2, 2, 2, 2], 4);
 const scenario: Scenario = { name: "upgrade", specs: [base], nodes: 2, deletes: true, namespaced: false };

@@ -4,10 +4,10 @@
  * it.
  */
 import { freshReports, provesKey } from "./chain-state.ts";
-import { type Decision, wait } from "./decisions.ts";
 import type { Facts } from "./derived-facts.ts";
-import { membershipClaim, waitIfChainBusy } from "./membership.ts";
-import type { Report, ValidatorSet } from "./snapshot.ts";
+import { membershipClaim, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
+import type { Report, ValidatorSet } from "./observed-state-types.ts";
+import { type Decision, wait } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 
 /**

@@ -5,11 +5,11 @@ import { revisionFor } from "./blue-green/target-revision.ts";
 import { describeLoss } from "./bootstrap.ts";
 import type { Chain } from "./chain-state.ts";
 import { isNodeReachable } from "./chain-state.ts";
-import { act, type Decision, wait } from "./decisions.ts";
 import { type Facts, type Identity, isConvicted, isGivenUp, isKept, type Seat } from "./derived-facts.ts";
-import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./membership.ts";
+import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
+import type { Pod, Snapshot } from "./observed-state-types.ts";
 import { powerOf } from "./placement.ts";
-import type { Pod, Snapshot } from "./snapshot.ts";
+import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 
 /** Keeps one pod per identity; a new one is created only after the end of the old one was confirmed. */
@@ -100,7 +100,7 @@ export function planReplacements(facts: Facts): readonly Decision[] {
   return [
     ...waiting,
     ...orphans.flatMap((seat): readonly Decision[] => {
-      // A convicted seat gets its keys together with its power (`convictions.ts`).
+      // A convicted seat gets its keys together with its power (`equivocator-key-replacement.ts`).
       if (isConvicted(seat)) return [];
       if (!seat.needsIdentity)
         return [wait("Repair", "ReplacementQueued", `${describeLoss(seat)} Another seat is being replaced first.`)];

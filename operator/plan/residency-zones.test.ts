@@ -1,8 +1,8 @@
 /** A running chain keeps the residency zones that it began with, whatever a spec names later. */
 import { expect, test } from "vitest";
-import { observe } from "./model-checker/observe.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { now } from "./model-checker/world.ts";
+import { observe } from "./model-checker/world-to-snapshot.ts";
 import { plan } from "./plan.ts";
 
 /** Four regions, the first two in a residency zone. */

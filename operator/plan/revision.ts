@@ -4,10 +4,10 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { affectsOnlyNewPods, type Change, entryKeys, rowOf } from "../api/change-classes.ts";
 import { isObject, parseStored } from "../api/common.ts";
 import { quantityPattern, toMillionths } from "../api/rules/quantities.ts";
 import { spec as schema, type ValidatorSwarmSpec } from "../api/spec/spec.ts";
+import { affectsOnlyNewPods, type Change, entryKeys, rowOf } from "../api/spec-change-effects.ts";
 import type { DesiredCanary } from "./desired-state.ts";
 
 /**

@@ -5,11 +5,11 @@
 import { revisionFor } from "./blue-green/target-revision.ts";
 import { describeRevisionChange } from "./canary.ts";
 import { type Chain, isNodeReachable, type Voting } from "./chain-state.ts";
-import { act, type Decision, wait } from "./decisions.ts";
 import { byName, type Facts, type Identity, isKept } from "./derived-facts.ts";
 import { describeWindowWait } from "./maintenance-windows.ts";
+import type { Pod } from "./observed-state-types.ts";
 import { mayBeNamed } from "./repair.ts";
-import type { Pod } from "./snapshot.ts";
+import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 
 interface Outdated {
   readonly seat: string;

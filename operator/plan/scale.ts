@@ -3,20 +3,20 @@
  * most F power.
  */
 import { type Chain, convictedIn } from "./chain-state.ts";
-import { type Decision, wait } from "./decisions.ts";
 import { type Facts, type Identity, type Seat, unknownZones } from "./derived-facts.ts";
 import { type Desired, splitPower } from "./desired-state.ts";
+import type { MemberChange, TransactionBody } from "./governance-transaction-types.ts";
 import { suggestIntermediateSpec } from "./intermediate-spec.ts";
-import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./membership.ts";
+import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
 import { type Change, diffPowers, movedPower, stepTowards } from "./membership-steps.ts";
+import type { SetMember } from "./observed-state-types.ts";
 import { regionPower } from "./placement.ts";
-import type { SetMember } from "./snapshot.ts";
-import type { MemberChange, TransactionBody } from "./transactions.ts";
+import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
 /** The next set on the way to the layout, or the reason why it waits. */
 export function planScale(facts: Facts): readonly Decision[] {
   const { chain, desired, seats, layout } = facts;
-  // A step would give a convicted key its power back: `convictions.ts` plans the next set then.
+  // A step would give a convicted key its power back: `equivocator-key-replacement.ts` plans the next set then.
   if (!chain || layout.kind === "refused" || convictedIn(chain).length > 0) return [];
   const joining = seats.flatMap((seat) =>
     seat.candidate && !seat.orphaned ? [{ seat, identity: seat.candidate }] : [],

@@ -9,14 +9,14 @@ import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./canary.ts";
 import type { Chain } from "./chain-state.ts";
 import { conditionOf } from "./checkpoint-status.ts";
-import { describeConviction, seatConvicted } from "./convictions.ts";
-import type { Decision, Topic } from "./decisions.ts";
 import { type Facts, isConvicted, type Seat, unknownZones } from "./derived-facts.ts";
 import { refusalOf } from "./disruption-lock.ts";
+import { describeConviction, seatConvicted } from "./equivocator-key-replacement.ts";
 import { evictionsOf } from "./evictions.ts";
+import type { Condition, ConditionType, PlannerState, SeatMemory } from "./observed-state-types.ts";
 import { faultPower, regionPowers } from "./placement.ts";
 import { admissionRequired } from "./repair.ts";
-import type { Condition, ConditionType, PlannerState, SeatMemory } from "./snapshot.ts";
+import type { Decision, Topic } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 
 export interface SeatStatus {

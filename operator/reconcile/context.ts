@@ -1,18 +1,18 @@
 /** State of one reconcile of one swarm, shared by its steps. */
 
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import type { Expectations } from "../apply/expectations.ts";
-import type { Keys } from "../apply/keys.ts";
+import type { Expectations } from "../apply/pending-write-expectations.ts";
 import type { ActionResult } from "../apply/perform-action.ts";
-import type { Refusals } from "../apply/refusals.ts";
+import type { Keys } from "../apply/read-key-secrets.ts";
+import type { Refusals } from "../apply/rejected-request-tracker.ts";
 import type { Finding, StatusWrite, StatusWriter } from "../apply/status-writer.ts";
 import type { Certificates } from "../certificates/swarm-certificates.ts";
 import type { Clock } from "../kube/clock.ts";
 import type { Run } from "../kube/controller-runtime.ts";
-import type { ObjectKey, StoredObject } from "../kube/objects.ts";
+import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
-import type { Platform } from "../objects/platform.ts";
-import type { Validators } from "../observe/validators.ts";
+import type { Platform } from "../objects/platform-interface.ts";
+import type { Validators } from "../observe/validator-client-interface.ts";
 import type { Action } from "../plan/actions.ts";
 
 export interface ReconcileOptions {

@@ -1,11 +1,11 @@
 /** Applies the parts of the spec that need no plan. A refusal becomes an Event and stops nothing else. */
 
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import { ensureSeatServices } from "../apply/exposure.ts";
 import { ensureGateways } from "../apply/gateways.ts";
+import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
+import { ensureSeatServices } from "../apply/network-policy-and-services.ts";
 import { pruneRevisions } from "../apply/revisions.ts";
-import { updateRunningPods } from "../apply/running-pods.ts";
-import { expandVolumes } from "../apply/volumes.ts";
+import { expandVolumes } from "../apply/volume-expansion-and-retention.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";

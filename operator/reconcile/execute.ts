@@ -1,18 +1,18 @@
 /** The last step of a reconcile: applies what needs no plan, and performs the plan's actions in order. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { ensured } from "../apply/ensure-result.ts";
-import { ensureNetworkPolicy } from "../apply/exposure.ts";
+import { ensureNetworkPolicy } from "../apply/network-policy-and-services.ts";
 import { type PerformContext, performAction } from "../apply/perform-action.ts";
-import { applyGatewayRetainPolicy } from "../apply/volumes.ts";
+import { applyGatewayRetainPolicy } from "../apply/volume-expansion-and-retention.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { delegateKey } from "../objects/names.ts";
 import { resubmitIntervalMs } from "../observe/governance-relay.ts";
 import { describeAction } from "../plan/explain.ts";
-import { auditUserCommands } from "./audit-commands.ts";
 import { applyContextOf, type ReconcileContext, retryAfter } from "./context.ts";
 import { ensureResources } from "./ensure-resources.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import type { Prerequisites } from "./prerequisites.ts";
+import { auditUserCommands } from "./record-user-commands.ts";
 import {
   createRefusalCollector,
   type RefusalCollector,

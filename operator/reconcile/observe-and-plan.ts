@@ -4,10 +4,10 @@ import type { Finding } from "../apply/status-writer.ts";
 import { type PlannedCheckpoints, planSwarmCheckpoints } from "../checkpoints/reconcile.ts";
 import type { RestoreInput } from "../checkpoints/restore.ts";
 import { chainIdOf } from "../genesis-document.ts";
-import { type Observed, observeSwarm } from "../observe/observe.ts";
+import { type Observed, observeSwarm } from "../observe/build-swarm-snapshot.ts";
 import type { Desired } from "../plan/desired-state.ts";
+import type { Snapshot } from "../plan/observed-state-types.ts";
 import { type Plan, plan } from "../plan/plan.ts";
-import type { Snapshot } from "../plan/snapshot.ts";
 import type { ReconcileContext } from "./context.ts";
 
 export interface ObservedState extends Observed {

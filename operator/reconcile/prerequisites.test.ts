@@ -2,7 +2,7 @@
 import { afterAll, expect, test } from "vitest";
 import { createSwarmFixture } from "../apply/testing/swarm-fixture.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { keyOf } from "../kube/objects.ts";
+import { keyOf } from "../kube/object-types-and-accessors.ts";
 import type { ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { ensurePrerequisites, type OperatorKeys } from "./prerequisites.ts";

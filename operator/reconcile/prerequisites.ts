@@ -1,12 +1,12 @@
 /** Prerequisites of a reconcile's writes: the operator's key, certificates and the revision record. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
-import type { KeyResult, Keys } from "../apply/keys.ts";
+import type { KeyResult, Keys } from "../apply/read-key-secrets.ts";
 import { recordRevision } from "../apply/revisions.ts";
 import type { Finding } from "../apply/status-writer.ts";
-import type { ObjectKey, StoredObject } from "../kube/objects.ts";
+import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
-import type { SampleWatch } from "../observe/validators.ts";
+import type { SampleWatch } from "../observe/validator-client-interface.ts";
 import type { SamplingRequest } from "../plan/canary.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";

@@ -2,12 +2,12 @@
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
 import { contains, sameJson } from "../apply/compare.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
-import { explanationWithRefusals, statusWithRefusals } from "../apply/refusals.ts";
+import { explanationWithRefusals, statusWithRefusals } from "../apply/rejected-request-tracker.ts";
 import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { restoreFinding } from "../checkpoints/restore.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { keyOf, type StoredObject } from "../kube/objects.ts";
+import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { explanationObject } from "../objects/state-config-maps.ts";

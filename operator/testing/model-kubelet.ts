@@ -7,7 +7,7 @@ import type { ApiClient } from "../kube/api-client.ts";
 import { systemClock } from "../kube/clock.ts";
 import { deployments, persistentVolumeClaims, pods, statefulSets } from "../kube/kinds.ts";
 import { startListWatch } from "../kube/list-watch.ts";
-import { arrayAt, type Kind, numberAt, pathOf, type StoredObject, textAt } from "../kube/objects.ts";
+import { arrayAt, type Kind, numberAt, pathOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 
 /** Acts for every node of the cluster until the signal is aborted. */
 export function startModelKubelet(api: ApiClient, signal: AbortSignal): { readonly done: Promise<void> } {

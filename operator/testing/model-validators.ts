@@ -5,10 +5,10 @@
 import { createHash } from "node:crypto";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
-import type { ObjectKey } from "../kube/objects.ts";
-import type { OperatorKey, Validators, ValidatorTarget } from "../observe/validators.ts";
-import type { Report, SetMember, ValidatorSet } from "../plan/snapshot.ts";
-import type { PublicKeys, Transaction } from "../plan/transactions.ts";
+import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
+import type { OperatorKey, Validators, ValidatorTarget } from "../observe/validator-client-interface.ts";
+import type { PublicKeys, Transaction } from "../plan/governance-transaction-types.ts";
+import type { Report, SetMember, ValidatorSet } from "../plan/observed-state-types.ts";
 
 export interface ModelValidators extends Validators {
   /** The set in force in a swarm; undefined before genesis. */

@@ -3,7 +3,7 @@ import type { Plugin } from "esbuild";
 import { bundlePrograms } from "./bundle.ts";
 import type { Layers } from "./config.ts";
 import { collectLicences } from "./licences.ts";
-import { collectRuntime } from "./runtime.ts";
+import { collectRuntime } from "./node-and-shared-libraries.ts";
 import { buildSbom } from "./sbom.ts";
 
 /** Folders with a `main.ts`. The last program is started by the others, for keys in devices. */

@@ -5,13 +5,13 @@
 import { Document, isMap, isScalar, type Node, stringify, type YAMLMap } from "yaml";
 import { z } from "zod";
 import { attributionPolicySpec } from "../../operator/cluster/attribution-policy.ts";
-import { allowlistValidations, allowlistVariables } from "../../operator/cluster/editor-policy.ts";
 import {
   clusterPermissions,
   ownNamespacePermissions,
   swarmPermissions,
   toPolicyRules,
 } from "../../operator/cluster/rbac.ts";
+import { allowlistValidations, allowlistVariables } from "../../operator/cluster/spec-allowlist-admission-policy.ts";
 import packageJson from "../../package.json" with { type: "json" };
 
 const anyObject = () => z.record(z.string(), z.unknown());
@@ -215,5 +215,5 @@ function renderAllowlistTemplate(): string {
     ([part, entries]) =>
       `{{- define "validator-swarm.choices.${part}" -}}\n${stringify(entries, { lineWidth: 0 })}{{- end }}\n`,
   );
-  return `{{- /* Made by npm run generate from operator/cluster/editor-policy.ts. */}}\n${definitions.join("")}`;
+  return `{{- /* Made by npm run generate from operator/cluster/spec-allowlist-admission-policy.ts. */}}\n${definitions.join("")}`;
 }

@@ -3,8 +3,7 @@
  */
 import { stringify } from "yaml";
 import { attributionPolicy } from "../../operator/cluster/attribution-policy.ts";
-import { editorPolicy } from "../../operator/cluster/editor-policy.ts";
-import { operatorCommand } from "../../operator/cluster/options.ts";
+import { operatorCommand } from "../../operator/cluster/command-line-options.ts";
 import {
   clusterPermissions,
   ownNamespacePermissions,
@@ -12,9 +11,10 @@ import {
   swarmPermissions,
   toPolicyRules,
 } from "../../operator/cluster/rbac.ts";
+import { editorPolicy } from "../../operator/cluster/spec-allowlist-admission-policy.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { buildManifest } from "../../operator/kube/manifest.ts";
-import type { ObjectMeta } from "../../operator/kube/objects.ts";
+import type { ObjectMeta } from "../../operator/kube/object-types-and-accessors.ts";
+import { buildManifest } from "../../operator/kube/typed-manifest-builder.ts";
 import { operatorApp as name } from "../../operator/objects/names.ts";
 import { imageName } from "../image/config.ts";
 import { chartValues, generateChartFiles, operatorResources } from "./chart.ts";

@@ -4,7 +4,6 @@
  * docs/operations/runbooks.md.
  */
 
-import { createSelectors } from "./selectors.ts";
 import {
   missingSeats,
   seatsToSpare,
@@ -12,6 +11,7 @@ import {
   settledPayments,
   settlementLatency,
 } from "./shared-queries.ts";
+import { createSelectors } from "./typed-promql-selectors.ts";
 
 const series = createSelectors("");
 const { of } = series;

@@ -7,7 +7,7 @@ import { operator } from "./panels/operator.ts";
 import { rollout } from "./panels/rollout.ts";
 import { swarm } from "./panels/swarm.ts";
 import { validator } from "./panels/validator.ts";
-import { buildRunbooksDashboard, runbookOf } from "./runbooks.ts";
+import { buildRunbooksDashboard, runbookOf } from "./runbooks-dashboard.ts";
 import { podMonitors, scrapeConfigs } from "./scrape-config.ts";
 
 export const dashboards = [swarm, rollout, validator, gateway, operator];

@@ -31,7 +31,7 @@ import { PanelBuilder as Stat } from "@grafana/grafana-foundation-sdk/stat";
 import { PanelBuilder as StateTimeline } from "@grafana/grafana-foundation-sdk/statetimeline";
 import { PanelBuilder as TimeSeries } from "@grafana/grafana-foundation-sdk/timeseries";
 import type { Dashboard, Panel } from "./panel.ts";
-import { runbookOf } from "./runbooks.ts";
+import { runbookOf } from "./runbooks-dashboard.ts";
 
 /** Panel sizes: `span` in 24ths of the width, `height` in rows. */
 const small = { span: 6, height: 5 };

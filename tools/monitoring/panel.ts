@@ -1,5 +1,5 @@
 /** Defines panels: a question, its queries, and how a bad answer is shown. */
-import { createSelectors, type Selectors } from "./selectors.ts";
+import { createSelectors, type Selectors } from "./typed-promql-selectors.ts";
 
 export interface Panel {
   readonly title: string;

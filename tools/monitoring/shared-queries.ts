@@ -1,5 +1,5 @@
 /** PromQL expressions that dashboards and alerts share; `series` gives the selectors. */
-import type { Selectors } from "./selectors.ts";
+import type { Selectors } from "./typed-promql-selectors.ts";
 
 const power = ({ of }: Selectors, state: "total" | "quorum" | "available") =>
   `max by (swarm) (${of("operator_swarm_power", { state })})`;

@@ -16,8 +16,8 @@ import { deviceSubcommand } from "../../lib/keys/device-process-client.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { koffi, packagesOf, root } from "../image/bundle.ts";
 import { collectLicences } from "../image/licences.ts";
+import { verifyNodeBinary } from "../image/node-and-shared-libraries.ts";
 import { architecture } from "../image/oci-archive.ts";
-import { verifyNodeBinary } from "../image/runtime.ts";
 import { buildSbom } from "../image/sbom.ts";
 import { buildTar } from "../image/tar.ts";
 

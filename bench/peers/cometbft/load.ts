@@ -3,9 +3,9 @@ import { randomFillSync } from "node:crypto";
 import { z } from "zod";
 import { buildMessage, creditTransfer, messageKey, recordLength } from "../../../protocol/codec/payment-message.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
-import { type Engine, type TrackedMessage, trackMessage } from "../../load/engine.ts";
-import type { PreparedMessage } from "../../load/messages.ts";
-import type { CometTarget } from "../../load/protocol.ts";
+import type { CometTarget } from "../../load/generator-ipc-messages.ts";
+import { type Engine, type TrackedMessage, trackMessage } from "../../load/send-and-track-messages.ts";
+import type { PreparedMessage } from "../../load/signed-message-builder.ts";
 
 /** Number of hexadecimal characters at a transaction's beginning that identify it. */
 const keyLength = 24;

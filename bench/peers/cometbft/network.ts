@@ -4,7 +4,7 @@ import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
-import type { Chain, StartOptions, System } from "../../system.ts";
+import type { Chain, StartOptions, System } from "../../system-under-test.ts";
 import { buildCometBft, version } from "./build.ts";
 
 const nodes = 4;

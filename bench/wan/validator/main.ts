@@ -1,6 +1,6 @@
 /** The shipped validator with one misbehaving seat: `BENCH_FAULT=<seat>=<fault>`. Only for this benchmark. */
 import { main } from "../../../validator/main.ts";
-import { type Fault, faults, withFault } from "../faults.ts";
+import { type Fault, faults, withFault } from "../faulty-validator-networking.ts";
 
 const [faulty = "", fault = ""] = (process.env["BENCH_FAULT"] ?? "").split("=");
 const isFault = (text: string): text is Fault => faults.some((known) => known === text);

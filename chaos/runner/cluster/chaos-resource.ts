@@ -1,5 +1,10 @@
 /** A fault as an object of Chaos Mesh, and its status. */
-import { arrayAt, type JsonRecord, type KubeObject, textAt } from "../../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  type JsonRecord,
+  type KubeObject,
+  textAt,
+} from "../../../operator/kube/object-types-and-accessors.ts";
 import type { Fault } from "../steps.ts";
 
 /**

@@ -3,11 +3,17 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { type AccessOptions, openAccess } from "../../../cli/cluster/cluster-access.ts";
-import type { RpcEndpoint } from "../../../devnet/validator-link.ts";
+import { type AccessOptions, openAccess } from "../../../cli/cluster/select-api-server.ts";
+import type { RpcEndpoint } from "../../../devnet/validator-status-stream.ts";
 import type { ApiClient } from "../../../operator/kube/api-client.ts";
 import { secrets } from "../../../operator/kube/kinds.ts";
-import { arrayAt, numberAt, pathOf, type StoredObject, textAt } from "../../../operator/kube/objects.ts";
+import {
+  arrayAt,
+  numberAt,
+  pathOf,
+  type StoredObject,
+  textAt,
+} from "../../../operator/kube/object-types-and-accessors.ts";
 import { peersService, tlsSecret } from "../../../operator/objects/names.ts";
 import { attachToSwarm, type EnvironmentResult } from "../attach.ts";
 import type { OpenTargetResult } from "../target-swarm.ts";

@@ -6,10 +6,15 @@ import type { KubeConfig } from "@kubernetes/client-node";
 import type { ApiClient, ApiRequest } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { startListWatch } from "../../../operator/kube/list-watch.ts";
-import { apiVersionOf, type Kind, pathOf, type StoredObject } from "../../../operator/kube/objects.ts";
+import {
+  apiVersionOf,
+  type Kind,
+  pathOf,
+  type StoredObject,
+} from "../../../operator/kube/object-types-and-accessors.ts";
 import { listPodsAndNodes } from "../cluster-snapshot.ts";
-import type { FaultInjector } from "../injector.ts";
-import { type ClusterSnapshot, selectorsOf, selectPods } from "../selector.ts";
+import type { FaultInjector } from "../injector-interface.ts";
+import { type ClusterSnapshot, selectorsOf, selectPods } from "../pod-selector.ts";
 import { type Fault, type FaultKind, faultsOf, parseSteps } from "../steps.ts";
 import {
   buildChaosResource,

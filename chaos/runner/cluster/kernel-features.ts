@@ -4,7 +4,7 @@ import { Exec, type KubeConfig, type V1Status } from "@kubernetes/client-node";
 import type { ApiClient } from "../../../operator/kube/api-client.ts";
 import { pods as podKind } from "../../../operator/kube/kinds.ts";
 import { listPages } from "../../../operator/kube/list-pages.ts";
-import { type StoredObject, textAt } from "../../../operator/kube/objects.ts";
+import { type StoredObject, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { Fault } from "../steps.ts";
 
 /** Arguments of `tc` that need the same feature as a NetworkChaos, by its action. */

@@ -1,12 +1,19 @@
 /**
  * Gives one process a wrong date. Processes of a machine share its clock, and Linux has no namespace for the date. So
- * this changes the result of `Date` inside the running Node process (`debugger.ts`).
+ * this changes the result of `Date` inside the running Node process (`inspector-code-injection.ts`).
  */
 import { isAlive } from "../../../devnet/process-identity.ts";
-import { textAt } from "../../../operator/kube/objects.ts";
+import { textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { parseDuration } from "../duration.ts";
-import { runInProcess } from "./debugger.ts";
-import { commonFields, type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault } from "./fault.ts";
+import {
+  commonFields,
+  type Devnet,
+  findUnsupportedFields,
+  type Inject,
+  namesOf,
+  type ValidateFault,
+} from "./fault-types.ts";
+import { runInProcess } from "./inspector-code-injection.ts";
 import { processOf } from "./pod-faults.ts";
 
 const supportedFields = ["timeOffset", "clockIds", "containerNames", ...commonFields];

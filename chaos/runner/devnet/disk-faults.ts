@@ -1,16 +1,23 @@
 /**
  * Makes a volume fail for one process: replaces the results of Node's `fs` for files on that volume, inside the running
- * process (`debugger.ts`). The kernel's only error for a single process is EFBIG. A tracer that forges results would
+ * process (`inspector-code-injection.ts`). The kernel's only error for a single process is EFBIG. A tracer that forges results would
  * stop a busy process at every call, which is another experiment.
  */
 import { realpathSync } from "node:fs";
 import { getSystemErrorName } from "node:util";
-import { kubeletLayout, podPath } from "../../../devnet/kubelet/layout.ts";
+import { kubeletLayout, podPath } from "../../../devnet/kubelet/directory-layout.ts";
 import { isAlive } from "../../../devnet/process-identity.ts";
-import { numberAt, textAt } from "../../../operator/kube/objects.ts";
+import { numberAt, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import type { Fault } from "../steps.ts";
-import { runInProcess } from "./debugger.ts";
-import { commonFields, type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault } from "./fault.ts";
+import {
+  commonFields,
+  type Devnet,
+  findUnsupportedFields,
+  type Inject,
+  namesOf,
+  type ValidateFault,
+} from "./fault-types.ts";
+import { runInProcess } from "./inspector-code-injection.ts";
 import { processOf } from "./pod-faults.ts";
 
 const supportedFields = ["action", "errno", "percent", "methods", "volumePath", "containerNames", ...commonFields];

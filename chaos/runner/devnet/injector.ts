@@ -1,13 +1,13 @@
 /** Injects faults on the devnet: on links, by signals, and inside running processes (docs/operations/chaos.md). */
-import { isRecord, textAt } from "../../../operator/kube/objects.ts";
+import { isRecord, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { listPodsAndNodes } from "../cluster-snapshot.ts";
-import type { Experiment } from "../experiment.ts";
-import type { FaultInjector } from "../injector.ts";
-import { type ClusterSnapshot, chooseByMode, selectorsOf, selectPods, unknownFields } from "../selector.ts";
+import type { Experiment } from "../experiment-parser.ts";
+import type { FaultInjector } from "../injector-interface.ts";
+import { type ClusterSnapshot, chooseByMode, selectorsOf, selectPods, unknownFields } from "../pod-selector.ts";
 import { type Fault, type FaultKind, faultsOf, parseSteps } from "../steps.ts";
 import { createClockInjector, validateClockFault } from "./clock-faults.ts";
 import { createDiskInjector, validateDiskFault } from "./disk-faults.ts";
-import type { Devnet, Inject, SelectedPods, ValidateFault } from "./fault.ts";
+import type { Devnet, Inject, SelectedPods, ValidateFault } from "./fault-types.ts";
 import { createNetworkInjector, validateNetworkFault } from "./network-faults.ts";
 import { createPodInjector, validatePodFault } from "./pod-faults.ts";
 

@@ -2,10 +2,17 @@
 
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { configMaps } from "../../../operator/kube/kinds.ts";
-import { apiVersionOf, isRecord, pathOf, textAt } from "../../../operator/kube/objects.ts";
+import { apiVersionOf, isRecord, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { parseDuration } from "../duration.ts";
 import type { Fault } from "../steps.ts";
-import { commonFields, type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault } from "./fault.ts";
+import {
+  commonFields,
+  type Devnet,
+  findUnsupportedFields,
+  type Inject,
+  namesOf,
+  type ValidateFault,
+} from "./fault-types.ts";
 
 const supportedFields = ["action", "direction", "target", "delay", "bandwidth", ...commonFields];
 const deadlineMs = 10_000;

@@ -1,11 +1,18 @@
 /** Faults of pods: deletion, as Chaos Mesh requests it too, and signals to processes. */
 import { killAndHold } from "../../../devnet/kill-and-hold.ts";
-import { kubeletLayout } from "../../../devnet/kubelet/layout.ts";
+import { kubeletLayout } from "../../../devnet/kubelet/directory-layout.ts";
 import { pidFilePath, readPidFile } from "../../../devnet/pid-files.ts";
 import { isAlive, type ProcessIdentity } from "../../../devnet/process-identity.ts";
 import { pods as podKind } from "../../../operator/kube/kinds.ts";
-import { numberAt, pathOf, type StoredObject, textAt } from "../../../operator/kube/objects.ts";
-import { commonFields, type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault } from "./fault.ts";
+import { numberAt, pathOf, type StoredObject, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
+import {
+  commonFields,
+  type Devnet,
+  findUnsupportedFields,
+  type Inject,
+  namesOf,
+  type ValidateFault,
+} from "./fault-types.ts";
 
 const supportedFields = ["action", "gracePeriod", "containerNames", ...commonFields];
 const { signal } = new AbortController();

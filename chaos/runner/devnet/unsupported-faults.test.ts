@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type Experiment, readExperiments } from "../experiment.ts";
+import { type Experiment, readExperiments } from "../experiment-parser.ts";
 import { validateForDevnet } from "./injector.ts";
 
 const directory = join(import.meta.dirname, "../..");

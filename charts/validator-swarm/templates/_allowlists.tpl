@@ -1,4 +1,4 @@
-{{- /* Made by npm run generate from operator/cluster/editor-policy.ts. */}}
+{{- /* Made by npm run generate from operator/cluster/spec-allowlist-admission-policy.ts. */}}
 {{- define "validator-swarm.choices.variables" -}}
 - name: specs
   expression: "[dyn(object.spec), oldObject == null ? dyn({}) : dyn(oldObject.spec)]"

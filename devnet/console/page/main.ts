@@ -1,14 +1,14 @@
 /** The page's entry point: dispatches the swarm's events to the views. */
 import type { ConsoleEvent, ConsoleSeat, ConsoleSnapshot, ConsoleStats } from "../data-source.ts";
-import { createAudit } from "./audit.ts";
-import { createBlocks } from "./blocks.ts";
+import { createAudit } from "./audit-trail-status.ts";
 import { createCharts } from "./charts.ts";
 import { byId, html, setText } from "./dom.ts";
 import { formatCount, shortHash } from "./format.ts";
-import { createPayments } from "./payments.ts";
-import { createProof } from "./proof.ts";
-import { createRegions } from "./regions.ts";
-import { createRollout } from "./rollout.ts";
+import { createProof } from "./payment-proof-viewer.ts";
+import { createBlocks } from "./recent-blocks-strip.ts";
+import { createPayments } from "./recent-payments-list.ts";
+import { createRegions } from "./region-cards.ts";
+import { createRollout } from "./rollout-progress-panel.ts";
 import { createStatTiles } from "./stat-tiles.ts";
 import { createTopology } from "./topology.ts";
 

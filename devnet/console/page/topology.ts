@@ -2,7 +2,7 @@
 import type { ConsoleSeat, ConsoleSwarm } from "../data-source.ts";
 import { byId, setText, svg } from "./dom.ts";
 import { formatMs } from "./format.ts";
-import { hueOf, shortName } from "./regions.ts";
+import { hueOf, shortName } from "./region-cards.ts";
 
 const centre = { x: 180, y: 150 };
 const radius = { x: 128, y: 104 };

@@ -11,17 +11,17 @@ import {
   type Kind,
   readObject,
   type StoredObject,
-} from "../../../operator/kube/objects.ts";
+} from "../../../operator/kube/object-types-and-accessors.ts";
+import type { ObjectPath } from "../../../operator/kube/testing/api-server-store.ts";
 import type { JsonObject } from "../../../operator/kube/testing/field-ownership.ts";
 import { createFixture, type Fixture } from "../../../operator/kube/testing/fixture.ts";
-import type { ObjectPath } from "../../../operator/kube/testing/object-storage.ts";
 import { createAddresses } from "../../addresses.ts";
 import { createLinks, type Links } from "../../links/links.ts";
 import { killOrphans } from "../../pid-files.ts";
 import { openPortAllocator, type PortAllocator } from "../../port-allocator.ts";
+import { kubeletLayout } from "../directory-layout.ts";
 import { sourcesImage } from "../images.ts";
 import { type Kubelet, startKubelet } from "../kubelet.ts";
-import { kubeletLayout } from "../layout.ts";
 import { isReady } from "../pod-status.ts";
 
 export interface KubeletFixture {

@@ -8,8 +8,8 @@ import { createProcessRuntime } from "../../../devnet/process-runtime.ts";
 import { createGovernanceClient, type GovernanceClient } from "../../../operator/observe/governance-client.ts";
 import type { ReportTarget } from "../../../operator/observe/reports/connection.ts";
 import { createReportCollector, type ReportCollector } from "../../../operator/observe/reports/report-collector.ts";
-import type { Report } from "../../../operator/plan/snapshot.ts";
-import type { PublicKeys } from "../../../operator/plan/transactions.ts";
+import type { PublicKeys } from "../../../operator/plan/governance-transaction-types.ts";
+import type { Report } from "../../../operator/plan/observed-state-types.ts";
 import { quickstart, startSwarm } from "../../rollouts/harness.ts";
 
 export interface ReportedFleet {

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@connectrpc/connect";
 import { createSession } from "../../../lib/net/http2-session.ts";
 import { createValidatorTransport } from "../../../lib/net/validator-transport.ts";
-import type { StoredObject } from "../../../operator/kube/objects.ts";
+import type { StoredObject } from "../../../operator/kube/object-types-and-accessors.ts";
 import { portAddress } from "../../../operator/objects/pod.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
 import { blsSigner } from "../../../protocol/crypto/bls.ts";

@@ -13,7 +13,7 @@ import { type ApiClient, type ApiClientOptions, createApiClient } from "../../..
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { validatorSwarms } from "../../../operator/kube/kinds.ts";
 import { createMetrics } from "../../../operator/kube/metrics.ts";
-import { isRecord, pathOf, textAt } from "../../../operator/kube/objects.ts";
+import { isRecord, pathOf, textAt } from "../../../operator/kube/object-types-and-accessors.ts";
 import { operatorName } from "../../../operator/objects/names.ts";
 
 // A killed process never writes its compile cache, so write it now.

@@ -1,5 +1,5 @@
 /** Seeded random samples for tests of error rates. */
-import type { Histogram } from "../window.ts";
+import type { Histogram } from "../measurement-window-types.ts";
 
 export type Random = () => number;
 

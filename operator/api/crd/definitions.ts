@@ -1,7 +1,7 @@
 /** Builds the CustomResourceDefinitions: schemas, rules, columns, subresources. */
 
 import type { V1CustomResourceSubresources } from "@kubernetes/client-node";
-import { buildManifest, type Manifest } from "../../kube/manifest.ts";
+import { buildManifest, type Manifest } from "../../kube/typed-manifest-builder.ts";
 import { checkpointChangeRules, checkpointRules } from "../rules/checkpoint-rules.ts";
 import type { ChangeRule, Rule } from "../rules/rule.ts";
 import { changeRules, objectChangeRules, objectRules, specRules } from "../rules/swarm-rules.ts";

@@ -1,5 +1,5 @@
 /** Generates the reference pages: every field of a kind with its type, default, bounds and meaning. */
-import { classOf } from "../change-classes.ts";
+import { classOf } from "../spec-change-effects.ts";
 import type { StructuralSchema, Validation } from "./structural-schema.ts";
 
 interface Field {

@@ -1,15 +1,15 @@
 /** The API server and offline tools reject the same changes to each immutable field. */
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
-import { parameterClasses } from "../change-classes.ts";
 import { kinds } from "../crd/definitions.ts";
 import { fieldsOf } from "../crd/reference-docs.ts";
 import { type Validation, withDefaults } from "../crd/structural-schema.ts";
 import { spec as specSchema } from "../spec/spec.ts";
-import { findViolations } from "../testing/admission.ts";
+import { parameterClasses } from "../spec-change-effects.ts";
 import { fullSpec } from "../testing/full-swarm.ts";
 import { withEdits } from "../testing/invalid-specs.ts";
-import { variationsOf } from "../testing/variations.ts";
+import { findViolations } from "../testing/offline-cel-evaluator.ts";
+import { variationsOf } from "../testing/single-field-variations.ts";
 import type { Problem } from "../validation-errors.ts";
 import { checkChange } from "../validator-swarm.ts";
 import type { SwarmVersion } from "./swarm-rules.ts";

@@ -1,6 +1,6 @@
 /** Limits on what the operator may do by itself, and when. */
 import { z } from "zod";
-import { integer, listMap } from "./fields.ts";
+import { integer, listMap } from "./schema-field-builders.ts";
 import { cronSchedule } from "./storage.ts";
 
 /** `spec.autoscaling`. */

@@ -4,7 +4,7 @@
 import { z } from "zod";
 import { defaultParameters, parameterTable } from "../../../protocol/consensus/parameters.ts";
 import type { Parameters } from "../../../protocol/consensus/types.ts";
-import { anyText, integer, mapOf } from "./fields.ts";
+import { anyText, integer, mapOf } from "./schema-field-builders.ts";
 
 type NumericName = { [Name in keyof Parameters]: Parameters[Name] extends number ? Name : never }[keyof Parameters];
 

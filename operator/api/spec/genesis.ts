@@ -2,7 +2,17 @@
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/currencies.ts";
 import { amount, amountValidations, findInvalidAmounts } from "./amounts.ts";
-import { anyText, bic, type CrdMeta, hex, integer, listMap, residencyZone, setOf, text } from "./fields.ts";
+import {
+  anyText,
+  bic,
+  type CrdMeta,
+  hex,
+  integer,
+  listMap,
+  residencyZone,
+  setOf,
+  text,
+} from "./schema-field-builders.ts";
 
 /** Order in which lists are sorted when they are read, because an API server compares them without their order. */
 const by =

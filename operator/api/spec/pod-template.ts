@@ -1,5 +1,7 @@
 /** Additions to validators' pods. None of them gives a person who edits a swarm access to a key (docs/operations/trust.md). */
 import { z } from "zod";
+import { image, resources } from "./pods.ts";
+import { topologySpreadConstraints } from "./scheduling.ts";
 import {
   annotations,
   anyText,
@@ -10,9 +12,7 @@ import {
   quantityOrNumber,
   type TextRule,
   text,
-} from "./fields.ts";
-import { image, resources } from "./pods.ts";
-import { topologySpreadConstraints } from "./scheduling.ts";
+} from "./schema-field-builders.ts";
 
 const environmentVariable = z.strictObject({
   name: text(

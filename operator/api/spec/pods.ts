@@ -1,6 +1,6 @@
 /** Settings of pods: images, resources, labels, security. */
 import { z } from "zod";
-import { integer, listMap, objectName, quantityOrNumber, text } from "./fields.ts";
+import { integer, listMap, objectName, quantityOrNumber, text } from "./schema-field-builders.ts";
 
 /** Reference to a container image; on the devnet, the digest of a program bundle. */
 export const image = () =>

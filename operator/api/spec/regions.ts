@@ -1,6 +1,16 @@
 /** Regions of the seats, and the failures that the layout must survive. */
 import { z } from "zod";
-import { embedded, integer, labelKey, labels, labelValue, listMap, residencyZone, setOf, shortName } from "./fields.ts";
+import {
+  embedded,
+  integer,
+  labelKey,
+  labels,
+  labelValue,
+  listMap,
+  residencyZone,
+  setOf,
+  shortName,
+} from "./schema-field-builders.ts";
 
 const toleration = z.strictObject({
   key: labelKey().optional().meta({ description: "Taint key. Default: every key." }),

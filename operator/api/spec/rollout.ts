@@ -1,8 +1,8 @@
 /** How a new image or configuration reaches the seats, and what stops it. */
 import { z } from "zod";
 import { timeoutPolicy } from "./consensus.ts";
-import { anyText, integer, listMap } from "./fields.ts";
 import { image } from "./pods.ts";
+import { anyText, integer, listMap } from "./schema-field-builders.ts";
 
 /** Metrics that can be compared. */
 export const metric = () => z.enum(["FinalityLatency", "ViewTimeouts", "MissedVotes", "ExecutionLag", "Rejections"]);

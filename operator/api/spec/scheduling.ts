@@ -1,7 +1,7 @@
 /** Placement of pods other than the validators': fields of a Kubernetes pod, under their Kubernetes names. */
 import { z } from "zod";
-import { embedded, integer, labelKey, listMap } from "./fields.ts";
 import { nodeSelector, tolerations } from "./regions.ts";
+import { embedded, integer, labelKey, listMap } from "./schema-field-builders.ts";
 
 /** Fields that select the nodes on which pods may run. */
 export const scheduling = () => ({

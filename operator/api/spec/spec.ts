@@ -1,16 +1,16 @@
 /** `spec` of a ValidatorSwarm, with its parts in reading order. */
 import { z } from "zod";
-import { audit, exposure, gateway, monitoring, tls } from "./access.ts";
-import { authority } from "./authority.ts";
 import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
-import { integer } from "./fields.ts";
+import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
+import { members } from "./external-members.ts";
 import { genesis } from "./genesis.ts";
-import { members } from "./members.ts";
+import { authority } from "./operator-chain-authority.ts";
 import { podTemplate } from "./pod-template.ts";
 import { image, imagePullSecrets, resources, security } from "./pods.ts";
 import { placement, regions } from "./regions.ts";
 import { canary, rollout } from "./rollout.ts";
+import { integer } from "./schema-field-builders.ts";
 import { checkpoints, restoreFrom, storage } from "./storage.ts";
 
 /** The schema of the spec; rules about several fields are in `rules/`. */

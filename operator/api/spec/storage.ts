@@ -1,7 +1,7 @@
 /** Volumes of identities, and checkpoints kept outside them. */
 import { z } from "zod";
-import { anyText, integer, objectName, type TextRule, text, volumeSize } from "./fields.ts";
 import { scheduling } from "./scheduling.ts";
+import { anyText, integer, objectName, type TextRule, text, volumeSize } from "./schema-field-builders.ts";
 
 /** `spec.storage`. */
 export const storage = z

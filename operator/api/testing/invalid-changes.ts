@@ -1,5 +1,5 @@
 /** Specs that are valid by themselves, but not as a change of the previous version. */
-import type { InvalidSpec } from "./types.ts";
+import type { InvalidSpec } from "./invalid-spec-types.ts";
 
 /** The operator sets the chain id when the chain has started. */
 const started = { "status.chainId": "ab".repeat(32) };

@@ -1,5 +1,5 @@
 /** Specs in which a single field is invalid. */
-import type { InvalidSpec } from "./types.ts";
+import type { InvalidSpec } from "./invalid-spec-types.ts";
 
 /** A valid seat of another institution. */
 export const member = {

@@ -3,9 +3,9 @@
  * all tested against this table.
  */
 import { invalidChanges } from "./invalid-changes.ts";
+import { invalidRules } from "./invalid-field-combinations.ts";
 import { invalidFields } from "./invalid-fields.ts";
-import { invalidRules } from "./invalid-rules.ts";
-import type { Edits, InvalidSpec } from "./types.ts";
+import type { Edits, InvalidSpec } from "./invalid-spec-types.ts";
 
 export const invalidSpecs: readonly InvalidSpec[] = [...invalidFields, ...invalidRules, ...invalidChanges].map(
   (each) => ({ layer: "schema", ...each }),

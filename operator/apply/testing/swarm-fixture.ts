@@ -4,11 +4,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseValidatorSwarm } from "../../api/validator-swarm.ts";
 import { clusterPlatform } from "../../cluster/platform.ts";
-import { type Kind, readObject } from "../../kube/objects.ts";
+import { type Kind, readObject } from "../../kube/object-types-and-accessors.ts";
 import { createFixture } from "../../kube/testing/fixture.ts";
 import { createWriter } from "../../kube/writer.ts";
 import type { ApplyContext } from "../context.ts";
-import { createExpectations } from "../expectations.ts";
+import { createExpectations } from "../pending-write-expectations.ts";
 
 const namespace = "bank";
 

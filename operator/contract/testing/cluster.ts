@@ -6,8 +6,8 @@ import type { KubeConfig } from "@kubernetes/client-node";
 import { parse } from "yaml";
 import { createApiClient } from "../../kube/api-client.ts";
 import { systemClock } from "../../kube/clock.ts";
-import { arrayAt, type JsonRecord, type Kind, textAt } from "../../kube/objects.ts";
-import { bodyOf, type ContractServer, createSession, recordAt } from "../session.ts";
+import { arrayAt, type JsonRecord, type Kind, textAt } from "../../kube/object-types-and-accessors.ts";
+import { bodyOf, type ContractServer, createSession, recordAt } from "../api-server-fixture.ts";
 
 const definitions: Kind = {
   group: "apiextensions.k8s.io",

@@ -9,8 +9,6 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { KubeConfig } from "../kube-config.ts";
 import { readBounded } from "../response-reader.ts";
-import { type Fault, linesBefore, type Verb } from "./faults.ts";
-import { isObject, type Json, type JsonObject } from "./field-ownership.ts";
 import {
   createObjectStorage,
   type HistoryEntry,
@@ -18,8 +16,10 @@ import {
   type ObjectStorage,
   type Reply,
   statusReply,
-} from "./object-storage.ts";
-import { handleScale } from "./scale.ts";
+} from "./api-server-store.ts";
+import { type Fault, linesBefore, type Verb } from "./faults.ts";
+import { isObject, type Json, type JsonObject } from "./field-ownership.ts";
+import { handleScale } from "./scale-subresource.ts";
 
 export interface LoggedRequest {
   readonly verb: Verb;

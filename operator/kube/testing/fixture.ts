@@ -1,10 +1,10 @@
 /** Common fixture of the tests: a faulty server, clients and helpers for config maps. */
 import { type ApiClient, createApiClient } from "../api-client.ts";
 import { type Clock, systemClock } from "../clock.ts";
-import type { KubeObject } from "../objects.ts";
+import type { KubeObject } from "../object-types-and-accessors.ts";
+import type { ObjectPath } from "./api-server-store.ts";
 import { type FaultyServer, startFaultyServer } from "./faulty-server.ts";
 import type { JsonObject } from "./field-ownership.ts";
-import type { ObjectPath } from "./object-storage.ts";
 
 export { configMaps } from "../kinds.ts";
 

@@ -12,7 +12,7 @@ import {
   startSimulatedChain,
   waitForAbort,
 } from "../../../e2e/operator/testing/simulated-validators.ts";
-import type { Report } from "../../plan/snapshot.ts";
+import type { Report } from "../../plan/observed-state-types.ts";
 import { createReportCollector } from "./report-collector.ts";
 
 let chain: SimulatedChain;

@@ -2,7 +2,7 @@
 import type { CoverageState } from "../../../protocol/consensus/types.ts";
 import type { TrustedSet } from "../../../protocol/ledger/chain-report-verification.ts";
 import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
-import type { CertifiedSets } from "../../plan/snapshot.ts";
+import type { CertifiedSets } from "../../plan/observed-state-types.ts";
 import type { LightClient } from "./light-client.ts";
 
 /**

@@ -12,10 +12,10 @@ import { challengeLength } from "../../../protocol/crypto/peer-key-challenge.ts"
 import { AdminService, type GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { backoffDelay } from "../../kube/backoff.ts";
 import { type Clock, sleep } from "../../kube/clock.ts";
-import type { Claim } from "../../plan/snapshot.ts";
-import type { PublicKeys } from "../../plan/transactions.ts";
-import { type ClaimedStatus, readKeys, readStatus, sanitizeText } from "./claimed-status.ts";
+import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
+import type { Claim } from "../../plan/observed-state-types.ts";
 import { openSession } from "./http2-session.ts";
+import { type ClaimedStatus, readKeys, readStatus, sanitizeText } from "./parse-unverified-status.ts";
 
 /** A pod to ask for reports. */
 export interface ReportTarget {

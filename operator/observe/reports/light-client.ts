@@ -21,10 +21,10 @@ import {
 import { parseGenesis } from "../../../protocol/ledger/genesis.ts";
 import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { tryParseJson } from "../../kube/objects.ts";
-import type { Claim, Shadow, TransactionOutcome } from "../../plan/snapshot.ts";
-import { hex, sanitizeText } from "./claimed-status.ts";
-import { readShadow } from "./shadow-execution.ts";
+import { tryParseJson } from "../../kube/object-types-and-accessors.ts";
+import type { Claim, Shadow, TransactionOutcome } from "../../plan/observed-state-types.ts";
+import { hex, sanitizeText } from "./parse-unverified-status.ts";
+import { readShadow } from "./verify-shadow-state-root.ts";
 
 /** A governance transaction whose outcome is awaited. */
 export interface TrackedTransaction {

@@ -1,10 +1,11 @@
 /** The state of one pod's validator: its latest status, and what its last chain report has proven. */
-import type { Claim, Report } from "../../plan/snapshot.ts";
-import type { PublicKeys } from "../../plan/transactions.ts";
+
+import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
+import type { Claim, Report } from "../../plan/observed-state-types.ts";
 import { certifiedSets } from "./certified-sets.ts";
-import type { ClaimedStatus } from "./claimed-status.ts";
 import type { ReportTarget } from "./connection.ts";
 import type { LightClient, ReportVerification } from "./light-client.ts";
+import type { ClaimedStatus } from "./parse-unverified-status.ts";
 
 /** Everything that a pod's report is made from. */
 export interface PodState {

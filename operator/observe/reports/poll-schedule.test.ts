@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { ClaimedStatus } from "./claimed-status.ts";
 import type { ReportVerification } from "./light-client.ts";
+import type { ClaimedStatus } from "./parse-unverified-status.ts";
 import { afterReport, backoffUntil, dueAt, initialPollState, type PollState } from "./poll-schedule.ts";
 
 const statusAt = (height: number, epoch = 0): ClaimedStatus => {

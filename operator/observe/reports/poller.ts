@@ -3,10 +3,10 @@
  * something new.
  */
 import type { Clock } from "../../kube/clock.ts";
-import { sanitizeText } from "./claimed-status.ts";
 import type { Connection } from "./connection.ts";
-import type { EpochTransition } from "./epoch-transition.ts";
+import type { EpochTransition } from "./epoch-transition-debounce.ts";
 import { type LightClient, type ReportVerification, type TrackedTransaction, withKnownShadow } from "./light-client.ts";
+import { sanitizeText } from "./parse-unverified-status.ts";
 import type { PodState } from "./pod-report.ts";
 import { afterReport, backoffUntil, dueAt, type PollState } from "./poll-schedule.ts";
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type ReportedFleet, startReportedFleet } from "../../../e2e/operator/testing/real-validators.ts";
-import { maxLearnerLag } from "../../plan/membership.ts";
-import type { Report, ValidatorSet } from "../../plan/snapshot.ts";
-import type { MemberChange, Transaction, TransactionBody } from "../../plan/transactions.ts";
+import type { MemberChange, Transaction, TransactionBody } from "../../plan/governance-transaction-types.ts";
+import { maxLearnerLag } from "../../plan/learner-and-parameter-changes.ts";
+import type { Report, ValidatorSet } from "../../plan/observed-state-types.ts";
 
 const limit = 120_000;
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"];

@@ -4,8 +4,7 @@
  * idle swarm costs next to nothing.
  */
 import { type Clock, systemClock } from "../../kube/clock.ts";
-import type { Report } from "../../plan/snapshot.ts";
-import { sanitizeText } from "./claimed-status.ts";
+import type { Report } from "../../plan/observed-state-types.ts";
 import {
   type AuditedCommand,
   type Connection,
@@ -14,8 +13,9 @@ import {
   connect,
   type ReportTarget,
 } from "./connection.ts";
-import { createEpochTransition } from "./epoch-transition.ts";
+import { createEpochTransition } from "./epoch-transition-debounce.ts";
 import { type LightClient, openLightClient, type TrackedTransaction } from "./light-client.ts";
+import { sanitizeText } from "./parse-unverified-status.ts";
 import { digestOf, initialPodState, reportOf } from "./pod-report.ts";
 import { initialPollState } from "./poll-schedule.ts";
 import { createPoller, type Pod } from "./poller.ts";

@@ -4,12 +4,12 @@
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { evaluateAnalysis, type Tally, withWindow } from "../../analysis/verdict.ts";
-import type { Analysis, Metric } from "../../analysis/window.ts";
+import type { Analysis, Metric } from "../../analysis/measurement-window-types.ts";
+import { evaluateAnalysis, type Tally, withWindow } from "../../analysis/promote-or-abort-verdict.ts";
 import { status } from "../../api/status.ts";
-import type { Sample } from "./exposition.ts";
 import { readingOf, scrapedMetrics } from "./metrics-reading.ts";
-import { windowBetween } from "./windows.ts";
+import { windowBetween } from "./per-seat-counter-deltas.ts";
+import type { Sample } from "./prometheus-text-parser.ts";
 
 const metrics: readonly Metric[] = ["FinalityLatency", "ViewTimeouts", "MissedVotes", "ExecutionLag", "Rejections"];
 const analysis = metrics.map((metric): Analysis => ({ metric, maxIncreasePercent: 10, minSamples: 30 }));

@@ -1,8 +1,8 @@
 /**
  * Converts one validator's metrics at one moment to the terms of the analysis. Counters run since the process began.
  */
-import type { Histogram } from "../../analysis/window.ts";
-import type { Sample } from "./exposition.ts";
+import type { Histogram } from "../../analysis/measurement-window-types.ts";
+import type { Sample } from "./prometheus-text-parser.ts";
 
 /** Counters of one seat. Values that the validator did not serve are absent. */
 export interface Reading {

@@ -4,10 +4,10 @@
  */
 
 import { z } from "zod";
-import { tryParseJson } from "../../kube/objects.ts";
-import { parseFiniteNumber, type Sample } from "./exposition.ts";
+import { tryParseJson } from "../../kube/object-types-and-accessors.ts";
 import { readingOf, scrapedMetrics } from "./metrics-reading.ts";
-import { fetchText, type SampleSource, type SampleTarget, type ScrapeResult } from "./source.ts";
+import { fetchText, type SampleSource, type SampleTarget, type ScrapeResult } from "./metrics-source-interface.ts";
+import { parseFiniteNumber, type Sample } from "./prometheus-text-parser.ts";
 
 /** Schema of the answer to an instant query (Prometheus HTTP API v1). */
 const responseSchema = z.object({

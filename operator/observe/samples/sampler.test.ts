@@ -4,10 +4,10 @@ import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { createMetrics } from "../../../validator/rpc/metrics.ts";
 import { systemClock } from "../../kube/clock.ts";
-import { readEndpoints } from "./endpoints.ts";
+import type { SampleTarget } from "./metrics-source-interface.ts";
 import { buildQuery, prometheusSource } from "./prometheus.ts";
 import { createSampler, type Sampler, type SamplerConfig } from "./sampler.ts";
-import type { SampleTarget } from "./source.ts";
+import { readEndpoints } from "./scrape-validator-endpoints.ts";
 
 const { signal } = new AbortController();
 const servers: Server[] = [];

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { exitCodes } from "../../../validator/config.ts";
-import type { Pod } from "../snapshot.ts";
+import type { Pod } from "../observed-state-types.ts";
 import { hasCrashed } from "./green-health.ts";
 
 const ended = (exitCode: number, reason = "Error") => hasCrashed({ lastEnd: { exitCode, reason } } as Pod);

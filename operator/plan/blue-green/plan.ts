@@ -3,10 +3,10 @@
  * decides the stage; every action that takes power or changes the chain claims the disruption lock.
  */
 import type { Chain } from "../chain-state.ts";
-import { seatConvicted } from "../convictions.ts";
-import { act, type Decision, wait } from "../decisions.ts";
 import { byName, type Facts, type Identity, isConvicted, isGivenUp } from "../derived-facts.ts";
-import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../membership.ts";
+import { seatConvicted } from "../equivocator-key-replacement.ts";
+import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../learner-and-parameter-changes.ts";
+import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
 import { describeGatewayWait } from "./gateways.ts";
 import { excludedPerMillion, type GreenSeat, greenSeats, minShadowEvidence } from "./green-health.ts";
@@ -168,7 +168,7 @@ function rollBack(facts: Facts, chain: Chain, rollout: GreenRollout): readonly D
   return claims.length > 0 ? claims : decisions.slice(0, 1);
 }
 
-/** A rotation would hand on a seat without power, or lead back to the convicted key (`../convictions.ts`). */
+/** A rotation would hand on a seat without power, or lead back to the convicted key (`../equivocator-key-replacement.ts`). */
 const afterConviction = ({ seat }: GreenSeat): Decision =>
   wait("BlueGreen", seatConvicted, `The rollout goes on once the convicted identity of ${seat.id} is replaced.`);
 

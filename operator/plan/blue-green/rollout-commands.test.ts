@@ -1,12 +1,12 @@
 /** Users' rollout commands; each takes effect once. */
 import { expect, test } from "vitest";
 import type { Desired, DesiredRollout, RolloutCommand } from "../desired-state.ts";
-import { observe } from "../model-checker/observe.ts";
 import { planFor } from "../model-checker/operator.ts";
 import { runningWorld, specOf } from "../model-checker/scenarios.ts";
 import { now, type World } from "../model-checker/world.ts";
+import { observe } from "../model-checker/world-to-snapshot.ts";
+import type { PlannerState } from "../observed-state-types.ts";
 import { plan } from "../plan.ts";
-import type { PlannerState } from "../snapshot.ts";
 import { runRounds, scenarioOf } from "../testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);

@@ -1,5 +1,5 @@
 /** The planner's state of a blue-green rollout, written to the status before any action for it. */
-import type { Tally } from "../../analysis/verdict.ts";
+import type { Tally } from "../../analysis/promote-or-abort-verdict.ts";
 import { identityName } from "../desired-state.ts";
 
 export type RolloutStage =

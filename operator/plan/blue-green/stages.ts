@@ -2,13 +2,13 @@
  * Decides on the next stage of a rollout, as a pure function of what was observed. Only evidence leads forward; any
  * fault leads back.
  */
-import { evaluateAnalysis, withWindow } from "../../analysis/verdict.ts";
+import { evaluateAnalysis, withWindow } from "../../analysis/promote-or-abort-verdict.ts";
 import { type Chain, isNodeReachable } from "../chain-state.ts";
 import type { Facts } from "../derived-facts.ts";
 import type { RolloutCommand } from "../desired-state.ts";
+import { waitForCatchUp } from "../learner-and-parameter-changes.ts";
 import { describeWindowWait } from "../maintenance-windows.ts";
-import { waitForCatchUp } from "../membership.ts";
-import type { PlannerState, SeatMemory } from "../snapshot.ts";
+import type { PlannerState, SeatMemory } from "../observed-state-types.ts";
 import { areAllSeatsUpdated, describeGatewayWait, gatewayFault } from "./gateways.ts";
 import {
   type Fault,

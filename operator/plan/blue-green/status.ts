@@ -1,8 +1,8 @@
 /** User-facing status of a rollout. */
 
-import { evaluateAnalysis, type Finding } from "../../analysis/verdict.ts";
-import type { Decision } from "../decisions.ts";
+import { evaluateAnalysis, type Finding } from "../../analysis/promote-or-abort-verdict.ts";
 import type { Facts } from "../derived-facts.ts";
+import type { Decision } from "../sub-planner-decision-types.ts";
 import { excludedPerMillion, greenSeats } from "./green-health.ts";
 import { describeRollbackWindow, windowEnd } from "./plan.ts";
 import { blueName, greenName, isRollingBack, type RolloutStage } from "./rollout-state.ts";

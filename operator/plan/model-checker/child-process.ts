@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import type { Part, PartResult } from "./run-part.ts";
+import type { Part, PartResult } from "./explore-one-scenario.ts";
 
 /** Limit for one part, beyond which it has failed even on a busy machine, ms. */
 const timeoutMs = 3_600_000;

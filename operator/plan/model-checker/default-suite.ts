@@ -2,7 +2,7 @@
  * The parts of `npm run explore`: all scenarios with four seats, the same with more, bootstrap, and walks beyond the
  * bounds.
  */
-import type { Part } from "./run-part.ts";
+import type { Part } from "./explore-one-scenario.ts";
 import { scenariosOf } from "./scenarios.ts";
 
 const part = (scenario: string, seats: number, faults: number, changes: number, more: Partial<Part> = {}): Part => ({

@@ -1,8 +1,8 @@
 /** Events of a world that happen without the operator: progress, faults, and changes of the spec. */
 import type { GreenRollout } from "../blue-green/rollout-state.ts";
-import type { CanaryTrial } from "../snapshot.ts";
+import type { CanaryTrial } from "../observed-state-types.ts";
+import { execute, isForbidden, keysAfter } from "./apply-actions-to-model.ts";
 import { mayEvict } from "./disruption-budgets.ts";
-import { execute, isForbidden, keysAfter } from "./perform.ts";
 import { externalVoters, votingPower } from "./voting.ts";
 import {
   copyWorld,

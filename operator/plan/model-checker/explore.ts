@@ -1,7 +1,7 @@
 /** Searches every world that a scenario can reach within its bounds, and checks each. */
 
 import type { Plan } from "../plan.ts";
-import { type Convergence, converge } from "./converge.ts";
+import { type Convergence, converge } from "./convergence-check.ts";
 import { type Bounds, type Event, possibleEvents } from "./events.ts";
 import { performPrefix } from "./operator.ts";
 import type { Scenario, World } from "./world.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { runChild, runOnAllCores } from "./child-process.ts";
 import { intersectUncovered, startCoverage, toSourceLocations } from "./coverage.ts";
-import type { Part, PartResult } from "./run-part.ts";
+import type { Part, PartResult } from "./explore-one-scenario.ts";
 
 const help = `npm run explore
 npm run explore -- --scenario NAME [--seats N] [--faults N] [--changes N] [--start STAGE] [--walks N] [--safety]
@@ -80,7 +80,7 @@ else await runScenario(values.scenario);
 /** Coverage has to be counted before the planner is loaded. */
 async function runInProcess(part: Part, verbose: boolean): Promise<PartResult> {
   const cold = await startCoverage(planner);
-  const { runPart } = await import("./run-part.ts");
+  const { runPart } = await import("./explore-one-scenario.ts");
   const { scenariosOf } = await import("./scenarios.ts");
   const names = scenariosOf(part.seats).map(({ name }) => name);
   if (!names.includes(part.scenario)) exitWithUsage(`there is no scenario ${part.scenario}, but: ${names.join(", ")}`);

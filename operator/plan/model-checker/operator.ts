@@ -1,11 +1,11 @@
 /** The model's operator: observes, plans with the shipped planner, performs, and may stop after any action. */
 import type { Action } from "../actions.ts";
+import type { PlannerState } from "../observed-state-types.ts";
 import { type Plan, plan } from "../plan.ts";
-import type { PlannerState } from "../snapshot.ts";
-import { observe } from "./observe.ts";
-import { perform } from "./perform.ts";
+import { perform } from "./apply-actions-to-model.ts";
 import { externalVoters, votingPower } from "./voting.ts";
 import { copyWorld, now, quorumOf, type Scenario, type World } from "./world.ts";
+import { observe } from "./world-to-snapshot.ts";
 
 export interface OperatorStep {
   readonly label: string;

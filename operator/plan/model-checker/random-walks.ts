@@ -4,7 +4,7 @@
  */
 import { createRandom } from "../../../lib/random.ts";
 import type { Plan } from "../plan.ts";
-import { converge } from "./converge.ts";
+import { converge } from "./convergence-check.ts";
 import { possibleEvents } from "./events.ts";
 import { ruleOf, type Violation } from "./explore.ts";
 import { performPrefix } from "./operator.ts";

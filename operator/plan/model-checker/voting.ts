@@ -1,5 +1,5 @@
 /** Decides which processes vote in a model world, and with how much power. */
-import type { SetMember } from "../snapshot.ts";
+import type { SetMember } from "../observed-state-types.ts";
 import { powerToEvict } from "./disruption-budgets.ts";
 import { type ModelProcess, type ModelRegion, nodeOf, type World } from "./world.ts";
 

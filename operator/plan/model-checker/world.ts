@@ -4,8 +4,8 @@
  * old.
  */
 import { type Desired, seatsOf } from "../desired-state.ts";
-import type { CheckpointSummary, DisruptionLock, PlannerState, ValidatorSet } from "../snapshot.ts";
-import type { PublicKeys, Transaction } from "../transactions.ts";
+import type { PublicKeys, Transaction } from "../governance-transaction-types.ts";
+import type { CheckpointSummary, DisruptionLock, PlannerState, ValidatorSet } from "../observed-state-types.ts";
 
 /** Time of every snapshot, ms since the Unix epoch. */
 export const now = 1_800_000_000_000;

@@ -1,13 +1,13 @@
 /** Helpers for tests that run the planner against the model checker's world. */
 import type { Desired } from "../desired-state.ts";
-import { converge } from "../model-checker/converge.ts";
+import { converge } from "../model-checker/convergence-check.ts";
 import { progressEvents } from "../model-checker/events.ts";
 import { performPrefix, planFor } from "../model-checker/operator.ts";
 import { createScenario, runningWorld } from "../model-checker/scenarios.ts";
 import { copyWorld, editRegion, type ModelPod, type Scenario, type World } from "../model-checker/world.ts";
 import { createWorldCache } from "../model-checker/world-cache.ts";
+import type { ConditionType } from "../observed-state-types.ts";
 import type { Plan } from "../plan.ts";
-import type { ConditionType } from "../snapshot.ts";
 
 export const scenarioOf = (...specs: readonly Desired[]): Scenario => createScenario("test", specs);
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { patch } from "../../../../lib/testing/patch.ts";
 import { type ChildResult, runChild, runOnAllCores } from "../child-process.ts";
-import type { Part } from "../run-part.ts";
+import type { Part } from "../explore-one-scenario.ts";
 import { mutants, type PlannerMutant } from "./mutants.ts";
 
 const root = join(import.meta.dirname, "../../../..");

@@ -1,0 +1,13 @@
+/** This project as a measured system. */
+import { figureNames } from "./figures/figure.ts";
+import { startBenchFleet } from "./fleet.ts";
+import { workingTree } from "./peers/build/checkout.ts";
+import { startWithGateway } from "./start-swarm-with-gateway.ts";
+import type { System } from "./system-under-test.ts";
+
+export const validatorSwarmSystem: System = {
+  name: "validator-swarm",
+  description: "four validator processes, every region required, durable votes",
+  figures: figureNames,
+  start: (options) => (options.withGateway ? startWithGateway(workingTree, options) : startBenchFleet(options)),
+};

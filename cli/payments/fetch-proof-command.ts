@@ -1,0 +1,53 @@
+/** `swarm proof UETR` */
+import { writeFileSync } from "node:fs";
+import { normalizeUuid } from "../../gateway/iso20022/uetr.ts";
+import { fetchProof } from "../client/fetch-payment-proof.ts";
+import { findValidators, type OpenAccess, type ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
+import { connectSettlement } from "../cluster/validator-client.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import type { ProofResult } from "./json-output-schemas.ts";
+
+export interface ProofOptions extends ValidatorOptions {
+  readonly out?: string;
+}
+
+/** Fetches the proof from any validator and writes it to a file, or to standard output for `-`. */
+export async function showProof(
+  open: OpenAccess,
+  text: string,
+  options: ProofOptions,
+  output: Output,
+): Promise<ExitCode> {
+  const uetr = normalizeUuid(text);
+  if (uetr === undefined) {
+    output.error(`${text} is not a UETR, which has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.`);
+    return exitCodes.usage;
+  }
+  const found = await findValidators(open, options);
+  if (found.kind === "failed") return output.fail(found.code, found.reason);
+  const proof = await fetchProof(found.urls.map(connectSettlement), uetr);
+  switch (proof.kind) {
+    case "unreachable":
+      return output.fail(exitCodes.unreachable, "No validator answers. Is the swarm still running?");
+    case "none":
+      return output.fail(exitCodes.notFound, `There is no proof: ${proof.reason}`);
+    case "proof": {
+      const file = options.out ?? `${uetr}.proof`;
+      if (file === "-") {
+        process.stdout.write(proof.bytes);
+        return exitCodes.ok;
+      }
+      try {
+        writeFileSync(file, proof.bytes);
+      } catch (error) {
+        output.error(`${file} cannot be written: ${error instanceof Error ? error.message : error}.`);
+        return exitCodes.usage;
+      }
+      const { length } = proof.bytes;
+      if (output.json) writeJson(output, { uetr, file, bytes: length } satisfies ProofResult);
+      else output.line(`${file}: ${length} bytes. Verify it with: swarm verify-proof ${file}`);
+      return exitCodes.ok;
+    }
+  }
+}

@@ -1,0 +1,111 @@
+/** Sources of a chain's final blocks: the validators of a swarm, and checkpoints. */
+import { statSync } from "node:fs";
+import { blocksOf, type Holder } from "../../operator/fork/bisect.ts";
+import { type Comparison, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
+import { pods } from "../../operator/kube/kinds.ts";
+import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
+import { chainManifestPrefix } from "../../protocol/checkpoint/manifest.ts";
+import { verifyFinality } from "../../protocol/ledger/finality-proof.ts";
+import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import { readConfig } from "../../validator/checkpoint/config.ts";
+import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
+import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
+import { openDestination } from "../../validator/checkpoint/object-store-factory.ts";
+import { openManifest, readChunk } from "../../validator/checkpoint/verify.ts";
+import type { Failed } from "../cluster/api-error-messages.ts";
+import { listObjects, noSignal } from "../cluster/api-reads.ts";
+import { findSwarm, localAddressOf } from "../cluster/find-swarm-endpoints.ts";
+import { instanceLabel, podsOf } from "../cluster/pods.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
+import { metricsPort } from "../swarms/live-metrics.ts";
+
+const finalBlockTimeoutMs = 5_000;
+
+/** The swarm's validators. They are queried directly on a devnet, and through the API server in a cluster. */
+export async function findMembers(
+  cluster: ClusterAccess,
+  named: string | undefined,
+): Promise<{ readonly kind: "found"; readonly members: readonly Member[] } | Failed> {
+  const swarm = await findSwarm(cluster, named);
+  if (swarm.kind === "failed") return swarm;
+  const { name } = swarm.object.metadata;
+  const owned = await listObjects(cluster, pods, `${instanceLabel}=${name}`);
+  if (owned.kind === "failed") return owned;
+  const members = podsOf(name, owned.objects, "validator").map((pod): Member => {
+    const localUrl = localAddressOf(cluster, pod, "metrics");
+    return localUrl === undefined
+      ? memberOf(cluster, pod.metadata.name)
+      : createHttpMember(pod.metadata.name, localUrl, noSignal);
+  });
+  return { kind: "found", members };
+}
+
+const memberOf = ({ api, namespace }: ClusterAccess, pod: string): Member => ({
+  name: pod,
+  async show(height) {
+    const path = `${pathOf(pods, namespace, `${pod}:${metricsPort}`)}/proxy/final-block`;
+    const answer = await api.request({
+      method: "GET",
+      path,
+      query: { height },
+      signal: noSignal,
+      deadlineMs: finalBlockTimeoutMs,
+    });
+    if (answer.kind === "ok") return { kind: "shown", document: answer.body };
+    return { kind: "failed", reason: `does not answer: ${answer.failure.message}` };
+  },
+});
+
+/**
+ * The chain's checkpoints in a location: a folder, or a configuration of the checkpoint program, which may name a
+ * bucket.
+ */
+export async function readCheckpoints(
+  location: string,
+  anchor: TrustAnchor,
+): Promise<{ readonly holders: readonly Holder[]; readonly uncounted: Comparison["uncounted"] }> {
+  const holders: Holder[] = [];
+  const uncounted: { readonly name: string; readonly reason: string }[] = [];
+  try {
+    const store = openCheckpointLocation(location);
+    for await (const { key } of store.list(chainManifestPrefix(anchor.config.chainId))) {
+      const name = `${location} ${key.split("/").at(-1)}`;
+      const blocks = await readProvenBlocks(store, key, anchor);
+      if (typeof blocks === "string") uncounted.push({ name, reason: blocks });
+      else holders.push({ name, blocks, lost: Number.POSITIVE_INFINITY });
+    }
+    if (holders.length + uncounted.length === 0)
+      uncounted.push({ name: location, reason: "has no checkpoint of this chain" });
+  } catch (error) {
+    uncounted.push({ name: location, reason: `cannot be read: ${error instanceof Error ? error.message : error}` });
+  }
+  return { holders, uncounted };
+}
+
+/** Throws if the location does not exist. */
+export function openCheckpointLocation(location: string): ObjectStore {
+  if (statSync(location).isDirectory()) return openDirectoryStore(location);
+  const read = readConfig(location);
+  if (read.kind === "invalid") throw new Error(read.message);
+  return openDestination(read.config);
+}
+
+/** The blocks that a checkpoint contains for its replay, or an error message if they are not proven. */
+async function readProvenBlocks(
+  store: ObjectStore,
+  key: string,
+  anchor: TrustAnchor,
+): Promise<Holder["blocks"] | string> {
+  const opened = await openManifest(store, key, { chainId: anchor.config.chainId });
+  if (opened.kind === "failed") return opened.message;
+  const { replay, handovers: chunks } = opened.manifest;
+  const handovers: string[] = [];
+  for (const chunk of chunks) {
+    const read = await readChunk(store, chunk);
+    if (read.kind === "failed") return read.message;
+    handovers.push(Buffer.from(read.bytes).toString("hex"));
+  }
+  const headers = replay.blocks.map(({ header }) => header);
+  const proof = verifyFinality({ headers, finalization: replay.certificate, handovers }, anchor);
+  return proof.kind === "final" ? blocksOf(proof) : `shows blocks that are not proven final: ${proof.reason}`;
+}

@@ -1,0 +1,85 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { outputSchemas } from "../output/schemas.ts";
+import {
+  type Cluster,
+  createCluster,
+  failure,
+  parseDocumentedOutput,
+  swarmResource,
+} from "../testing/api-server-fixture.ts";
+import { healthyStatus, quickstart, seat } from "../testing/quickstart.ts";
+
+let cluster: Cluster;
+beforeEach(async () => {
+  cluster = await createCluster();
+  cluster.put(swarmResource, "quickstart", { ...quickstart(), kind: "ValidatorSwarm", status: healthyStatus() });
+});
+afterEach(() => cluster[Symbol.asyncDispose]());
+
+const annotations = () => cluster.get(swarmResource, "quickstart")?.["metadata"];
+
+test("a seat is replaced by its identity's name, beside those that wait already", async () => {
+  const ended = await cluster.run(["replace", "quickstart-eu-west-0"]);
+  expect(ended).toEqual({
+    code: 0,
+    out: "validatorswarm/quickstart: quickstart-eu-west-0-g1 is replaced by a new identity\n",
+    err: "",
+  });
+  const { out } = await cluster.run(["replace", "quickstart-us-east-0", "--output", "json"]);
+  expect(parseDocumentedOutput(outputSchemas.replace, out)).toMatchObject({
+    order: "replace",
+    subject: "quickstart-us-east-0-g1",
+  });
+  expect(annotations()).toMatchObject({
+    annotations: { "validatorswarm.io/replace": "quickstart-eu-west-0-g1,quickstart-us-east-0-g1" },
+  });
+});
+
+test("a new validator that never gets its seat can be replaced too, by its own name", async () => {
+  const [name, next] = ["quickstart-eu-west-0", "quickstart-eu-west-0-g2"];
+  const operatorState = { seats: [{ seat: name, generation: 2, volumeSeen: true }], lost: [], epoch: 3 };
+  const holds = (identity: string) => {
+    const seats = [seat("eu-west", { identity, voting: "no" })];
+    cluster.put(swarmResource, "quickstart", { status: healthyStatus({ seats, operatorState }) });
+  };
+  holds("");
+  expect(await cluster.run(["replace", name])).toMatchObject(failure(4, next));
+  expect(await cluster.run(["replace", next])).toMatchObject({ code: 0 });
+  expect(annotations()).toMatchObject({ annotations: { "validatorswarm.io/replace": next } });
+  // The machine of the seat's holder is gone, and its volume still listed.
+  holds(`${name}-g1`);
+  for (const each of [name, next]) expect(await cluster.run(["replace", each])).toMatchObject({ code: 0 });
+  expect(annotations()).toMatchObject({ annotations: { "validatorswarm.io/replace": `${next},${name}-g1` } });
+});
+
+test("a restart is requested as kubectl does for a Deployment", async () => {
+  const { out } = await cluster.run(["restart", "quickstart", "--output", "json"]);
+  expect(parseDocumentedOutput(outputSchemas.restart, out)).toMatchObject({ order: "restart", subject: "quickstart" });
+  expect(annotations()).toMatchObject({
+    annotations: { "kubectl.kubernetes.io/restartedAt": expect.stringMatching(/^\d{4}-.*Z$/) },
+  });
+});
+
+test("no such seat, no such swarm", async () => {
+  expect(await cluster.run(["replace", "quickstart-mars-0"])).toMatchObject({
+    code: 3,
+    err: "No swarm in namespace default has a seat quickstart-mars-0.\n",
+  });
+  expect((await cluster.run(["hibernate", "none"])).code).toBe(3);
+});
+
+test("a swarm hibernates and wakes", async () => {
+  for (const [word, asleep] of [
+    ["hibernate", true],
+    ["wake", false],
+  ] as const) {
+    expect((await cluster.run([word, "quickstart"])).code).toBe(0);
+    expect(cluster.get(swarmResource, "quickstart")?.["spec"]).toMatchObject({ hibernate: asleep });
+  }
+});
+
+test("retries when the operator writes concurrently", async () => {
+  cluster.server.inject("patch", { kind: "status", status: 409, reason: "Conflict" });
+  expect((await cluster.run(["hibernate", "quickstart"])).code).toBe(0);
+  expect(cluster.get(swarmResource, "quickstart")?.["spec"]).toMatchObject({ hibernate: true });
+});

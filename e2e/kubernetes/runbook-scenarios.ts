@@ -1,0 +1,125 @@
+/**
+ * The procedures of docs/operations/on-call.md and the runbooks for severe incidents. Each scenario returns its
+ * summary.
+ */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { connect } from "node:tls";
+import { pods } from "../../operator/kube/kinds.ts";
+import { arrayAt, pathOf, readObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { gatewayName } from "../../operator/objects/names.ts";
+import { portAddress } from "../../operator/objects/pod.ts";
+import { bodyOf, pollUntil } from "../api/api-clients-fixture.ts";
+import { runDocCommands } from "../doc-command-runner.ts";
+import { gatewayAddresses } from "./install.ts";
+import { terminalOf } from "./on-call-shell-fixture.ts";
+import { type Payments, startPayments } from "./payment-load.ts";
+import { gateway, namespace, swarm } from "./production-manifest-fixture.ts";
+import type { ScenarioContext } from "./scenario-context.ts";
+import { isReconciled, listValidatorPods } from "./swarm-watcher.ts";
+
+const seats = 8;
+const recoveryTimeoutMs = 240_000;
+const formatElapsed = (since: number) => `${((performance.now() - since) / 1_000).toFixed(1)} s`;
+
+export async function testRunbooks({ suite }: ScenarioContext): Promise<string> {
+  const status = await runDocCommands("operations/on-call.md#check-settlement", terminalOf(suite));
+  const output = await runDocCommands("operations/runbooks.md", terminalOf(suite));
+  return `${status.split("\n")[1]}; the runbooks' commands print ${output.split("\n").length} lines`;
+}
+
+export async function testSeatReplacement({ suite, watcher }: ScenarioContext): Promise<string> {
+  const started = performance.now();
+  await runDocCommands("operations/on-call.md#replace-a-seat", terminalOf(suite));
+  await watcher.waitFor("every seat votes", recoveryTimeoutMs, isReconciled(seats));
+  return `a new identity votes and the old one is gone after ${formatElapsed(started)}`;
+}
+
+/** The bank that docs/operations/governance.md adds. */
+const newBank = { bic: "QSWNNL2AXXX", subject: "CN=payments,O=Another Bank,C=NL" };
+
+/**
+ * Adds another bank, which pays. Then replaces a governance key, the operator's and a bank's; everything has to work
+ * with the new ones.
+ */
+export async function testGovernance({ suite, bank, gateways, ca }: ScenarioContext): Promise<string> {
+  const started = performance.now();
+  await runDocCommands("operations/governance.md", terminalOf(suite));
+  const set = ["-n", namespace, `statefulset/${gateway}`];
+  const served = ["get", ...set, "-o", "jsonpath={.spec.template.metadata.annotations}"];
+  await pollUntil("the gateways are to serve the new bank", recoveryTimeoutMs, async () =>
+    (await suite.kubectl(served)).includes("institutions"),
+  );
+  await suite.kubectl(["rollout", "status", ...set, "--timeout=5m"]);
+  const client = await bank.issueClient(newBank.subject);
+  const payments = startPayments({ gateways, ca, client, from: newBank.bic, intervalMs: 1_000, paymentsPerFile: 1 });
+  try {
+    await pollUntil("its file is accepted", recoveryTimeoutMs, () => payments.accepted() > 0);
+    await payments.waitForSettlement();
+  } finally {
+    await payments.stop();
+  }
+  const paid = formatElapsed(started);
+  await runDocCommands("operations/on-call.md#governance-keys", terminalOf(suite));
+  await runDocCommands("operations/on-call.md#the-operators-key", terminalOf(suite));
+  await runDocCommands("operations/on-call.md#a-banks-key", terminalOf(suite));
+  return `the new bank's payment is settled after ${paid}, three keys are replaced after ${formatElapsed(started)}`;
+}
+
+/** Replaces the certificates for clients, and, with a new authority, those between the swarm's pods. */
+export async function testCertificateRotation({ suite, bank }: ScenarioContext): Promise<string> {
+  const terminal = terminalOf(suite);
+  const { certificate, key } = await bank.issueServer();
+  for (const [name, text] of Object.entries({ crt: certificate, key }))
+    writeFileSync(join(terminal.directory, `gateway.${name}`), text);
+  const fetchFingerprints = async () => {
+    const listed = bodyOf(await suite.send("GET", pathOf(pods, namespace)));
+    const found = arrayAt(listed, "items").flatMap((item) => readObject(pods, item) ?? []);
+    return Promise.all(
+      found.flatMap((pod) => portAddress(pod, "rpc") ?? portAddress(pod, "clients") ?? []).map(fetchFingerprint),
+    );
+  };
+  const before = new Set(await fetchFingerprints());
+  const started = performance.now();
+  await runDocCommands("operations/on-call.md#client-facing-certificates", terminal);
+  await runDocCommands("operations/on-call.md#certificates", terminal);
+  await pollUntil("no pod presents an old certificate", recoveryTimeoutMs, async () =>
+    (await fetchFingerprints()).every((each) => !before.has(each)),
+  );
+  return `every validator and gateway shows a new certificate after ${formatElapsed(started)}`;
+}
+
+/** Fingerprint of the certificate that a server presents. */
+function fetchFingerprint(address: string): Promise<string> {
+  const [host = "", port = ""] = address.split(":");
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const socket = connect({ host, port: Number(port), rejectUnauthorized: false }, () => {
+    resolve(socket.getPeerCertificate().fingerprint256);
+    socket.destroy();
+  });
+  socket.on("error", reject);
+  return promise;
+}
+
+/** `pay` starts sending files to gateways. */
+export async function testDisasterRecovery(
+  { suite, cluster }: ScenarioContext,
+  pay: (gateways: readonly string[]) => Payments,
+): Promise<string> {
+  const started = performance.now();
+  await runDocCommands("operations/on-call.md#back-up", terminalOf(suite));
+  const backedUp = formatElapsed(started);
+  // Three of eight seats have more than F power.
+  const lost = (await listValidatorPods(suite)).slice(0, 3).map(({ metadata }) => metadata.name);
+  for (const kind of ["pvc", "pod"]) await suite.kubectl(["delete", kind, "-n", namespace, "--wait=false", ...lost]);
+  const since = performance.now();
+  await runDocCommands("operations/on-call.md#disaster-more-than-f-seats-are-lost-for-good", terminalOf(suite));
+  const back = formatElapsed(since);
+  const payments = pay(await gatewayAddresses(suite, cluster, gatewayName(`${swarm}-2`)));
+  try {
+    await pollUntil("the new gateways take files", recoveryTimeoutMs, () => payments.accepted() >= 3);
+    return `backed up in ${backedUp}; a new swarm after ${back}, and ${await payments.waitForSettlement()} files settled on it`;
+  } finally {
+    await payments.stop();
+  }
+}

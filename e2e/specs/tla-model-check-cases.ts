@@ -1,0 +1,82 @@
+/** The checks of the models, each with its expected result. A model that lacks a rule must fail. */
+import { enumerateBlocks, type ModelInstance } from "./tla-model-instances.ts";
+
+export interface Check {
+  readonly model: "Simplex" | "Progress" | "Coverage";
+  readonly what: string;
+  /** The rule that correct members break in this check. */
+  readonly mutant?: string;
+  readonly world?: ModelInstance;
+}
+
+const fourMembers = { correct: ["m1", "m2", "m3"], faulty: ["m4"] };
+const equal = { m1: 1, m2: 1, m3: 1, m4: 1 };
+
+/** Both leaders propose two blocks each wherever they can. */
+const twoViews: ModelInstance = {
+  ...fourMembers,
+  powers: [equal],
+  quorums: [3],
+  views: [2],
+  headers: enumerateBlocks([
+    [
+      ["block", "rival"],
+      ["block", "rival"],
+    ],
+  ]),
+};
+
+/** The first epoch closes in its first view or, if that view fails, in its second. */
+const twoEpochs: ModelInstance = {
+  ...fourMembers,
+  powers: [equal, equal],
+  quorums: [3, 3],
+  views: [2, 1],
+  headers: enumerateBlocks([[["closing"], ["block", "closing"]], [["block"]]]),
+};
+
+/** W = 8, F = 2, Q = 6. The faulty member has power 2. */
+const powers: ModelInstance = {
+  correct: ["m1", "m2", "m3", "m4"],
+  faulty: ["m5"],
+  powers: [{ m1: 2, m2: 2, m3: 1, m4: 1, m5: 2 }],
+  quorums: [6],
+  views: [2],
+  headers: enumerateBlocks([[["block", "rival"], ["block"]]]),
+};
+
+const mutantsOf = (
+  model: Check["model"],
+  world: ModelInstance | undefined,
+  names: readonly string[],
+): readonly Check[] => names.map((mutant) => ({ model, what: mutant, mutant, ...(world ? { world } : {}) }));
+
+export const checks: readonly Check[] = [
+  { model: "Simplex", what: "two views with equivocating leaders", world: twoViews },
+  { model: "Simplex", what: "members of different power", world: powers },
+  { model: "Simplex", what: "two epochs, and what follows a closing block", world: twoEpochs },
+  ...mutantsOf("Simplex", twoViews, [
+    "two-notarizes",
+    "parent-without-notarization",
+    "views-skipped-without-nullification",
+    "nullify-after-finalize",
+    "finalize-after-nullify",
+    "finalize-without-notarization",
+  ]),
+  ...mutantsOf("Simplex", { ...twoViews, quorums: [2] }, ["quorum-one-lower"]),
+  ...mutantsOf("Simplex", twoEpochs, ["votes-name-no-epoch", "payments-behind-the-closing-block"]),
+  { model: "Progress", what: "a payment becomes final" },
+  ...mutantsOf("Progress", undefined, [
+    "unfinished-blocks-give-no-reason",
+    "payments-are-not-shared",
+    "certificates-are-not-shared",
+    "timeouts-do-not-grow",
+  ]),
+  { model: "Coverage", what: "a region is lost, and comes back" },
+  ...mutantsOf("Coverage", undefined, [
+    "one-vote-degrades-a-region",
+    "silent-regions-are-waited-for",
+    "silence-counts-in-a-row",
+    "regions-stay-degraded",
+  ]),
+];

@@ -1,0 +1,109 @@
+import { describe, expect, test } from "vitest";
+import { kinds } from "./crd/definitions.ts";
+import { fieldsOf } from "./crd/reference-docs.ts";
+import { changeRules, objectChangeRules } from "./rules/swarm-rules.ts";
+import { classifyChange, parameterClasses, rowOf } from "./spec-change-effects.ts";
+import { member } from "./testing/invalid-fields.ts";
+import type { Edits } from "./testing/invalid-spec-types.ts";
+import { withEdits } from "./testing/invalid-specs.ts";
+import { readQuickstartDocument } from "./testing/quickstart.ts";
+import { checkChange, checkValidatorSwarm, type ValidatorSwarmSpec } from "./validator-swarm.ts";
+
+const quickstart: unknown = readQuickstartDocument();
+const spec = kinds[0]!.schema.properties!["spec"]!;
+const fields = fieldsOf(spec);
+
+function specWith(edits: Edits): ValidatorSwarmSpec {
+  const result = checkValidatorSwarm(withEdits(quickstart, { "spec.placement.surviveRegionLoss": false, ...edits }));
+  if (result.kind !== "ok") throw new Error(JSON.stringify(result.problems));
+  return result.swarm.spec;
+}
+const changed = (edits: Edits, before: Edits = {}) =>
+  classifyChange(specWith(before), specWith(edits)).map((change) => `${change.field}: ${change.class}`);
+
+describe("the table", () => {
+  test("has a class for every field", () => {
+    const leaves = fields.filter(
+      ({ path }) => !fields.some((other) => other.path.startsWith(`${path}.`) || other.path.startsWith(`${path}[].`)),
+    );
+    expect(leaves.length).toBeGreaterThan(100);
+    expect(leaves.filter(({ path }) => rowOf(path) === undefined).map(({ path }) => path)).toEqual([]);
+  });
+
+  test("names only fields that exist, each once", () => {
+    const paths = fields.map(({ path }) => path);
+    expect(parameterClasses.filter(({ field }) => !paths.includes(field))).toEqual([]);
+    expect(new Set(parameterClasses.map(({ field }) => field)).size).toBe(parameterClasses.length);
+  });
+
+  test("calls immutable exactly what admission refuses to change", () => {
+    const refused = [...changeRules, ...objectChangeRules]
+      .filter(({ sentence }) => sentence.startsWith("This cannot change"))
+      .map(({ field }) => field.replace(/^spec\./, ""));
+    const immutable = parameterClasses.filter((row) => row.class === "immutable").map(({ field }) => field);
+    expect(immutable.toSorted()).toEqual(refused.toSorted());
+  });
+});
+
+describe("a change", () => {
+  test("is empty for equal specs", () => {
+    expect(changed({})).toEqual([]);
+  });
+
+  test("names each field once, in the table's order", () => {
+    expect(
+      changed({
+        "spec.paused": true,
+        "spec.image": "validator:2",
+        "spec.replicas": 8,
+        "spec.regions.0.weight": 24,
+        "spec.consensus.maxBlockBatches": 8,
+        "spec.consensus.minTimeout": 200,
+      }),
+    ).toEqual([
+      "image: rolling",
+      "replicas: chain-governed",
+      "regions[].weight: chain-governed",
+      "consensus.minTimeout: rolling",
+      "consensus.maxBlockBatches: chain-governed",
+      "paused: live",
+    ]);
+  });
+
+  test("that adds or removes a member or an optional group is one of its fields", () => {
+    const members = { "spec.members": [member], "spec.exposure.type": "LoadBalancer" };
+    expect(changed(members)).toEqual(["members[].id: chain-governed", "exposure.type: live"]);
+    const canary = { "spec.canary": { seats: 1 } };
+    expect(changed(canary)).toEqual([
+      "canary.seats: rolling",
+      "canary.overrides: rolling",
+      "canary.durationSeconds: live",
+      "canary.analysis: live",
+      "canary.description: live",
+    ]);
+    expect(changed({}, canary)).toEqual(changed(canary));
+    expect(changed({ "spec.consensus.coverage.requiredRegions": undefined })).toEqual([
+      "consensus.coverage.requiredRegions: chain-governed",
+    ]);
+  });
+
+  test("of where a restored chain finds its checkpoint is possible after its start: it may have been mistyped", () => {
+    const from = (checkpoint: string) => ({ "spec.restoreFrom": { checkpoint, recoverySecret: "recovery" } });
+    expect(changed(from("two"), from("one"))).toEqual(["restoreFrom.checkpoint: live"]);
+    const started = { spec: specWith(from("one")), status: { chainId: "ab".repeat(32) } };
+    expect(checkChange({ spec: specWith(from("two")) }, started)).toEqual([]);
+  });
+
+  test("of a seat's keys stays on the chain, of its address does not", () => {
+    const withMember = (other: object) => ({
+      "spec.members": [{ ...member, ...other }],
+      "spec.exposure.type": "LoadBalancer",
+    });
+    expect(changed(withMember({ blsKey: "d4".repeat(48) }), withMember({}))).toEqual([
+      "members[].blsKey: chain-governed",
+    ]);
+    expect(changed(withMember({ addresses: ["/dns4/other.example.org/tcp/7100"] }), withMember({}))).toEqual([
+      "members[].addresses: rolling",
+    ]);
+  });
+});

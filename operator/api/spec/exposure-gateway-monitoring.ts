@@ -1,0 +1,195 @@
+/** Access to the swarm: seats' addresses, gateways, monitoring, certificates. */
+import { z } from "zod";
+import { resources } from "./pods.ts";
+import { scheduling, topologySpreadConstraints } from "./scheduling.ts";
+import {
+  annotations,
+  anyText,
+  bic,
+  integer,
+  listMap,
+  multiaddress,
+  objectName,
+  residencyZone,
+  setOf,
+  text,
+  volumeSize,
+} from "./schema-field-builders.ts";
+
+const serviceType = () => z.enum(["ClusterIP", "NodePort", "LoadBalancer"]);
+const serviceAnnotations = () => annotations(32).meta({ description: "Annotations of the Service." });
+
+const announcement = z.strictObject({
+  seat: text(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, 63, "must be the name of a seat").meta({
+    description: "Name of the seat, such as quickstart-eu-west-0.",
+  }),
+  addresses: setOf(multiaddress(), 8)
+    .min(1)
+    .meta({ description: "Multiaddresses at which the seat asks other members to reach it." }),
+});
+
+/** `spec.exposure`. */
+export const exposure = z
+  .strictObject({
+    type: serviceType().default("ClusterIP").meta({
+      description:
+        "Type of the Service that each seat gets for `members` outside the cluster. ClusterIP: no such Service, because members in the cluster need none.",
+    }),
+    port: integer(1_024, 65_535).default(7_100).meta({ description: "Port on which members connect to each other." }),
+    annotations: serviceAnnotations(),
+    announce: listMap(announcement, ["seat"], 100)
+      .default([])
+      .meta({ description: "Addresses that seats announce to other members, such as those of their Services." }),
+  })
+  .prefault({});
+
+const gatewayInstitution = z.strictObject({
+  bic: bic().meta({ description: "BIC, 11 characters." }),
+  zone: residencyZone().optional().meta({
+    description:
+      "Residency zone of the institution's private data. Default: that of `genesis.institutions`, else none.",
+  }),
+});
+
+/** `spec.gateway`. */
+export const gateway = z
+  .strictObject({
+    replicas: integer(0, 50).default(2).meta({
+      description: "Number of gateways. With a single one banks cannot submit while it is upgraded or moved.",
+    }),
+    port: integer(1_024, 65_535).optional().meta({
+      description:
+        "Port on which a gateway listens. Default: 8443; on the devnet, the first port of the swarm's range.",
+    }),
+    service: z
+      .strictObject({
+        type: serviceType().default("ClusterIP").meta({ description: "Type of the gateways' Service." }),
+        annotations: serviceAnnotations(),
+      })
+      .prefault({})
+      .meta({ description: "How clients reach the gateways." }),
+    storage: z
+      .strictObject({
+        size: volumeSize().default("20Gi").meta({
+          description:
+            "Size of each gateway's volume. It can grow, but not shrink. A third of it holds the feeds of the institutions.",
+        }),
+        earlierChainDays: integer(1, 36_500).optional().meta({
+          description:
+            "How long a gateway keeps its records of a chain that another one has replaced, days. Records of a chain that the current one continues are kept. Default: forever.",
+        }),
+        storageClassName: objectName().optional().meta({
+          description:
+            "StorageClass of the volumes. Only a class whose volumes can move to another node lets a gateway survive the loss of its node. Default: `storage.storageClassName`.",
+        }),
+      })
+      .prefault({})
+      .meta({
+        description:
+          "Volumes of the gateways: one for each, with the record of files and the feeds. `storage.retainPolicy` applies to them too.",
+      }),
+    institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
+      description:
+        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone.",
+    }),
+    resources: resources().meta({ description: "Resource requests and limits of each gateway." }),
+    serviceAccountName: objectName().optional().meta({
+      description:
+        "ServiceAccount of the gateways, such as one that may sign with AWS KMS. Its token is never mounted. Default: `podTemplate.serviceAccountName`.",
+    }),
+    ...scheduling(),
+    topologySpreadConstraints: topologySpreadConstraints().optional().meta({
+      description: "How gateways are spread. Default: over zones and nodes, where possible.",
+    }),
+    tls: z
+      .strictObject({
+        secretName: objectName().meta({ description: "Secret of type kubernetes.io/tls." }),
+        clientCaSecretName: objectName().optional().meta({
+          description:
+            "Secret whose `ca.crt` has the authorities that issue client certificates. `clients-ca.crt` in the Secret `<swarm>-institutions` takes precedence. Without both, clients need no certificate.",
+        }),
+      })
+      .optional()
+      .meta({ description: "Certificate that gateways present to clients. Default: one from `spec.tls`." }),
+  })
+  .prefault({});
+
+/** `spec.monitoring`. */
+export const monitoring = z
+  .strictObject({
+    logLevel: z
+      .enum(["trace", "debug", "info", "warn", "error"])
+      .default("info")
+      .meta({ description: "Lowest level that is written to standard output." }),
+    prometheus: z
+      .strictObject({
+        url: text(/^https?:\/\/[^\s?#@]+$/, 512, "must be an http or https URL without credentials or query").meta({
+          description:
+            "URL of the server, such as http://prometheus.monitoring.svc:9090. Its series must have the labels `namespace` and `pod`.",
+        }),
+        scrapeIntervalSeconds: integer(5, 600)
+          .default(30)
+          .meta({ description: "How often Prometheus scrapes the validators, seconds." }),
+      })
+      .optional()
+      .meta({
+        description:
+          "Prometheus server that scrapes the validators (tools/monitoring/prometheus-operator.yaml). The operator evaluates canaries and promotions on its samples. If unset, the operator scrapes the validators directly.",
+      }),
+    tracing: z
+      .strictObject({
+        endpoint: text(/^https?:\/\/[!-~]+$/, 512, "must be an http or https URL")
+          .optional()
+          .meta({ description: "URL to which traces are sent (OTLP over HTTP). Default: no traces." }),
+        headersSecretName: objectName().optional().meta({
+          description:
+            "Secret whose `headers` are sent to the endpoint with each request, such as `authorization=Bearer …`.",
+        }),
+        samplePercent: integer(0, 100).default(1).meta({ description: "Share of payments that are traced, percent." }),
+      })
+      .prefault({})
+      .meta({ description: "Traces of payments." }),
+  })
+  .prefault({});
+
+/** A public RSA key, as `swarm audit keys` writes it to `trail.pub`. */
+const rsaKey =
+  /^-----BEGIN PUBLIC KEY-----\nMII[A-Za-z0-9+/]{4}NBgkqhkiG9w0BAQEFAAOC[A-Za-z0-9+/=\n]+-----END PUBLIC KEY-----\n?$/;
+
+/** `spec.audit`. */
+export const audit = z.strictObject({
+  auditorKey: text(rsaKey, 1_024, "must be a public RSA key in PEM: swarm audit keys makes one, trail.pub")
+    .optional()
+    .meta({
+      description:
+        "The auditor's public RSA key. The seals of audit trails can only be checked with its private half. Changing the key starts new trails. If unset, the seals prove nothing.",
+    }),
+  gigabytes: integer(0, 100_000).default(2).meta({
+    description:
+      "Maximum size of the audit trail on each volume, GB. The oldest records are deleted first. 0: no trail is kept.",
+  }),
+});
+
+/** `spec.tls`. */
+export const tls = z
+  .strictObject({
+    issuerRef: z
+      .strictObject({
+        name: objectName().meta({ description: "Name of the issuer." }),
+        kind: z.enum(["Issuer", "ClusterIssuer"]).default("Issuer").meta({ description: "Kind of the issuer." }),
+        group: anyText(253).default("cert-manager.io").meta({ description: "API group of the issuer." }),
+      })
+      .optional()
+      .meta({ description: "Issuer of cert-manager that issues the certificates." }),
+    selfManaged: z
+      .strictObject({
+        validityDays: integer(1, 825)
+          .default(90)
+          .meta({ description: "How long a certificate is valid, days. It is renewed after two thirds." }),
+      })
+      .optional()
+      .meta({
+        description: "The operator issues the certificates from its own CA. This is the default if neither is set.",
+      }),
+  })
+  .prefault({});

@@ -1,0 +1,384 @@
+/** Specs in which two fields contradict each other. */
+
+import { member } from "./invalid-fields.ts";
+import type { InvalidSpec } from "./invalid-spec-types.ts";
+
+const reachable = { "spec.exposure.type": "LoadBalancer" };
+const bucket = { bucket: "checkpoints", credentialsSecret: "bucket" };
+const checkpoints = { everyBlocks: 1_000, destination: { pvc: {} } };
+const everyHour = "0 * * * *";
+const invalidAmountMessage =
+  "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
+const rich = { currency: "EUR", balance: "50000000000000" };
+/** More accounts and institutions than an API server compares. */
+const manyBanks = Array.from({ length: 500 }, (_, i) => {
+  const [first, second] = [Math.floor(i / 26), i % 26].map((letter) => String.fromCharCode(65 + letter));
+  return { bic: `${first}${second}BKDEFFXXX` };
+});
+const manyAccounts = ["EUR", "USD", "GBP"].flatMap((currency) =>
+  manyBanks.map(({ bic: institution }) => ({ institution, currency })),
+);
+const fiveMembers = [1, 2, 3, 4, 5].map((i) => ({
+  ...member,
+  id: `other-${i}`,
+  blsKey: `0${i}`.repeat(48),
+  peerKey: `0${i}`.repeat(32),
+  zones: Array.from({ length: 8 }, (_, zone) => `Z${i}${zone}`),
+}));
+const nested = (levels: number): object => (levels === 0 ? {} : { a: nested(levels - 1) });
+
+export const invalidRules: readonly InvalidSpec[] = [
+  {
+    name: "a name that leaves no room for seats",
+    set: { "metadata.name": "a".repeat(41) },
+    field: "",
+    message:
+      "metadata.name must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.",
+  },
+  {
+    name: "names too long together",
+    set: {
+      "metadata.name": "a".repeat(40),
+      "spec.regions.0.name": "europe-west",
+      "spec.consensus.coverage": undefined,
+    },
+    field: "spec.regions",
+    message: `The names ${"a".repeat(40)} and europe-west have more than 50 characters together. Shorten one of them.`,
+  },
+  {
+    name: "fewer seats than regions",
+    set: { "spec.replicas": 3 },
+    field: "spec.replicas",
+    message: "3 seats cannot fill 4 regions. Set replicas to at least 4, or remove regions.",
+  },
+  {
+    name: "a weight that cannot be split",
+    set: { "spec.replicas": 5, "spec.regions.0.weight": 1, "spec.placement.surviveRegionLoss": false },
+    field: "spec.regions",
+    message: "Weight 1 cannot be split among the 2 seats of eu-west. Set it to at least 2.",
+  },
+  {
+    name: "a region that must not be lost",
+    set: { "spec.regions.0.weight": 36 },
+    field: "spec.placement.surviveRegionLoss",
+    message:
+      "eu-west holds 36 power, more than F = 23: losing it would stop the swarm. Use at least 4 regions of equal weight, lower its weight, or set surviveRegionLoss to false.",
+  },
+  {
+    name: "a member run elsewhere that makes its region too heavy",
+    set: { "spec.members": [{ ...member, region: "us-east", power: 6 }], ...reachable },
+    field: "spec.placement.surviveRegionLoss",
+    message:
+      "us-east holds 18 power, more than F = 17: losing it would stop the swarm. Use at least 4 regions of equal weight, lower its weight, or set surviveRegionLoss to false.",
+  },
+  {
+    name: "an unknown required region",
+    set: { "spec.consensus.coverage.requiredRegions": { moon: 1 } },
+    field: "spec.consensus.coverage.requiredRegions",
+    message: 'No region is named moon. Use one of ["eu-west", "us-east", "ap-south", "eu-north"].',
+  },
+  {
+    name: "more required of a region than it holds",
+    set: { "spec.consensus.coverage.requiredRegions": { "eu-west": 13 } },
+    field: "spec.consensus.coverage.requiredRegions",
+    message: "eu-west holds 12 power, less than the 13 that are required. Lower the requirement.",
+  },
+  {
+    name: "two members with one key",
+    set: { "spec.members": [member, { ...member, id: "bank-of-elsewhere-1", region: "ch" }], ...reachable },
+    field: "spec.members",
+    message: "Two members share a key. Give each seat the keys of its own volume.",
+  },
+  {
+    name: "members that cannot dial",
+    set: { "spec.members": [member] },
+    field: "spec.exposure.type",
+    message:
+      "Members outside the cluster cannot connect to a ClusterIP. Set it to NodePort or LoadBalancer, or list every seat in exposure.announce.",
+  },
+  {
+    name: "a promotion in steps above F",
+    set: { "spec.rollout.promotion.stepPower": 16 },
+    field: "spec.rollout.promotion.stepPower",
+    message: "A step of 16 power is more than F = 15. Lower it, or remove it to use F.",
+  },
+  {
+    name: "too many canaries",
+    set: { "spec.canary": { seats: 2 } },
+    field: "spec.canary.seats",
+    message: "2 canary seats hold at least 24 power, more than F = 15. Use fewer, or add seats.",
+  },
+  {
+    name: "maxSeats below minSeats",
+    set: { "spec.autoscaling": { minSeats: 8, maxSeats: 6 } },
+    field: "spec.autoscaling.maxSeats",
+    message: "6 is below minSeats = 8. Raise it.",
+  },
+  {
+    name: "an autoscaler that would empty regions",
+    set: { "spec.autoscaling": { minSeats: 2, maxSeats: 8 } },
+    field: "spec.autoscaling.minSeats",
+    message: "2 seats cannot fill 4 regions. Set it to at least 4.",
+  },
+  {
+    name: "seats outside the autoscaler's bounds",
+    set: { "spec.autoscaling": { minSeats: 5, maxSeats: 8 } },
+    field: "spec.replicas",
+    message: "4 is outside autoscaling.minSeats = 5 and maxSeats = 8. Change one of them.",
+  },
+  {
+    name: "an autoscaler beyond a region's weight",
+    set: {
+      "spec.regions.0.weight": 2,
+      "spec.placement.surviveRegionLoss": false,
+      "spec.autoscaling": { minSeats: 4, maxSeats: 9 },
+    },
+    field: "spec.autoscaling.maxSeats",
+    message:
+      "9 seats put 3 in eu-west, and its weight of 2 cannot be split among them. Raise the weight, or lower maxSeats.",
+  },
+  {
+    name: "a canary minTimeout above maxTimeout",
+    set: { "spec.canary": { seats: 1, overrides: { minTimeout: 10_001 } } },
+    field: "spec.canary.overrides.minTimeout",
+    message: "10001 ms is above consensus.maxTimeout = 10000 ms. Lower it.",
+  },
+  {
+    name: "members on the port of requests",
+    set: { "spec.exposure.port": 7_101 },
+    field: "spec.exposure.port",
+    message: "Validators use the ports 7101 and 7102 for requests and metrics. Use another port.",
+  },
+  {
+    name: "a toleration of every key with a value",
+    set: { "spec.regions.0.tolerations": [{ operator: "Exists", value: "x" }] },
+    field: "spec.regions",
+    message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
+  },
+  {
+    name: "tolerationSeconds without NoExecute",
+    set: { "spec.regions.0.tolerations": [{ key: "a", effect: "NoSchedule", tolerationSeconds: 5 }] },
+    field: "spec.regions",
+    message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
+  },
+  {
+    name: "a gateway's toleration of a value without a key",
+    set: { "spec.gateway.tolerations": [{ value: "x" }] },
+    field: "spec.gateway.tolerations",
+    message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
+  },
+  {
+    name: "a gateway's tolerationSeconds without NoExecute",
+    set: { "spec.gateway.tolerations": [{ key: "a", tolerationSeconds: 5 }] },
+    field: "spec.gateway.tolerations",
+    message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
+  },
+  {
+    name: "a checkpoint pod's toleration of every key with a value",
+    set: { "spec.checkpoints": { ...checkpoints, tolerations: [{ operator: "Exists", value: "x" }] } },
+    field: "spec.checkpoints.tolerations",
+    message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
+  },
+  {
+    name: "a checkpoint pod's tolerationSeconds without NoExecute",
+    set: { "spec.checkpoints": { ...checkpoints, tolerations: [{ key: "a", tolerationSeconds: 5 }] } },
+    field: "spec.checkpoints.tolerations",
+    message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
+  },
+  {
+    name: "a volume with two sources",
+    set: { "spec.podTemplate.volumes": [{ name: "rules", configMap: { name: "rules" }, emptyDir: {} }] },
+    field: "spec.podTemplate.volumes",
+    message: "Each volume needs exactly one of configMap and emptyDir. Remove or add one.",
+  },
+  {
+    name: "a sidecar that mounts an undeclared volume",
+    set: {
+      "spec.podTemplate.sidecars": [
+        { name: "agent", image: "agent:1", volumeMounts: [{ name: "keys", mountPath: "/keys" }] },
+      ],
+    },
+    field: "spec.podTemplate.sidecars",
+    message:
+      "A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.",
+  },
+  {
+    name: "more signatures than keys",
+    set: { "spec.genesis.governance.threshold": 2 },
+    field: "spec.genesis.governance.threshold",
+    message: "The threshold of 2 is higher than the number of keys (0). Lower it or add keys.",
+  },
+  {
+    name: "maxTimeout below minTimeout",
+    set: { "spec.consensus.minTimeout": 2_000, "spec.consensus.maxTimeout": 1_000 },
+    field: "spec.consensus.maxTimeout",
+    message: "1000 ms is below minTimeout = 2000 ms. Raise it.",
+  },
+  {
+    name: "checkpoints without a trigger",
+    set: { "spec.checkpoints": { destination: { pvc: {} } } },
+    field: "spec.checkpoints",
+    message: "Nothing starts a checkpoint. Set schedule, everyBlocks or both.",
+  },
+  {
+    name: "checkpoints more often than the chain certifies them",
+    set: { "spec.checkpoints": { everyBlocks: 100, destination: { pvc: {} } } },
+    field: "spec.checkpoints.everyBlocks",
+    message:
+      "The chain certifies a checkpoint every 200 blocks. Set it to at least that, or lower consensus.checkpointInterval.",
+  },
+  {
+    name: "checkpoints in two places",
+    set: {
+      "spec.checkpoints": { schedule: everyHour, destination: { pvc: {}, s3: { ...bucket, region: "eu-central-1" } } },
+    },
+    field: "spec.checkpoints.destination",
+    message: "Set exactly one of pvc and s3.",
+  },
+  {
+    name: "a store without an address",
+    set: { "spec.checkpoints": { schedule: everyHour, destination: { s3: bucket } } },
+    field: "spec.checkpoints.destination.s3",
+    message: "The store has no address. Set region for AWS, or endpoint for another store.",
+  },
+  {
+    name: "a restore from nowhere",
+    set: { "spec.restoreFrom": { recoverySecret: "recovery" } },
+    field: "spec.restoreFrom",
+    message: "Set exactly one of checkpoint and s3.",
+  },
+  {
+    name: "a restore from a store without an address",
+    set: { "spec.restoreFrom": { s3: { ...bucket, manifest: "m.json" }, recoverySecret: "recovery" } },
+    field: "spec.restoreFrom.s3",
+    message: "The store has no address. Set region for AWS, or endpoint for another store.",
+  },
+  {
+    name: "more memory asked for than allowed",
+    set: { "spec.resources": { requests: { memory: "4Gi" }, limits: { memory: "4G" } } },
+    field: "spec.resources.requests.memory",
+    message: "A request of 4Gi is above the limit of 4G. Lower it, or raise resources.limits.memory.",
+  },
+  {
+    name: "a gateway with more cores than allowed",
+    set: { "spec.gateway.resources": { requests: { cpu: "1.5" }, limits: { cpu: 1 } } },
+    field: "spec.gateway.resources.requests.cpu",
+    message: "A request of 1.5 is above the limit of 1. Lower it, or raise gateway.resources.limits.cpu.",
+  },
+  {
+    name: "a request above its limit",
+    set: { "spec.resources": { requests: { cpu: 2 }, limits: { cpu: "500m" } } },
+    field: "spec.resources.requests.cpu",
+    message: "A request of 2 is above the limit of 500m. Lower it, or raise resources.limits.cpu.",
+  },
+  {
+    name: "a gateway's request above its limit",
+    set: { "spec.gateway.resources": { requests: { memory: "1Gi" }, limits: { memory: "1G" } } },
+    field: "spec.gateway.resources.requests.memory",
+    message: "A request of 1Gi is above the limit of 1G. Lower it, or raise gateway.resources.limits.memory.",
+  },
+  {
+    name: "a variable that is the operator's",
+    set: { "spec.podTemplate.env": [{ name: "NODE_OPTIONS", value: "--import=./mine.mjs" }] },
+    field: "spec.podTemplate.env",
+    message:
+      "Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, or monitoring.tracing.",
+  },
+  {
+    name: "a variable with two values",
+    set: {
+      "spec.podTemplate.env": [{ name: "A", value: "x", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } }],
+    },
+    field: "spec.podTemplate.env",
+    message:
+      "Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.",
+  },
+  {
+    name: "certificates from two places",
+    set: { "spec.tls": { issuerRef: { name: "bank-ca" }, selfManaged: {} } },
+    field: "spec.tls",
+    message: "issuerRef and selfManaged exclude each other. Remove one of them.",
+  },
+  {
+    name: "an account of an unknown institution",
+    set: { "spec.genesis.accounts.0.institution": "NOSUDEFFXXX" },
+    field: "spec.genesis.accounts",
+    message: "No institution has the BIC NOSUDEFFXXX. Add it under spec.genesis.institutions, or correct it.",
+  },
+  {
+    name: "an account without an owner among those of 500 institutions",
+    set: {
+      "spec.genesis.institutions": manyBanks,
+      "spec.genesis.accounts": [...manyAccounts, { institution: "ZZZZDEFFXXX", currency: "EUR" }],
+    },
+    layer: "planner",
+    field: "spec.genesis.accounts.1500.institution",
+    message: "No institution has the BIC ZZZZDEFFXXX. Add it under spec.genesis.institutions, or correct it.",
+  },
+  {
+    name: "half a yen",
+    set: { "spec.genesis.accounts.0.currency": "JPY", "spec.genesis.accounts.0.balance": "10.50" },
+    field: "spec.genesis.accounts.0.balance",
+    message: invalidAmountMessage,
+  },
+  {
+    name: "a limit in thousandths of a cent",
+    set: { "spec.genesis.accounts.0.dayLimit": "10.001" },
+    field: "spec.genesis.accounts.0.dayLimit",
+    message: invalidAmountMessage,
+  },
+  {
+    name: "more money on an account than a chain can count",
+    set: { "spec.genesis.accounts.0.balance": "95000000000000" },
+    field: "spec.genesis.accounts.0.balance",
+    message: invalidAmountMessage,
+  },
+  {
+    name: "more money in a currency than a chain can count",
+    set: {
+      "spec.genesis.accounts": [
+        { ...rich, institution: "QSWADEFFXXX" },
+        { ...rich, institution: "QSWBUS33XXX" },
+      ],
+    },
+    layer: "planner",
+    field: "spec.genesis.accounts",
+    message:
+      "The balances in EUR add up to more than a chain can count: 9007199254740991 of the smallest unit. Lower them.",
+  },
+  {
+    name: "more residency zones than a chain has",
+    set: { "spec.members": fiveMembers, ...reachable },
+    layer: "planner",
+    field: "spec.regions",
+    message: "Regions and members name 41 residency zones, but a chain can have at most 32. Remove some.",
+  },
+  {
+    name: "a label no pod could have",
+    set: { "spec.podTemplate.labels": { "a b": "x" } },
+    layer: "planner",
+    field: "spec.podTemplate.labels.a b",
+    message: "The key must be the key of a label, such as topology.kubernetes.io/zone.",
+  },
+  {
+    name: "an affinity nested too deeply",
+    set: { "spec.regions.0.affinity": nested(40) },
+    layer: "planner",
+    field: "spec.regions.0.affinity",
+    message: "Must be nested at most 32 levels deep.",
+  },
+  {
+    name: "a member under the name of a seat run from here",
+    set: { "spec.members": [{ ...member, id: "quickstart-eu-west-0" }], ...reachable },
+    layer: "planner",
+    field: "spec.members.0.id",
+    message: "quickstart-eu-west-0 is the name of one of the swarm's own seats. Give the member another name.",
+  },
+  {
+    name: "an address announced for no seat",
+    set: { "spec.exposure.announce": [{ seat: "quickstart-moon-0", addresses: member.addresses }] },
+    layer: "planner",
+    field: "spec.exposure.announce.0.seat",
+    message: "No seat can be named quickstart-moon-0. Seats are quickstart-<region>-<n>, such as quickstart-eu-west-0.",
+  },
+];

@@ -1,0 +1,64 @@
+/**
+ * Controls who reaches the seats; this needs no plan. The NetworkPolicy exists before the first pod. A seat's Service
+ * selects its present holder, and keeps its address for as long as the seat exists.
+ */
+import type { ValidatorSwarmStatus } from "../api/validator-swarm.ts";
+import { networkPolicies, services } from "../kube/kinds.ts";
+import { type Kind, type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
+import { seatLabel } from "../objects/names.ts";
+import { networkPolicyObject } from "../objects/network-policy.ts";
+import { seatServiceObject } from "../objects/service.ts";
+import { contains } from "./compare.ts";
+import type { ApplyContext } from "./context.ts";
+import { type EnsureResult, ensured } from "./ensure-result.ts";
+import { trackWrite } from "./pending-write-expectations.ts";
+import { removeObject } from "./remove-object.ts";
+
+export interface ExposureContext extends ApplyContext {
+  /** Seats in the newest epoch. */
+  readonly seats: ValidatorSwarmStatus["seats"];
+}
+
+/**
+ * Applies the NetworkPolicy. Without it the operator could not ask the first validators for their keys in a namespace
+ * that denies traffic by default.
+ */
+export async function ensureNetworkPolicy(context: ApplyContext): Promise<EnsureResult> {
+  const { swarm, spec, platform } = context;
+  // On the devnet everything listens on the loopback address only.
+  if (platform.operatorNamespace === undefined) return ensured;
+  return ensureObject(context, networkPolicies, networkPolicyObject(swarm, spec, platform.operatorNamespace));
+}
+
+async function ensureObject(context: ApplyContext, kind: Kind, object: KubeObject): Promise<EnsureResult> {
+  const { swarm, objects, writer, writes } = context;
+  if (contains(objects.get(kind, keyOf(object)), object)) return ensured;
+  const result = trackWrite(writes, keyOf(swarm), kind, await writer.apply(kind, object));
+  if (result.kind !== "refused") return result;
+  return { kind: "refused", message: `${kind.kind} ${object.metadata.name}: ${result.message}` };
+}
+
+/**
+ * Applies the Service of every exposed seat and removes the others. A refusal for one object does not stop the rest.
+ */
+export async function ensureSeatServices(context: ExposureContext): Promise<EnsureResult> {
+  const { swarm, spec, seats, objects } = context;
+  const exposed = spec.exposure.type === "ClusterIP" ? [] : seats;
+  let refused: EnsureResult = ensured;
+  for (const { name: seat, identity, generation } of exposed) {
+    // While a seat has no holder, its Service stays as it is.
+    if (identity === "") continue;
+    const result = await ensureObject(context, services, seatServiceObject(swarm, spec, { seat, generation }));
+    if (result.kind === "failed") return result;
+    if (result.kind === "refused") refused = result;
+  }
+  for (const service of objects.childrenOf(services, keyOf(swarm))) {
+    const { labels, deletionTimestamp } = service.metadata;
+    const seat = labels?.[seatLabel];
+    if (seat === undefined || deletionTimestamp !== undefined || exposed.some((each) => each.name === seat)) continue;
+    const removed = await removeObject(context, services, service);
+    if (removed.kind === "failed") return removed;
+    if (removed.kind === "refused") refused = removed;
+  }
+  return refused;
+}

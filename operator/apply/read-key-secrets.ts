@@ -1,0 +1,96 @@
+/** Reads keys: the operator's own, and institutions' public keys that a spec leaves out. */
+
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
+import type { Recovery } from "../../protocol/ledger/genesis.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { ApiClient } from "../kube/api-client.ts";
+import { secrets } from "../kube/kinds.ts";
+import { pathOf, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { delegateKey, operatorKeySecret } from "../objects/names.ts";
+import type { OperatorKey } from "../observe/validator-client-interface.ts";
+
+export type KeyResult =
+  | { readonly kind: "ok"; readonly key: OperatorKey }
+  /** A sentence with the Secret's name. */
+  | { readonly kind: "missing"; readonly reason: string };
+
+/** Public keys by BIC, hexadecimal. */
+export type InstitutionKeys =
+  | { readonly kind: "ok"; readonly keys: ReadonlyMap<string, string> }
+  /** A sentence that names the institution. */
+  | { readonly kind: "missing"; readonly reason: string };
+
+/** Source of keys, provided by the platform. */
+export interface Keys {
+  /** The operator's own key for this swarm. */
+  readonly operator: (swarm: StoredObject, spec: ValidatorSwarmSpec) => Promise<KeyResult>;
+  /** Public keys of institutions whose keys the spec leaves out. */
+  readonly institutions: (swarm: StoredObject, bics: readonly string[]) => Promise<InstitutionKeys>;
+  /** Contents of the Secret that `spec.restoreFrom` names. */
+  readonly recovery: (swarm: StoredObject, secret: string) => Promise<RecoveryRead>;
+}
+
+export type RecoveryRead =
+  | { readonly kind: "ok"; readonly recovery: Recovery }
+  /** A sentence with the Secret's name. */
+  | { readonly kind: "missing"; readonly reason: string };
+
+/** Reads the signed statement that restores a chain, from the Secret that `spec.restoreFrom` names. */
+export async function readRecovery(
+  api: ApiClient,
+  signal: AbortSignal,
+  namespace: string | undefined,
+  secret: string,
+): Promise<RecoveryRead> {
+  const path = pathOf(secrets, namespace, secret);
+  const answer = await api.request({ method: "GET", path, signal, deadlineMs });
+  if (answer.kind === "failed") return missing(`Secret ${secret} cannot be read: ${answer.failure.message}.`);
+  const recovery = parseRecovery(Buffer.from(textAt(answer.body["data"], "recovery"), "base64").toString("utf8"));
+  return recovery
+    ? { kind: "ok", recovery }
+    : missing(`Secret ${secret} holds no signed statement under \`recovery\`: \`checkpoint recovery\` makes one.`);
+}
+
+const deadlineMs = 10_000;
+
+/** Parses an ed25519 seed of 64 hexadecimal digits, as Secrets hold it; undefined when the text is not one. */
+export function readSeed(text: string): OperatorKey | undefined {
+  const trimmed = text.trim();
+  if (!/^[0-9a-f]{64}$/.test(trimmed)) return undefined;
+  const seed = Buffer.from(trimmed, "hex");
+  return { seed, publicKey: Buffer.from(ed25519Signer(seed).publicKey).toString("hex") };
+}
+
+/**
+ * Keys in a cluster. An administrator creates the operator's Secret; institutions' public keys must be in the spec,
+ * because institutions hold their own keys.
+ */
+export function createClusterKeys(api: ApiClient, signal: AbortSignal): Keys {
+  return {
+    recovery: ({ metadata }, secret) => readRecovery(api, signal, metadata.namespace, secret),
+    async operator({ metadata }, { authority }) {
+      const secret = authority.keySecretName ?? operatorKeySecret(metadata.name);
+      const path = pathOf(secrets, metadata.namespace, secret);
+      const answer = await api.request({ method: "GET", path, signal, deadlineMs });
+      if (answer.kind === "failed") {
+        const why = answer.failure.status === 404 ? "does not exist" : `cannot be read (${answer.failure.message})`;
+        return missing(
+          `Secret ${secret} ${why}: create it with the operator's ed25519 seed, hexadecimal, under \`key\`.`,
+        );
+      }
+      const key = readSeed(Buffer.from(textAt(answer.body["data"], "key"), "base64").toString("utf8"));
+      return key
+        ? { kind: "ok", key }
+        : missing(`Secret ${secret} holds no ed25519 seed under \`key\`: 64 hexadecimal digits are needed.`);
+    },
+    institutions: async (_, [bic]) =>
+      bic === undefined
+        ? { kind: "ok", keys: new Map() }
+        : missing(
+            `${bic === delegateKey ? "spec.genesis.delegate" : `spec.genesis.institutions: ${bic}`} has no key. Add its ed25519 public key as \`key\`.`,
+          ),
+  };
+}
+
+const missing = (reason: string) => ({ kind: "missing", reason }) as const;

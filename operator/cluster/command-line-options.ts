@@ -1,0 +1,199 @@
+/** The operator's command line; every option can also be an environment variable. */
+import { readFileSync } from "node:fs";
+import { hostname } from "node:os";
+import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
+import { KubeConfig } from "../kube/kube-config.ts";
+import { parseScope, type Scope } from "../kube/namespace-scope.ts";
+import { operatorName } from "../objects/names.ts";
+import type { CredentialFiles } from "./client-certificate-reloader.ts";
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface OperatorSettings {
+  readonly scope: Scope;
+  /** Namespace of the operator itself. */
+  readonly namespace: string;
+  readonly lease: { readonly namespace: string; readonly name: string };
+  readonly image: string;
+  /** Addresses that serve probes and metrics; equal ones are listed once. */
+  readonly addresses: readonly Address[];
+  readonly logLevel: string;
+  readonly config: KubeConfig;
+  readonly credentials: CredentialFiles | undefined;
+  /** Name of this pod, shown in the Lease. */
+  readonly podName: string;
+}
+
+export type ParsedOptions =
+  | { readonly kind: "run"; readonly settings: OperatorSettings }
+  /** Help or an error is already written. */
+  | { readonly kind: "exit"; readonly code: number };
+
+/** Exit codes of the process. */
+export const exitCodes = {
+  stopped: { code: 0, meaning: "The process was asked to stop (SIGTERM or SIGINT), and released the lease." },
+  crashed: { code: 1, meaning: "A bug, or work that continued after the operator had lost its lease. Start it again." },
+  usage: {
+    code: 2,
+    meaning: "Wrong arguments, files or addresses; standard error names each. Starting again does not help.",
+  },
+} as const;
+
+/** File in which a pod finds its own namespace. */
+const ownNamespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace";
+const levels = ["trace", "debug", "info", "warn", "error"];
+
+interface Flags {
+  readonly namespace: readonly string[];
+  readonly leaseNamespace?: string;
+  readonly leaseName: string;
+  readonly image: string;
+  readonly healthAddress: Address;
+  readonly metricsAddress?: Address;
+  readonly logLevel: string;
+  readonly kubeconfig?: string;
+  readonly validatorCa?: string;
+  readonly validatorCert?: string;
+  readonly validatorKey?: string;
+}
+
+/** Defines the options for commander; the documentation is generated from them too. */
+export function operatorCommand(): Command {
+  const codes = Object.values(exitCodes).map(({ code, meaning }) => `  ${code}  ${meaning}`);
+  const option = (flags: string, description: string, variable: string) => new Option(flags, description).env(variable);
+  const options = [
+    option("--namespace <name>", "namespace to watch; may be repeated, or a list with commas", "SWARM_NAMESPACES")
+      .argParser(parseNamespaces)
+      .default([], "all namespaces"),
+    option("--lease-namespace <name>", "namespace of the Lease; default: the pod's own", "POD_NAMESPACE"),
+    option("--lease-name <name>", "name of the Lease that the leader holds", "SWARM_LEASE_NAME").default(operatorName),
+    option(
+      "--image <image>",
+      "image of validators and gateways whose spec names none",
+      "SWARM_IMAGE",
+    ).makeOptionMandatory(),
+    option("--health-address <host:port>", "address of /healthz, /readyz and /metrics", "SWARM_HEALTH_ADDRESS")
+      .argParser(parseAddress)
+      .default({ host: "0.0.0.0", port: 8081 }, "0.0.0.0:8081"),
+    option(
+      "--metrics-address <host:port>",
+      "second address of /metrics, only for Prometheus",
+      "SWARM_METRICS_ADDRESS",
+    ).argParser(parseAddress),
+    option("--log-level <level>", "lowest level that is written to standard output", "SWARM_LOG_LEVEL")
+      .choices(levels)
+      .default("info"),
+    option(
+      "--kubeconfig <file>",
+      "kubeconfig with the API server and credentials; default: the pod's service account",
+      "KUBECONFIG",
+    ),
+    option(
+      "--validator-ca <file>",
+      "PEM file with the authority that issues validators' certificates; default: the operator's own. All three files are reread when they change",
+      "SWARM_VALIDATOR_CA",
+    ),
+    option(
+      "--validator-cert <file>",
+      "PEM file with the certificate that the operator shows to validators",
+      "SWARM_VALIDATOR_CERT",
+    ),
+    option("--validator-key <file>", "PEM file with the private key of that certificate", "SWARM_VALIDATOR_KEY"),
+  ];
+  const command = new Command("operator")
+    .description("Runs swarms of validators: reconciles the ValidatorSwarm objects of a cluster until SIGTERM.")
+    .addHelpText("after", `\nExit codes:\n${codes.join("\n")}`);
+  for (const each of options) command.addOption(each);
+  return command;
+}
+
+/** Parses `args` without the program's name. Writes help to standard output and errors to standard error. */
+export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): ParsedOptions {
+  const command = operatorCommand().exitOverride();
+  try {
+    const flags = command.parse([...args], { from: "user" }).opts<Flags>();
+    return { kind: "run", settings: settingsOf(flags, env) };
+  } catch (error) {
+    if (error instanceof CommanderError)
+      return { kind: "exit", code: error.exitCode === 0 ? exitCodes.stopped.code : exitCodes.usage.code };
+    if (!(error instanceof UsageError)) throw error;
+    process.stderr.write(`error: ${error.message}\n`);
+    return { kind: "exit", code: exitCodes.usage.code };
+  }
+}
+
+/** Thrown for options that are well formed but cannot be used. */
+class UsageError extends Error {}
+
+function settingsOf(flags: Flags, env: NodeJS.ProcessEnv): OperatorSettings {
+  const scope = parseScope(flags.namespace.join(","));
+  if (scope.kind === "invalid") throw new UsageError(`--namespace: ${scope.message}`);
+  const config = configOf(flags.kubeconfig, env);
+  const { healthAddress, metricsAddress = healthAddress } = flags;
+  const same = healthAddress.host === metricsAddress.host && healthAddress.port === metricsAddress.port;
+  const namespace = env["POD_NAMESPACE"] || ownNamespace(config);
+  return {
+    scope,
+    namespace,
+    lease: { namespace: flags.leaseNamespace ?? namespace, name: flags.leaseName },
+    image: flags.image,
+    addresses: same ? [healthAddress] : [healthAddress, metricsAddress],
+    logLevel: flags.logLevel,
+    config,
+    credentials: credentialsOf(flags),
+    podName: env["POD_NAME"] ?? hostname(),
+  };
+}
+
+function configOf(file: string | undefined, env: NodeJS.ProcessEnv): KubeConfig {
+  const config = new KubeConfig();
+  if (file !== undefined && file !== "") {
+    try {
+      config.loadFromFile(file);
+    } catch (error) {
+      throw new UsageError(`--kubeconfig ${file} cannot be read: ${error instanceof Error ? error.message : error}`);
+    }
+    if (!config.getCurrentCluster()) throw new UsageError(`--kubeconfig ${file} names no current cluster.`);
+    return config;
+  }
+  // A person's own kubeconfig is never used implicitly by a program that changes clusters.
+  if ((env["KUBERNETES_SERVICE_HOST"] ?? "") === "")
+    throw new UsageError("This is no pod of a cluster: name the cluster with --kubeconfig FILE.");
+  config.loadFromCluster();
+  return config;
+}
+
+function ownNamespace(config: KubeConfig): string {
+  const named = config.getContextObject(config.getCurrentContext())?.namespace;
+  if (named !== undefined && named !== "") return named;
+  try {
+    return readFileSync(ownNamespaceFile, "utf8").trim() || "default";
+  } catch {
+    return "default";
+  }
+}
+
+function credentialsOf({ validatorCa, validatorCert, validatorKey }: Flags): CredentialFiles | undefined {
+  if (validatorCa === undefined && validatorCert === undefined && validatorKey === undefined) return undefined;
+  if (validatorCa === undefined || validatorCert === undefined || validatorKey === undefined)
+    throw new UsageError("--validator-ca, --validator-cert and --validator-key go together: give all three or none.");
+  return { ca: validatorCa, cert: validatorCert, key: validatorKey };
+}
+
+function parseNamespaces(value: string, previous: readonly string[]): readonly string[] {
+  const names = value.split(",");
+  const wrong = parseScope(value);
+  if (wrong.kind === "invalid") throw new InvalidArgumentError(`${wrong.message}.`);
+  return [...previous, ...names];
+}
+
+/** Parses `host:port`, with IPv6 addresses in brackets; without a host it means every address. */
+function parseAddress(value: string): Address {
+  const [, bracketed, plain, port] = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]]*)):(\d{1,5})$/.exec(value) ?? [];
+  if (port === undefined || Number(port) > 65_535)
+    throw new InvalidArgumentError("Write host:port, such as 0.0.0.0:8081 or [::]:8081.");
+  return { host: bracketed ?? (plain || "0.0.0.0"), port: Number(port) };
+}

@@ -1,0 +1,190 @@
+/**
+ * The run of a checkpoint: a separate pod with its own configuration, so that no validator holds the credentials of a
+ * store.
+ */
+import { createHash } from "node:crypto";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { configMaps, persistentVolumeClaims, pods } from "../kube/kinds.ts";
+import {
+  arrayAt,
+  isRecord,
+  type JsonRecord,
+  type Kind,
+  type KubeObject,
+  type StoredObject,
+  textAt,
+} from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { ownedMetadata, unownedMetadata } from "./metadata.ts";
+import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import { checkpointTlsSecret, swarmLabels } from "./names.ts";
+import type { Platform } from "./platform-interface.ts";
+import { isOnLostNode, mainContainerStatus } from "./pod.ts";
+import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
+
+/** Exactly one of the two. */
+export type Destination = NonNullable<NonNullable<ValidatorSwarmSpec["checkpoints"]>["destination"]>;
+
+export interface RunInput {
+  readonly swarm: StoredObject;
+  readonly spec: ValidatorSwarmSpec;
+  /** Name of the pod and its configuration. */
+  readonly name: string;
+  /** Owner of the created objects, which are deleted with it. */
+  readonly owner: StoredObject;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly destination: Destination;
+  /** PersistentVolumeClaim of the destination, if that is a volume. */
+  readonly claim: string;
+  /** Command of the checkpoint program. */
+  readonly command: "take" | "verify" | "restore";
+  /** Further configuration: chain, height, manifest, … (validator/checkpoint/config.ts). */
+  readonly settings: JsonRecord;
+  /** Identities to ask, best first. */
+  readonly validators: readonly IdentityLabels[];
+}
+
+/** Builds every object of the run, in the order of creation. */
+export function runObjects(
+  input: RunInput,
+  platform: Platform,
+): readonly { readonly kind: Kind; readonly object: KubeObject }[] {
+  return [
+    ...(input.destination.pvc && input.command === "take"
+      ? [{ kind: persistentVolumeClaims, object: buildVolume(input) }]
+      : []),
+    { kind: configMaps, object: buildConfigMap(input, platform) },
+    { kind: pods, object: buildPod(input, platform) },
+  ];
+}
+
+/** Name of the pod and its configuration. */
+export function runName(purpose: "checkpoint" | "restore", of: string): string {
+  const name = `${purpose}-${of}`;
+  if (name.length <= 63) return name;
+  return `${name.slice(0, 52)}-${createHash("sha256").update(name).digest("hex").slice(0, 10)}`;
+}
+
+function buildMetadata({ swarm, name, owner, labels }: RunInput) {
+  return ownedMetadata(swarm, name, { ...swarmLabels(swarm.metadata.name, "checkpoint"), ...labels }, owner);
+}
+
+/** Builds the checkpoints' volume. It has no owner, so that it outlives the swarm and its SwarmCheckpoints. */
+function buildVolume({ swarm, destination, claim }: RunInput): KubeObject {
+  const { name } = swarm.metadata;
+  const { size = "50Gi", storageClassName } = destination.pvc ?? {};
+  return buildManifest("PersistentVolumeClaim", {
+    metadata: unownedMetadata(swarm, claim, swarmLabels(name, "checkpoint")),
+    spec: {
+      accessModes: ["ReadWriteOnce"],
+      resources: { requests: { storage: size } },
+      ...(storageClassName === undefined ? {} : { storageClassName }),
+    },
+  });
+}
+
+function buildConfigMap(input: RunInput, platform: Platform): KubeObject {
+  const { swarm, destination, validators, settings } = input;
+  const { name, namespace = "" } = swarm.metadata;
+  const config = {
+    ...settings,
+    validators: validators.map(({ name: identity }) => ({
+      identity,
+      url: platform.rpcUrl({ identity, swarm: name, namespace }),
+    })),
+    ...(platform.tlsSecret(name) === undefined ? {} : { tls: tlsFilesOf("tls") }),
+    destination: destinationConfig(destination),
+    scratch: `${relativePath("data")}/scratch`,
+    result: `${relativePath("data")}/result`,
+  };
+  return buildManifest("ConfigMap", {
+    metadata: buildMetadata(input),
+    data: { "config.json": `${JSON.stringify(config, undefined, 2)}\n` },
+  });
+}
+
+function destinationConfig({ s3 }: Pick<Destination, "s3">): JsonRecord {
+  if (!s3) return { directory: relativePath("checkpoints") };
+  const { bucket, prefix, endpoint, region, objectLock } = s3;
+  return {
+    s3: {
+      bucket,
+      prefix,
+      region,
+      credentials: relativePath("store-keys"),
+      ...(endpoint === undefined ? {} : { endpoint }),
+      ...(objectLock === undefined ? {} : { objectLock }),
+    },
+  };
+}
+
+/** Builds the pod, restricted like every pod of a swarm; its termination message is the run's result. */
+function buildPod(input: RunInput, platform: Platform): KubeObject {
+  const { swarm, spec, destination, command } = input;
+  const { name } = swarm.metadata;
+  const tls = secretMount("tls", platform.tlsSecret(name) === undefined ? undefined : checkpointTlsSecret(name));
+  const keys = secretMount("store-keys", destination.s3?.credentialsSecret);
+  const kept = destination.pvc ? [{ name: "checkpoints", mountPath: mountPath("checkpoints") }] : [];
+  return buildManifest("Pod", {
+    metadata: buildMetadata(input),
+    spec: {
+      ...restrictedPod(spec, spec.podTemplate.serviceAccountName),
+      ...(spec.checkpoints ? schedulingFields(spec.checkpoints) : {}),
+      restartPolicy: "Never",
+      terminationGracePeriodSeconds: 10,
+      containers: [
+        {
+          name: "checkpoint",
+          // The operator's own image, because a checkpoint must not depend on an image that is being rolled out.
+          image: platform.image,
+          imagePullPolicy: spec.podTemplate.imagePullPolicy,
+          command: ["node", "/app/checkpoint.mjs"],
+          args: [command, "--config", `${mountPath("config")}/config.json`],
+          workingDir,
+          resources: spec.resources,
+          terminationMessagePath: `${mountPath("data")}/result`,
+          terminationMessagePolicy: "FallbackToLogsOnError",
+          securityContext: restrictedContainer,
+          volumeMounts: [
+            { name: "data", mountPath: mountPath("data") },
+            { name: "config", mountPath: mountPath("config"), readOnly: true },
+            ...kept,
+            ...keys.volumeMounts,
+            ...tls.volumeMounts,
+          ],
+        },
+      ],
+      volumes: [
+        { name: "data", emptyDir: {} },
+        { name: "config", configMap: { name: input.name } },
+        ...(destination.pvc ? [{ name: "checkpoints", persistentVolumeClaim: { claimName: input.claim } }] : []),
+        ...keys.volumes,
+        ...tls.volumes,
+      ],
+    },
+  });
+}
+
+/** End of the pod: its time in ms since the Unix epoch, and its last message; undefined while the pod runs. */
+export function readTermination(object: StoredObject): { readonly at: number; readonly message: string } | undefined {
+  const phase = textAt(object["status"], "phase");
+  if (phase !== "Succeeded" && phase !== "Failed") return undefined;
+  const status = mainContainerStatus(object);
+  const state = isRecord(status) ? status["state"] : undefined;
+  const terminated = isRecord(state) ? state["terminated"] : undefined;
+  const at = Date.parse(textAt(terminated, "finishedAt"));
+  return {
+    at: Number.isNaN(at) ? 0 : at,
+    message: textAt(terminated, "message") || textAt(object["status"], "message"),
+  };
+}
+
+/**
+ * Whether the pod was deleted and stays only because its node does not answer. One that has a volume is waited for: the
+ * node must give the volume back first.
+ */
+export const isAbandoned = (object: StoredObject): boolean =>
+  object.metadata.deletionTimestamp !== undefined &&
+  isOnLostNode(object) &&
+  !arrayAt(object["spec"], "volumes").some((volume) => isRecord(volume) && "persistentVolumeClaim" in volume);

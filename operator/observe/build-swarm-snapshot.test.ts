@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import { readQuickstart } from "../api/testing/quickstart.ts";
+import type { ObjectCache } from "../kube/informers.ts";
+import type { StoredObject } from "../kube/object-types-and-accessors.ts";
+import { observeSwarm } from "./build-swarm-snapshot.ts";
+
+const { apiVersion, kind, spec } = readQuickstart();
+
+const metadata = { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" };
+
+/** Observes the swarm in a cluster that has none of its other objects, except for a ConfigMap if one is given. */
+function observeOnly(object: StoredObject, configMap?: StoredObject) {
+  const get: ObjectCache["get"] = (_, key) => (key === `bank/${configMap?.metadata.name}` ? configMap : undefined);
+  const objects: ObjectCache = { get, list: () => [], childrenOf: () => [], hasReached: () => true };
+  return observeSwarm({ object, objects, seesNodes: false, reports: [], samples: { windows: [], problem: "" } });
+}
+const seen = (chainId: string, deletion: { readonly deletionTimestamp?: string } = {}) =>
+  observeOnly({ apiVersion, kind, metadata: { ...metadata, ...deletion }, spec, status: { chainId } });
+
+test("a running chain whose genesis record is gone is not mistaken for a new one", () => {
+  const chainId = "ab".repeat(32);
+  expect(seen(chainId)).toEqual({
+    kind: "damaged",
+    message: expect.stringMatching(/^ConfigMap quickstart-genesis, .* is gone\. Restore it from a backup\.$/),
+  });
+  expect(seen("").kind).toBe("ok");
+  // A deletion may have removed the record already.
+  expect(seen(chainId, { deletionTimestamp: "2030-01-01T00:00:00Z" }).kind).toBe("ok");
+});
+
+test("a swarm of another format is refused before anything is planned", () => {
+  const genesis = { apiVersion: "v1", kind: "ConfigMap", metadata: { ...metadata, name: "quickstart-genesis" } };
+  expect(observeOnly({ apiVersion, kind, metadata, spec }, genesis)).toEqual({
+    kind: "damaged",
+    message: expect.stringContaining("does not have format 1, so this operator leaves the swarm untouched"),
+  });
+});
+
+test("after a rollback an operator reads what a newer one wrote, without the fields that only that one knows", () => {
+  const newer = { colour: "blue" };
+  const claim = { purpose: "restart", seats: [], identities: [], power: 0, podUid: "", acquiredAt: 1 };
+  const data = { "lock.json": JSON.stringify({ id: "restart it", ...claim, ...newer }) };
+  const lock = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { ...metadata, name: "quickstart-disruption-lock" },
+    data,
+  };
+  const lost = [{ identity: "one", since: "2030-01-01T00:00:00Z", reason: "retired", ...newer }];
+  const after = (epoch: unknown) => {
+    const status = { operatorState: { seats: [], lost, epoch, ...newer }, ...newer };
+    const gateway = { ...spec.gateway, ...newer };
+    return observeOnly({ apiVersion, kind, metadata, spec: { ...spec, gateway, ...newer }, status }, lock);
+  };
+  const memory = { epoch: 3, lost: [{ identity: "one", reason: "retired" }] };
+  expect(after(3)).toMatchObject({ kind: "ok", snapshot: { memory, lock: { id: "restart it" } } });
+  expect(after("three")).toMatchObject({
+    kind: "damaged",
+    message: expect.stringMatching(/^status\.operatorState\.epoch /),
+  });
+});

@@ -1,0 +1,179 @@
+/** Builds the snapshot of one swarm from its cached objects and its validators' reports, without evaluating them. */
+
+import { readStatus, type ValidatorSwarmStatus } from "../api/status.ts";
+import type { Problem } from "../api/validation-errors.ts";
+import { checkValidatorSwarm, type ParseResult, type ValidatorSwarm } from "../api/validator-swarm.ts";
+import { diffGenesis } from "../genesis-document.ts";
+import type { ObjectCache } from "../kube/informers.ts";
+import {
+  configMaps,
+  deployments,
+  nodes,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  services,
+  statefulSets,
+  validatorSwarms,
+} from "../kube/kinds.ts";
+import { type Kind, keyOf, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { readBudget } from "../objects/disruption-budget.ts";
+import { readGateways } from "../objects/gateway-status.ts";
+import {
+  collidingNames,
+  componentOf,
+  genesisName,
+  identityOf,
+  lockName,
+  peersService,
+  readRolloutCommand,
+  replacedOf,
+  restartOf,
+  swarmFinalizer,
+} from "../objects/names.ts";
+import { isOutOfService, readNode } from "../objects/node.ts";
+import { portAddress, readPod } from "../objects/pod.ts";
+import { readGenesis, readLock, readRevision, swarmFormat } from "../objects/state-config-maps.ts";
+import { readVolume } from "../objects/volume.ts";
+import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
+import type { Desired } from "../plan/desired-state.ts";
+import type { Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
+import { revisionAliases } from "../plan/revision.ts";
+import type { ValidatorTarget } from "./validator-client-interface.ts";
+
+/** The inputs of one reconcile. */
+export interface Observed {
+  readonly swarm: ValidatorSwarm;
+  readonly desired: Desired;
+  readonly snapshot: Snapshot;
+  /** Current status from the API; undefined before the first reconcile. */
+  readonly status: ValidatorSwarmStatus | undefined;
+  /** The genesis document; undefined before it is written. */
+  readonly genesis: Uint8Array | undefined;
+  readonly targets: readonly ValidatorTarget[];
+  /** PersistentVolumeClaims behind `snapshot.volumes`. */
+  readonly claims: readonly StoredObject[];
+}
+
+export type Observation =
+  | ({ readonly kind: "ok" } & Observed)
+  /** The spec breaks a rule that admission cannot check. */
+  | { readonly kind: "invalid"; readonly problems: readonly Problem[] }
+  /** A record of the operator cannot be read, and a person has to repair it before anything else is done. */
+  | { readonly kind: "damaged"; readonly message: string };
+
+export interface ObserveOptions {
+  readonly object: StoredObject;
+  readonly objects: ObjectCache;
+  /** Whether nodes may be listed; false for an operator of some namespaces. */
+  readonly seesNodes: boolean;
+  readonly reports: readonly Report[];
+  readonly samples: Samples;
+}
+
+export function observeSwarm({ object, objects, seesNodes, reports, samples }: ObserveOptions): Observation {
+  const { status: written, ...document } = object;
+  const deleting = object.metadata.deletionTimestamp !== undefined;
+  const checked = checkValidatorSwarm(document, true);
+  const parsed = deleting ? ignoreRuleViolations(checked) : checked;
+  if (parsed.kind === "invalid") return parsed;
+  const { swarm } = parsed;
+  const read = readStatus(written);
+  if (read.kind === "damaged") {
+    const message = `${read.field} was not written by the operator. Restore the status, or remove all of it.`;
+    return { kind: "damaged", message };
+  }
+  const { status } = read;
+  const { name, namespace, generation = 0, finalizers = [] } = object.metadata;
+  const collision = !status?.chainId && !deleting ? findNameCollision(object, objects) : undefined;
+  if (collision !== undefined) {
+    const message = `Swarm ${collision} already has objects with the names that this swarm needs. Create this swarm with another name.`;
+    return { kind: "invalid", problems: [{ field: "metadata.name", message }] };
+  }
+
+  const own = (kind: Kind) => objects.childrenOf(kind, keyOf(object));
+  const named = (kind: Kind, wanted: string) => objects.get(kind, objectKey(namespace, wanted));
+  const genesis = genesisOf(object, named(configMaps, genesisName(name)), status);
+  if (genesis.kind === "damaged") return genesis;
+  const lockMap = named(configMaps, lockName(name));
+  const lock = readLock(lockMap);
+  if (lock.kind === "damaged") return lock;
+
+  const nodeObjects = seesNodes ? objects.list(nodes) : [];
+  const outOfService = new Set(nodeObjects.filter(isOutOfService).map(({ metadata }) => metadata.name));
+  const podObjects = own(pods);
+  const claims = own(persistentVolumeClaims);
+  const revisions = own(configMaps).flatMap((each) => readRevision(each) ?? []);
+  const names = revisionAliases(swarm.spec, revisions);
+  const nameOf = (revision: string) => names.get(revision) ?? revision;
+  const memory = memoryOf(status, nameOf);
+  const volumes = claims.flatMap((each) => readVolume(each) ?? []);
+  const stored = genesis.kind === "found" ? genesis.value : undefined;
+  const record = stored && { ...stored.record, differs: diffGenesis(stored.document, swarm.spec) };
+  const desired = desiredOf(name, swarm.spec, {
+    replaced: replacedOf(object),
+    restart: restartOf(object),
+    order: readRolloutCommand(object),
+  });
+  const snapshot: Snapshot = {
+    swarm: { generation, deleting, finalizer: finalizers.includes(swarmFinalizer) },
+    memory,
+    conditions: status?.conditions ?? [],
+    pods: podObjects.flatMap((each) => {
+      const pod = readPod(each, outOfService);
+      return pod ? [{ ...pod, revision: nameOf(pod.revision) }] : [];
+    }),
+    volumes,
+    services: own(services).map(({ metadata }) => metadata.name),
+    budgets: own(podDisruptionBudgets)
+      .filter((each) => componentOf(each) === "validator")
+      .map(readBudget),
+    nodes: seesNodes ? nodeObjects.map((each) => readNode(each, swarm.spec)) : undefined,
+    genesis: record,
+    lock: lock.kind === "found" ? lock.value : undefined,
+    lockVersion: lockMap?.metadata.resourceVersion ?? "",
+    reports,
+    analysis: samples,
+    gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], podObjects),
+  };
+  const targets = podObjects.flatMap((pod) => targetOf(object, pod) ?? []);
+  return { kind: "ok", claims, swarm, desired, snapshot, status, genesis: stored?.document, targets };
+}
+
+function targetOf({ metadata: swarm }: StoredObject, pod: StoredObject): ValidatorTarget | undefined {
+  const address = portAddress(pod, "rpc");
+  if (address === undefined) return undefined;
+  const identity = pod.metadata.name;
+  const servername = `${identity}.${peersService(swarm.name)}.${swarm.namespace ?? "default"}.svc`;
+  const seat = identityOf(pod)?.seat ?? "";
+  return { identity, seat, podUid: pod.metadata.uid, address, servername, metrics: portAddress(pod, "metrics") };
+}
+
+/**
+ * Reads the genesis record. Where that of a running chain is gone, the planner must not take the chain for one that has
+ * not started: it would begin another, and delete volumes of validators that vote.
+ */
+function genesisOf({ metadata }: StoredObject, found: StoredObject | undefined, status: Observed["status"]) {
+  const genesis = readGenesis(found);
+  if (metadata.deletionTimestamp !== undefined) return genesis;
+  if (found && textAt(found["data"], "format") !== swarmFormat) {
+    const message = `ConfigMap ${genesisName(metadata.name)} does not have format ${swarmFormat}, so this operator leaves the swarm untouched. Run the operator that created it, or start a new chain.`;
+    return { kind: "damaged", message } as const;
+  }
+  if (genesis.kind !== "none" || !status?.chainId) return genesis;
+  const message = `ConfigMap ${genesisName(metadata.name)}, which has the chain's genesis document, is gone. Restore it from a backup.`;
+  return { kind: "damaged", message } as const;
+}
+
+/** An older swarm whose objects would have the names of this one's. */
+function findNameCollision({ metadata }: StoredObject, objects: ObjectCache): string | undefined {
+  const { name, namespace, creationTimestamp: made = "" } = metadata;
+  return collidingNames(name).find((other) => {
+    const found = objects.get(validatorSwarms, objectKey(namespace, other));
+    return found !== undefined && `${found.metadata.creationTimestamp} ${other}` < `${made} ${name}`;
+  });
+}
+
+/** A swarm that is being deleted may break rules. */
+const ignoreRuleViolations = (parsed: ParseResult): ParseResult =>
+  parsed.swarm ? { kind: "ok", swarm: parsed.swarm } : parsed;

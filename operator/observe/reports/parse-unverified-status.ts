@@ -1,0 +1,73 @@
+/** Reads a validator's own statements as plain values within limits; anything beyond them is ignored. */
+
+import { verifyPossession } from "../../../protocol/crypto/bls.ts";
+import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
+import type { GetIdentityResponse, GetStatusResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
+import type { Claim, Report } from "../../plan/observed-state-types.ts";
+
+/** A validator's unproven statements about itself. */
+export interface ClaimedStatus {
+  readonly role: Report["role"];
+  readonly voting: boolean;
+  readonly epoch: number;
+  readonly view: number;
+  /** Newest final height. */
+  readonly height: number;
+  /** Time of the newest final block, ms since the Unix epoch. */
+  readonly blockTime?: number;
+  /** State root after its newest executed block, hexadecimal. */
+  readonly root: string;
+  readonly heard: readonly string[];
+  /** Protocol versions that its software knows. */
+  readonly protocolVersions: readonly number[];
+}
+
+const roles: readonly Report["role"][] = ["waiting", "learner", "validator", "quarantined", "retired"];
+const memberName = /^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/;
+/** Maximum size of a validator set. */
+const maxMembers = 1_024;
+const maxVersions = 64;
+
+export function readStatus(status: GetStatusResponse): ClaimedStatus {
+  const role = roles.find((each) => each === status.role) ?? "unknown";
+  return {
+    role,
+    voting: status.voting,
+    epoch: toSafeInteger(status.epoch),
+    view: toSafeInteger(status.view),
+    height: toSafeInteger(status.finalizedHeight),
+    blockTime: toSafeInteger(status.blockTime),
+    root: hex(status.stateRoot.subarray(0, 32)),
+    heard: [...new Set(status.heard.slice(0, maxMembers).filter((id) => memberName.test(id)))].sort(),
+    protocolVersions: status.protocolVersions.slice(0, maxVersions),
+  };
+}
+
+/** Converts a number from the wire. Values above 2^53 − 1 become -1, which no chain uses. */
+export const toSafeInteger = (number: bigint): number => (number <= Number.MAX_SAFE_INTEGER ? Number(number) : -1);
+
+export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
+
+/** Verified when the possession of the BLS key is proven and the peer key has signed this connection's challenge. */
+export function readKeys(identity: GetIdentityResponse, challenge: Uint8Array): Claim<PublicKeys> {
+  const { blsKey, peerKey, proofOfPossession, signature } = identity;
+  const claimed: PublicKeys = {
+    blsKey: hex(blsKey.subarray(0, 48)),
+    peerKey: hex(peerKey.subarray(0, 32)),
+    proofOfPossession: hex(proofOfPossession.subarray(0, 96)),
+  };
+  const holds = verifyPossession(blsKey, peerKey, proofOfPossession);
+  return holds && verifyChallenge(identity, challenge, signature)
+    ? { kind: "verified", value: claimed }
+    : { kind: "unverified", value: claimed };
+}
+
+/** Sanitizes a foreign text for display: one line, no control characters, at most 256 characters. */
+export function sanitizeText(text: string): string {
+  return text
+    .slice(0, 1_024)
+    .replace(/[\p{C}\p{Zl}\p{Zp}\s]+/gu, " ")
+    .trim()
+    .slice(0, 256);
+}

@@ -1,0 +1,75 @@
+/** The operator's interface to validators: their reports, and what it sends them. */
+import type { Governance } from "../../protocol/ledger/governance-transaction.ts";
+import type { GovernanceStatus } from "../api/status.ts";
+import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
+import type { SamplingRequest } from "../plan/canary.ts";
+import type { Transaction } from "../plan/governance-transaction-types.ts";
+import type { Report, Samples } from "../plan/observed-state-types.ts";
+import type { AuditedCommand } from "./reports/connection.ts";
+import type { SampleTarget } from "./samples/metrics-source-interface.ts";
+
+/** A validator to query. */
+export interface ValidatorTarget extends SampleTarget {
+  /** Address of its services, `host:port`. */
+  readonly address: string;
+  /** Host name in its certificate, on platforms with TLS. */
+  readonly servername: string;
+}
+
+/** The operator's own ed25519 key for a swarm. */
+export interface OperatorKey {
+  /** 32 bytes. */
+  readonly seed: Uint8Array;
+  /** Hexadecimal. */
+  readonly publicKey: string;
+}
+
+/** Which validators of a swarm to query, and about what. */
+export interface Subscription {
+  readonly targets: readonly ValidatorTarget[];
+  /** The trust anchor, once it is known. */
+  readonly genesis: Uint8Array | undefined;
+  readonly key: OperatorKey;
+  /** The transaction whose outcome is awaited. */
+  readonly transaction: Transaction | undefined;
+  /** Asks for measurements of the seats; undefined for none. */
+  readonly watch: SampleWatch | undefined;
+}
+
+export interface SampleWatch extends SamplingRequest {
+  /** A Prometheus that scrapes the seats, and their namespace there; undefined to read the seats' own endpoints. */
+  readonly prometheus: { readonly url: string; readonly namespace: string } | undefined;
+}
+
+/** `done`: accepted. `refused`: not accepted, for the given reason. `failed`: outcome unknown, try again. */
+export type CallResult =
+  | { readonly kind: "done" }
+  | { readonly kind: "refused"; readonly reason: string }
+  | { readonly kind: "failed"; readonly reason: string };
+
+export interface GovernanceResult {
+  /** The chain's governance; undefined until it is proven. */
+  readonly governance: Governance | undefined;
+  readonly transaction: GovernanceStatus["transaction"];
+}
+
+export interface Validators {
+  /** Keeps a connection to each target, and closes those to other validators of the swarm. */
+  readonly follow: (swarm: ObjectKey, subscription: Subscription) => void;
+  /** The newest report of each validator that answers, or did until a few seconds ago. */
+  readonly reports: (swarm: ObjectKey) => readonly Report[];
+  /** Why the identity's pod cannot be queried; "" when no error is known. */
+  readonly lastError: (swarm: ObjectKey, identity: string) => string;
+  /** Measurements of the seats, while the subscription requests them. */
+  readonly samples: (swarm: ObjectKey) => Samples;
+  readonly provideGenesis: (swarm: ObjectKey, identity: string, document: Uint8Array) => Promise<CallResult>;
+  /** Signs the transaction with the given key and submits it to validators that follow the chain. */
+  readonly submit: (swarm: ObjectKey, transaction: Transaction) => Promise<CallResult>;
+  /** Relays a user-signed transaction until it has an outcome; undefined when there is none. */
+  readonly govern: (swarm: ObjectKey, transaction: Uint8Array | undefined) => Promise<GovernanceResult>;
+  /** Records a user command in the audit trails of the validators that respond. */
+  readonly noteOrder: (swarm: ObjectKey, order: AuditedCommand) => Promise<CallResult>;
+  /** Height of the first block at which validators hold two different final ones; undefined when none was seen. */
+  readonly forkedAt: (swarm: ObjectKey) => number | undefined;
+  readonly forget: (swarm: ObjectKey) => void;
+}

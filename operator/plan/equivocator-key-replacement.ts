@@ -1,0 +1,103 @@
+/**
+ * Plans for members whose power the chain has taken because they equivocated. Their keys may be stolen, so power comes
+ * back only together with new ones, in one transaction: a member without power always counts as convicted.
+ */
+import { type Chain, convictedIn } from "./chain-state.ts";
+import { type Facts, type Identity, isConvicted, type Seat } from "./derived-facts.ts";
+import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
+import { movedPower } from "./membership-steps.ts";
+import type { SetMember } from "./observed-state-types.ts";
+import { faultPower, findLostGuarantee, powerOf } from "./placement.ts";
+import { setMembersBody } from "./scale.ts";
+import { type Decision, wait } from "./sub-planner-decision-types.ts";
+
+export const seatConvicted = "SeatConvicted";
+
+/**
+ * Gives the convicted seats to their successors, and removes those that the spec no longer asks for. All of them
+ * change at once, because the chain accepts no set that names a member without power.
+ */
+export function planConvictions(facts: Facts): readonly Decision[] {
+  const { chain, layout, seats } = facts;
+  if (!chain || layout.kind === "refused") return [];
+  const convicted = convictedIn(chain);
+  if (convicted.length === 0) return [];
+  const elsewhere = convicted.find(({ managed }) => !managed);
+  if (elsewhere) {
+    const message = `The chain took the power of ${elsewhere.id} for equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`;
+    return [wait("Membership", "GovernanceRequired", message)];
+  }
+  const wanted = seats.filter((seat) => seat.plan && isConvicted(seat));
+  const blocked = wanted.flatMap((seat) => findBlocker(facts, chain, seat) ?? []);
+  return blocked.length > 0 ? blocked : [waitIfChainBusy(facts, chain) ?? claimPowerRestoration(facts, chain, wanted)];
+}
+
+/** Says what a person has to do about a convicted seat that is not being replaced yet. */
+export const describeConviction = ({ id }: Pick<Seat, "id">): string =>
+  `The chain took the power of ${id} for equivocation: its keys may be stolen. Keep its volume as evidence, then \`kubectl swarm replace ${id}\` gives it new keys and its power.`;
+
+/** The claim or wait that comes before a successor can take the seat; undefined when it can. */
+function findBlocker(facts: Facts, chain: Chain, seat: Seat): Decision | undefined {
+  const { id, orphaned, candidate } = seat;
+  if (!orphaned) return wait("Membership", seatConvicted, describeConviction(seat));
+  if (!candidate) return wait("Membership", "KeysMissing", `${id} has no new identity yet.`);
+  return waitIfChainBusy(facts, chain) ?? ensureAdmitted(facts, chain, candidate) ?? waitForCatchUp(chain, candidate);
+}
+
+function claimPowerRestoration(facts: Facts, chain: Chain, seats: readonly Seat[]): Decision {
+  const convicted = convictedIn(chain).map(({ id }) => id);
+  const what = convicted.join(", ");
+  // When too few vote for any next set, the disruption lock's rules report it.
+  const next = largestNextSet(facts, chain, seats, chain.available) ?? largestNextSet(facts, chain, seats, chain.total);
+  if (!next)
+    return wait(
+      "Membership",
+      "GuaranteeAtRisk",
+      `The other seats hold too little power to give any back to ${what}. The governance keys have to sign the next set.`,
+    );
+  const successors = new Map<string, Identity>(
+    seats.flatMap(({ id, candidate }) => (candidate ? [[id, candidate]] : [])),
+  );
+  const outcomes = convicted.map((id) => {
+    const successor = successors.get(id);
+    return successor ? `${id} goes to ${successor.name} and gets power back` : `${id} leaves the set`;
+  });
+  return membershipClaim({
+    topic: "Repair",
+    epoch: chain.epoch,
+    what: `${what} to ${powerOf(next) - chain.total}`,
+    seats: convicted,
+    identities: seats.flatMap(({ candidate, holder }) => [candidate?.name ?? [], holder?.name ?? []].flat()),
+    power: movedPower(chain.current.members, next),
+    body: setMembersBody(facts.desired, chain, next, successors),
+    reason: "ConvictedSeatsChanged",
+    message: `After the conviction ${outcomes.join("; ")}.`,
+  });
+}
+
+/**
+ * The set in which successors have their seats' whole power, or half of it, a quarter and so on: the most that leaves
+ * the others' `voting` power a quorum, and that the chain grants at once. Scaling adds the rest.
+ */
+function largestNextSet(
+  { desired }: Facts,
+  chain: Chain,
+  seats: readonly Seat[],
+  voting: number,
+): readonly SetMember[] | undefined {
+  const { members } = chain.current;
+  const maxPower = Math.max(1, ...seats.map(({ plan }) => plan?.power ?? 0));
+  for (let limit = maxPower; limit >= 1; limit = Math.floor(limit / 2)) {
+    const next = members.flatMap((member) => {
+      if (member.power > 0) return [member];
+      const { plan, candidate } = seats.find(({ id }) => id === member.id) ?? {};
+      if (!plan || !candidate?.keys) return [];
+      const { blsKey, peerKey } = candidate.keys;
+      return [{ ...member, blsKey, peerKey, power: Math.min(plan.power, limit) }];
+    });
+    const quorum = powerOf(next) - faultPower(next, desired.faultModel);
+    const restored = powerOf(next) - chain.total;
+    if (voting >= quorum && restored < quorum - chain.fault && !findLostGuarantee(members, next, desired)) return next;
+  }
+  return undefined;
+}

@@ -1,0 +1,440 @@
+/**
+ * Everything that the planner reads, as an immutable snapshot. The observer builds it from API objects and from the
+ * reports of validators' admin RPC. A validator's statement is a claim: it records whether the observer has verified
+ * it, and the planner acts only on verified claims.
+ */
+
+import type { Window } from "../analysis/measurement-window-types.ts";
+import type { Tally, Verdict } from "../analysis/promote-or-abort-verdict.ts";
+import type { FailedRollout, GreenRollout } from "./blue-green/rollout-state.ts";
+import type { PublicKeys, Transaction } from "./governance-transaction-types.ts";
+
+/** A validator's statement, and whether its proof was found valid. */
+export type Claim<T> =
+  | { readonly kind: "verified"; readonly value: T }
+  /** A statement without a valid proof: for display only, and `value` may have any shape. */
+  | { readonly kind: "unverified"; readonly value: unknown }
+  | { readonly kind: "absent" };
+
+/** The identity that an object belongs to, read from its labels, not from its name. */
+export interface IdentityLabels {
+  /** Name of the identity and of the object, `<swarm>-<seat>-g<generation>`. */
+  readonly name: string;
+  /** Id of the seat on chain, `<swarm>-<region>-<n>`. */
+  readonly seat: string;
+  /** Number of the seat's key pair, counted from 1. */
+  readonly generation: number;
+}
+
+export interface Pod extends IdentityLabels {
+  readonly uid: string;
+  /** The object's resourceVersion; changes when the pod's readiness does. */
+  readonly version: string;
+  /** Revision that the process was started with (`Desired.podRevision`). */
+  readonly revision: string;
+  /** Addresses that it announces, as in `Desired.announced`. */
+  readonly announced: string;
+  /** Digest of where it may run and who pulls its image, as in `Desired.placing`. */
+  readonly placing: string;
+  /** Digest of resources that it cannot be given while it runs, as in `Desired.resources`. */
+  readonly refused: string | undefined;
+  /** The last request to restart when it was made (`Desired.restart`). Absent when there was none. */
+  readonly restart?: string | undefined;
+  /** Undefined until the pod is scheduled. */
+  readonly node: string | undefined;
+  /**
+   * `ended` only when the kubelet confirmed that every container terminated, when it rejected the pod, or when the node
+   * is declared out of service. The phase alone is not enough: the garbage collector sets it without asking the node.
+   */
+  readonly state: "unscheduled" | "running" | "ended";
+  readonly ready: boolean;
+  /** Whether a container of it ever ran; until then nothing is lost with the pod. */
+  readonly started: boolean;
+  /** Whether its own conditions say that its node does not answer; the only source when nodes may not be listed. */
+  readonly nodeLost: boolean;
+  /** Whether its deletion was requested. The operator's finalizer keeps the object until the planner releases it. */
+  readonly deleting: boolean;
+  /** Number of restarts of its container. */
+  readonly restarts: number;
+  /** The last end of its container; absent when it has never ended. */
+  readonly lastEnd?: ContainerEnd | undefined;
+}
+
+export interface ContainerEnd {
+  readonly exitCode: number;
+  /** The kubelet's reason: `Error`, `OOMKilled`, `Completed`, … */
+  readonly reason: string;
+}
+
+export interface Volume extends IdentityLabels {
+  readonly uid: string;
+  /** The public keys created on the volume, as the planner recorded them when they were first reported. */
+  readonly keys: PublicKeys | undefined;
+  /** `lost`: the storage behind the object is gone. */
+  readonly state: "present" | "lost";
+  readonly deleting: boolean;
+}
+
+/** A PodDisruptionBudget over the pods of some seats. */
+export interface Budget {
+  /** Name of the budget. */
+  readonly budget: string;
+  /** The object's resourceVersion; changes with every eviction and with every change of a pod's readiness. */
+  readonly version: string;
+  /** Seats that the swarm cannot do without, ascending. The budget covers either these seats or all others. */
+  readonly held: readonly string[];
+  /** Minimum ready pods that an eviction must leave. */
+  readonly minAvailable: number;
+}
+
+export interface Node {
+  readonly name: string;
+  /** The region of the spec whose selector matches the node; undefined when none does. */
+  readonly region: string | undefined;
+  /** Value of the topology key, such as a cloud's availability zone; "" when it has none. */
+  readonly zone: string;
+  /** Whether its kubelet reports in time. */
+  readonly reachable: boolean;
+  /** When its kubelet stopped reporting, ms since the Unix epoch. */
+  readonly unreachableSince: number | undefined;
+  /** Whether it is marked unschedulable, which asks pods to move away. */
+  readonly cordoned: boolean;
+}
+
+/** One member of a validator set as the chain certifies it. */
+export interface SetMember {
+  readonly id: string;
+  readonly power: number;
+  readonly region: string;
+  /** Residency zones whose private data it may hold. */
+  readonly zones: readonly string[];
+  readonly blsKey: string;
+  readonly peerKey: string;
+  /** Whether the operator is the member's delegate. Members of other institutions are counted, never managed. */
+  readonly managed: boolean;
+}
+
+export interface SetLearner {
+  /** Name of the identity. */
+  readonly id: string;
+  readonly peerKey: string;
+}
+
+/** A validator set with the settings that governance fixes. */
+export interface ValidatorSet {
+  readonly epoch: number;
+  readonly members: readonly SetMember[];
+  readonly learners: readonly SetLearner[];
+  /** Governed parameters in force (docs/reference/parameters.md). */
+  readonly parameters: Readonly<Record<string, number | string>>;
+  /** Minimum power that must sign from each region before a block settles. */
+  readonly requiredRegions: Readonly<Record<string, number>>;
+  /** Regions that settlement does not wait for now. */
+  readonly degradedRegions: readonly string[];
+  /** Version of the protocol in force, and the one granted for a later height. Absent while it is not proven. */
+  readonly protocol?:
+    | {
+        readonly version: number;
+        readonly next?: { readonly version: number; readonly height: number } | undefined;
+      }
+    | undefined;
+}
+
+/** Both sets, proven by handovers from the trust anchor (docs/reference/formats.md, Trust in a later set). */
+export interface CertifiedSets {
+  readonly current: ValidatorSet;
+  /** The next epoch's set, once a finalized closing block has decided it. */
+  readonly pending: ValidatorSet | undefined;
+}
+
+/** Report of one validator here, which the connection authenticated by the peer key in `keys`. */
+export interface Report {
+  readonly identity: string;
+  readonly podUid: string;
+  /** When the answer came by the operator's clock, ms since the Unix epoch. */
+  readonly observedAt: number;
+  /** Verified when the proof of possession holds and the connection was authenticated by the peer key. */
+  readonly keys: Claim<PublicKeys>;
+  /** `waiting`: has no genesis yet. `retired`: its record is missing or older than its boot marker. */
+  readonly role: "waiting" | "learner" | "validator" | "quarantined" | "retired" | "unknown";
+  /** Whether the validator says that it signs votes. */
+  readonly voting: boolean;
+  /** The epoch that the validator says it is in; counted by power, because a single statement proves nothing. */
+  readonly epoch: number;
+  readonly view: number;
+  /** Newest final height; verified with its finalization. */
+  readonly height: Claim<number>;
+  /** State root after execution; verified when a finalized header names it. */
+  readonly root: Claim<string>;
+  readonly sets: Claim<CertifiedSets>;
+  /** Evidence of a learner; verified when its computed root of `height` is the one that a finalized header names. */
+  readonly shadow?: Claim<Shadow>;
+  /** Protocol versions that its software says it knows. */
+  readonly protocolVersions?: readonly number[];
+  /** Ids of the members whose votes it saw in its last views. */
+  readonly heard: readonly string[];
+  /** Time of the newest final block, as it says, ms since the Unix epoch. */
+  readonly blockTime?: number;
+  /** Outcomes of transactions whose receipts it showed under a certified root. */
+  readonly outcomes: Claim<readonly TransactionOutcome[]>;
+}
+
+/** Comparison of a learner's own execution with the roots that finalized headers name, since its process began. */
+export interface Shadow {
+  /** Height of the newest block compared. */
+  readonly height: number;
+  /** Number of blocks compared; all roots were equal, except that of `mismatch`. */
+  readonly blocks: number;
+  /** Number of payments in them. */
+  readonly payments: number;
+  /** The first block whose roots differ, in lower-case hexadecimal; the learner executes no further block. */
+  readonly mismatch: { readonly height: number; readonly expected: string; readonly computed: string } | undefined;
+  /** Forks that it says it executed under rules that were not in force. Absent when there are none. */
+  readonly rehearsed?: readonly RehearsedFork[];
+}
+
+/**
+ * A fork executed under a protocol version that is not in force. Forks of one version that end at one height started
+ * from the same state, so their roots are equal if the implementations agree.
+ */
+export interface RehearsedFork {
+  readonly version: number;
+  readonly height: number;
+  /** State root in lower-case hexadecimal; "" when the fork failed. */
+  readonly root: string;
+  /** Why the fork failed; "" when it did not. */
+  readonly failure: string;
+}
+
+export interface TransactionOutcome {
+  /** `Transaction.id`. */
+  readonly id: string;
+  readonly outcome: "granted" | "refused";
+  /** The chain's reason when refused, as a sentence. */
+  readonly reason: string;
+}
+
+/** The disruption for which the lock is acquired. */
+export interface Disruption {
+  /** Identifies the disruption: the same act has the same id in every plan. */
+  readonly id: string;
+  readonly purpose: "restart" | "membership" | "parameters";
+  /** Seats whose power is at stake. */
+  readonly seats: readonly string[];
+  /** Identities that must not be deleted while the lock is held. */
+  readonly identities: readonly string[];
+  /** Power that the act takes in addition to what is unavailable already. */
+  readonly power: number;
+  /** Uid of the pod to be replaced (`restart`); "" otherwise. */
+  readonly podUid: string;
+  /** The request to the chain (`membership`, `parameters`). */
+  readonly transaction: Transaction | undefined;
+}
+
+/** The disruption lock as stored in the API; there is at most one. */
+export interface DisruptionLock extends Disruption {
+  /** resourceVersion of the object that holds it. */
+  readonly version: string;
+  /** ms since the Unix epoch. */
+  readonly acquiredAt: number;
+  /** When its transaction was last submitted to a validator, ms since the Unix epoch; undefined when it never was. */
+  readonly submittedAt: number | undefined;
+}
+
+/** The genesis as its object holds it. The planner wrote it and trusts it. */
+export interface GenesisRecord {
+  readonly set: ValidatorSet;
+  /** Names of the fields in which the spec differs; absent when it does not. */
+  readonly differs?: readonly string[];
+  /** Residency zones of the chain, which never change. Absent for a restored chain, whose checkpoint has them. */
+  readonly zones?: readonly string[] | undefined;
+}
+
+/** The part of the status that the planner reads back: its only persistent state. */
+export interface PlannerState {
+  readonly seats: readonly SeatMemory[];
+  /** Lost identities and those that are waited for, by name. */
+  readonly lost: readonly LostIdentity[];
+  /** The newest epoch ever seen certified; a view of the chain with an older one is outdated. */
+  readonly epoch: number;
+  /** The last transaction that the chain refused. */
+  readonly refused: RefusedTransaction | undefined;
+  /** The trial under way, or the last that ended; absent when there was none. */
+  readonly canary?: CanaryTrial | undefined;
+  /** Revision of all pods that are in no rollout. Absent: the spec's. */
+  readonly revision?: string | undefined;
+  /** The blue-green rollout under way; absent when there is none. */
+  readonly rollout?: GreenRollout | undefined;
+  /** The last rollout that was rolled back, kept while the spec still asks for its revision. */
+  readonly failedRollout?: FailedRollout | undefined;
+}
+
+/** Progress of a canary trial. */
+export interface CanaryTrial {
+  /** `DesiredCanary.trial`. */
+  readonly trial: string;
+  /** `DesiredCanary.terms` that the tallies were made under. */
+  readonly terms: string;
+  /** Seats that have the overrides; written before any of them is restarted. */
+  readonly seats: readonly string[];
+  /** When they were chosen, or could start again, ms since the Unix epoch; 0 during an interruption. */
+  readonly chosenAt: number;
+  /** When all of them were first seen voting with the overrides, ms since the Unix epoch. */
+  readonly since: number | undefined;
+  /** Since when the trial is interrupted, ms since the Unix epoch; absent while it is not. */
+  readonly idleSince?: number | undefined;
+  /** End of the newest window counted, ms since the Unix epoch; 0 when there is none. */
+  readonly countedUntil: number;
+  readonly tallies: readonly Tally[];
+  /** Undefined while the trial goes on. */
+  readonly outcome: CanaryOutcome | undefined;
+}
+
+export interface CanaryOutcome {
+  readonly kind: Verdict["kind"];
+  /** A sentence, with the numbers. */
+  readonly message: string;
+  /** ms since the Unix epoch. */
+  readonly at: number;
+}
+
+export interface SeatMemory {
+  readonly seat: string;
+  /** The highest generation handed out. Written before anything is created under it. */
+  readonly generation: number;
+  /** Whether its volume was seen; a volume of this name is never created again. */
+  readonly volumeSeen: boolean;
+}
+
+export interface LostIdentity {
+  readonly identity: string;
+  /** ms since the Unix epoch. */
+  readonly since: number;
+  readonly reason: LossReason;
+}
+
+export type LossReason =
+  | "volume-gone"
+  | "node-unreachable"
+  /** No node takes its pod, or none of those that may mount its volume. */
+  | "unscheduled"
+  | "keys-differ"
+  | "retired"
+  | "quarantined"
+  | "replaced"
+  /** A green of a rollout that went back: its release may have corrupted its state. */
+  | "rolled-back";
+
+export interface RefusedTransaction {
+  readonly id: string;
+  /** Epoch of the transaction. Until it ends, the transaction could still be granted if it is submitted again. */
+  readonly epoch: number;
+  /** Identities that are kept until then. */
+  readonly identities: readonly string[];
+  readonly reason: string;
+  /** ms since the Unix epoch. */
+  readonly at: number;
+  /** Generation of the spec when the transaction was refused; a new generation repeats the request. */
+  readonly generation: number;
+}
+
+export type ConditionType =
+  | "Ready"
+  | "Progressing"
+  | "GenesisMatches"
+  | "Degraded"
+  | "PlacementSatisfied"
+  | "QuorumAvailable"
+  | "RolloutHealthy"
+  | "EvictionAllowed"
+  | "GatewaysAvailable"
+  | "CheckpointFresh";
+
+/** A condition as in the Kubernetes API. */
+export interface Condition {
+  readonly type: ConditionType;
+  readonly status: "True" | "False" | "Unknown";
+  /** One word in CamelCase. */
+  readonly reason: string;
+  /** A sentence that a person can act on. */
+  readonly message: string;
+  readonly observedGeneration: number;
+  /** RFC 3339, seconds. */
+  readonly lastTransitionTime: string;
+}
+
+export interface Snapshot {
+  /** The ValidatorSwarm object. */
+  readonly swarm: {
+    readonly generation: number;
+    readonly deleting: boolean;
+    /** Whether it has the operator's finalizer. */
+    readonly finalizer: boolean;
+  };
+  /** Undefined when no status was ever written. */
+  readonly memory: PlannerState | undefined;
+  readonly conditions: readonly Condition[];
+  readonly pods: readonly Pod[];
+  readonly volumes: readonly Volume[];
+  /** Names of the swarm's services. */
+  readonly services: readonly string[];
+  readonly budgets: readonly Budget[];
+  /** Undefined when nodes may not be listed, as by an operator of one namespace. */
+  readonly nodes: readonly Node[] | undefined;
+  readonly genesis: GenesisRecord | undefined;
+  readonly lock: DisruptionLock | undefined;
+  /** resourceVersion of the lock's object; "" when there is none. */
+  readonly lockVersion: string;
+  readonly reports: readonly Report[];
+  /** Measurements of the seats, while `Plan.watch` asks for them. */
+  readonly analysis?: Samples;
+  /** Checkpoints outside the volumes; absent when the spec has no destination for them. */
+  readonly checkpoints?: readonly CheckpointSummary[] | undefined;
+  /** Absent when the spec asks for no gateways. */
+  readonly gateways?: Gateways;
+}
+
+/** State of the gateways, read from their objects. */
+export interface Gateways {
+  /** Number of gateways that the spec asks for. */
+  readonly wanted: number;
+  /** Number of gateways that take payments. */
+  readonly ready: number;
+  /** Revision that they are made from; "" when there are none yet. */
+  readonly revision: string;
+  /** Whether no gateway of another revision is left. */
+  readonly replaced: boolean;
+  /** True if they were scaled to zero. */
+  readonly stopped?: boolean;
+  /** Whether some are not ready, and the nodes of all these do not answer. */
+  readonly nodeLost?: boolean;
+  /** The kubelet's message on why a gateway is not ready; "" when unknown. */
+  readonly message: string;
+  /** A gateway of a release that is being proven; it takes no payments. */
+  readonly green?: GreenGateway | undefined;
+}
+
+export interface GreenGateway {
+  readonly revision: string;
+  readonly ready: boolean;
+  /** The kubelet's message on why it is not ready; "" when unknown. */
+  readonly message: string;
+  /** The last end of its container; absent when it has never ended. */
+  readonly lastEnd?: ContainerEnd | undefined;
+}
+
+/** Progress of a SwarmCheckpoint. */
+export interface CheckpointSummary {
+  readonly name: string;
+  /** `saved`: written, and restored if the spec asks for that. `failed`: given up, or found invalid. */
+  readonly state: "pending" | "saved" | "failed";
+  /** Why it is not saved, as a sentence; "" when it is. */
+  readonly message: string;
+}
+
+export interface Samples {
+  /** Oldest first; they reach back as far as a planner may have missed. */
+  readonly windows: readonly Window[];
+  /** Why some windows could not be read; "" when all could. */
+  readonly problem: string;
+}

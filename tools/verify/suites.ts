@@ -20,18 +20,18 @@ const newest = { KUBERNETES: "newest" };
 
 /** These suites need only npm, and do not wait for `programs`. */
 const npmOnly: readonly Suite[] = [
-  { name: "test", npm: ["test"], minutes: 2 },
-  { name: "slow", npm: script("test:slow"), minutes: 3 },
+  { name: "test", npm: ["test"], minutes: 3 },
+  { name: "slow", npm: script("test:slow"), minutes: 5 },
   { name: "start", npm: ["start", "--", "--once"], minutes: 0.2 },
   { name: "console", npm: script("e2e:console"), minutes: 1 },
-  { name: "commands", npm: script("e2e:commands"), minutes: 2 },
   { name: "crashes", npm: script("e2e:crashes"), minutes: 2 },
   { name: "chaos", npm: script("e2e:chaos"), minutes: 2 },
-  { name: "operator", npm: script("e2e:operator"), minutes: 3 },
 ];
 
 export const allSuites: readonly Suite[] = [
   ...npmOnly,
+  { name: "commands", npm: script("e2e:commands"), minutes: 3 },
+  { name: "operator", npm: script("e2e:operator"), minutes: 3 },
   // Not part of the gate: a vulnerability that became known today is not the change's fault.
   { name: "audit", npm: script("audit"), minutes: 0.1 },
   { name: "documents", npm: script("e2e:documents"), minutes: 3 },

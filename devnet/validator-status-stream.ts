@@ -3,7 +3,7 @@ import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, Code, ConnectError, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { sleep } from "../lib/async/sleep.ts";
-import { withReadDeadline } from "../lib/net/deadline-transport.ts";
+import { withReadDeadline } from "../lib/net/timeout-after-io-transport.ts";
 import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type SeatStatus, toSeatStatus } from "./seat-status.ts";
 

@@ -1,7 +1,7 @@
 /** Clients of validators, for commands. */
 import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { withReadDeadline } from "../../lib/net/deadline-transport.ts";
+import { withReadDeadline } from "../../lib/net/timeout-after-io-transport.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 // Closes idle connections, so that the command can end.

@@ -1,8 +1,8 @@
 /** The page's data about a blue-green rollout: its status, and the reports of both identities of every seat. */
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { withReadDeadline } from "../../lib/net/deadline-transport.ts";
 import { createSession, type Session } from "../../lib/net/http2-session.ts";
+import { withReadDeadline } from "../../lib/net/timeout-after-io-transport.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import type { ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { AdminService, type ShadowReport } from "../../protocol/proto/validator/v1/validator_pb.js";

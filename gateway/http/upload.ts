@@ -1,8 +1,8 @@
 /** Receives an ISO 20022 file: parses it as it arrives, within the sender's quota, and submits it. */
 import { createHash } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import { type CreditTransferParser, createCreditTransferParser } from "../iso20022/pacs008-parser.ts";
-import type { ParseResult } from "../iso20022/xml-event-reader.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 import {
   type HttpResponse,

@@ -1,8 +1,8 @@
 /** Reading pacs.008 in every version and spelling, and refusing everything else. */
 import { expect, test } from "vitest";
 import { uetrAt, writeFile, writeHeader } from "../testing/pacs008-fixtures.ts";
+import type { ParseLimits, ParseResult } from "./message-from-xml-events.ts";
 import { createCreditTransferParser, parseCreditTransfer } from "./pacs008-parser.ts";
-import type { ParseLimits, ParseResult } from "./xml-event-reader.ts";
 
 function parse(document: string | Uint8Array, limits?: ParseLimits): ParseResult {
   return parseCreditTransfer(typeof document === "string" ? Buffer.from(document) : document, limits);

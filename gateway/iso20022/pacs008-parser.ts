@@ -4,8 +4,8 @@
  * depth and count are bounded.
  */
 
+import { type ParseLimits, type ParseResult, Reader } from "./message-from-xml-events.ts";
 import { createTextStream } from "./text-decoder.ts";
-import { type ParseLimits, type ParseResult, Reader } from "./xml-event-reader.ts";
 
 const DEFAULT_LIMITS: ParseLimits = { maxBytes: 64 * 1024 * 1024, maxTransactions: 200_000 };
 

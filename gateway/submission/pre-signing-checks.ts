@@ -6,9 +6,9 @@ import { type Directory, missingZoneError } from "../chain/participant-directory
 import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/payment-message-builder.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
+import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import type { CreditTransfer } from "../iso20022/pacs008-types.ts";
 import { type ValidationResult, validateIncrementally } from "../iso20022/pacs008-validation.ts";
-import type { ParseResult } from "../iso20022/xml-event-reader.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { runCooperatively } from "../runtime/scheduler.ts";
 import type { FileState } from "../store/file-states.ts";

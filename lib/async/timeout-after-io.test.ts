@@ -2,7 +2,7 @@ import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { expect, test } from "vitest";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { withReadDeadline } from "../net/deadline-transport.ts";
+import { withReadDeadline } from "../net/timeout-after-io-transport.ts";
 import { startWorkerServer } from "../testing/worker-server.ts";
 import { deadline } from "./timeout-after-io.ts";
 

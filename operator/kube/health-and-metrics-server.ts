@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
+import { cacheScrape } from "../../lib/net/endpoint-time-budget.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
-import { cacheScrape } from "../../lib/net/throttle.ts";
 import type { Metrics } from "./metrics.ts";
 
 /** Returns "" when all is well, else a sentence that says what is wrong. */

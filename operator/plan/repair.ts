@@ -1,7 +1,7 @@
 /** Restarts pods that have ended, replaces lost identities on chain, and removes identities that no set names. */
 
 import type { PodLocation } from "./actions.ts";
-import { revisionFor } from "./blue-green/target-revision.ts";
+import { revisionFor } from "./blue-green/revision-for-pod.ts";
 import { describeLoss } from "./bootstrap.ts";
 import type { Chain } from "./chain-state.ts";
 import { isNodeReachable } from "./chain-state.ts";

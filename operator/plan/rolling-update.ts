@@ -2,7 +2,7 @@
  * Replaces pods of an old revision and pods that a person wants restarted, one at a time: broken ones first, then the
  * lightest. The first that does not come back halts the rollout.
  */
-import { revisionFor } from "./blue-green/target-revision.ts";
+import { revisionFor } from "./blue-green/revision-for-pod.ts";
 import { describeRevisionChange } from "./canary.ts";
 import { type Chain, isNodeReachable, type Voting } from "./chain-state.ts";
 import { byName, type Facts, type Identity, isKept } from "./derived-facts.ts";

@@ -11,8 +11,8 @@ import {
 import { type Draft, ignoreInput, maySign, newestExecuted } from "./state.ts";
 import type { Input, RegionBallot, RegionVote, SeatIndex } from "./types.ts";
 import { view } from "./types.ts";
-import { recordActivity } from "./vote.ts";
 import { powerOf } from "./voting-power.ts";
+import { recordActivity } from "./voting-rules.ts";
 
 /** Suspects the regions that went silent and sights those that came back. */
 export function castRegionBallots(draft: Draft): void {

@@ -51,6 +51,7 @@ import type {
 import { view as toView } from "./types.ts";
 import type { Round } from "./view-state.ts";
 import { onResendTimer, onViewTimer, rebroadcastRecent, updateViewTimers } from "./view-timers.ts";
+import { computeThresholds } from "./voting-power.ts";
 import {
   dropVotes,
   finalizeNotarized,
@@ -60,8 +61,7 @@ import {
   onConflictingVoteVerified,
   receiveVote,
   recordActivity,
-} from "./vote.ts";
-import { computeThresholds } from "./voting-power.ts";
+} from "./voting-rules.ts";
 
 export interface Step {
   readonly state: State;

@@ -66,7 +66,7 @@ export function emptyRound(view: View, leader: SeatIndex): Round {
 
 /**
  * Returns whether this member's own votes of the view allow the ballot (internals/consensus.md, rules 1 and 2). The callers in
- * `vote.ts` check rules 3 to 5.
+ * `voting-rules.ts` check rules 3 to 5.
  */
 export function allowedByOwnVotes(own: OwnVotes, ballot: Pick<Ballot, "kind" | "block">): boolean {
   switch (ballot.kind) {

@@ -7,8 +7,8 @@ import { viewTimeout } from "./pacemaker.ts";
 import { type Draft, maySign, roundOf, type State } from "./state.ts";
 import type { Broadcast, View } from "./types.ts";
 import { view as toView } from "./types.ts";
-import { abandonView, isLeaderSilent } from "./vote.ts";
 import { powerOf } from "./voting-power.ts";
+import { abandonView, isLeaderSilent } from "./voting-rules.ts";
 
 /**
  * Returns the current view's timeout in milliseconds. It doubles with each view since the last finalization, nullified

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { Code, ConnectError, createClient } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
-import { withReadDeadline } from "../../lib/net/deadline-transport.ts";
+import { withReadDeadline } from "../../lib/net/timeout-after-io-transport.ts";
 import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import { decodeBlock } from "../../protocol/codec/block.ts";
 import { decodeCertificate } from "../../protocol/codec/certificate.ts";

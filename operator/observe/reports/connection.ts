@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, ConnectError, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { withReadDeadline } from "../../../lib/net/deadline-transport.ts";
+import { withReadDeadline } from "../../../lib/net/timeout-after-io-transport.ts";
 import { challengeLength } from "../../../protocol/crypto/peer-key-challenge.ts";
 import { AdminService, type GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { backoffDelay } from "../../kube/backoff.ts";

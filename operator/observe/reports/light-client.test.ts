@@ -7,8 +7,8 @@ import {
   type GetChainReportResponse,
   GetChainReportResponseSchema,
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { certifiedSets } from "./certified-sets.ts";
 import { type LightClient, openLightClient } from "./light-client.ts";
+import { certifiedSets } from "./validator-set-for-planner.ts";
 
 let chain: SimulatedChain;
 let answer: GetChainReportResponse;

@@ -2,10 +2,10 @@
 
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
-import { certifiedSets } from "./certified-sets.ts";
 import type { ReportTarget } from "./connection.ts";
 import type { LightClient, ReportVerification } from "./light-client.ts";
 import type { ClaimedStatus } from "./parse-unverified-status.ts";
+import { certifiedSets } from "./validator-set-for-planner.ts";
 
 /** Everything that a pod's report is made from. */
 export interface PodState {

@@ -4,8 +4,8 @@
  */
 import type { Facts } from "../derived-facts.ts";
 import { type Fault, hasCrashed } from "./green-health.ts";
+import { revisionFor } from "./revision-for-pod.ts";
 import type { GreenRollout } from "./rollout-state.ts";
-import { revisionFor } from "./target-revision.ts";
 
 /** Revisions that gateways are made from. */
 export interface GatewayRevisions {

@@ -19,6 +19,7 @@ import {
   greenSeats,
   minShadowEvidence,
 } from "./green-health.ts";
+import { revisionInForce } from "./revision-for-pod.ts";
 import {
   type BlueGreenPair,
   type FailedRollout,
@@ -31,7 +32,6 @@ import {
   type RolloutStage,
   type StepTrial,
 } from "./rollout-state.ts";
-import { revisionInForce } from "./target-revision.ts";
 
 /** How long the analysis of a step may stay inconclusive before the rollout fails, ms. */
 const analysisTimeoutMs = 600_000;

@@ -5,9 +5,9 @@ import type { Facts } from "../derived-facts.ts";
 import type { Decision } from "../sub-planner-decision-types.ts";
 import { excludedPerMillion, greenSeats } from "./green-health.ts";
 import { describeRollbackWindow, windowEnd } from "./plan.ts";
+import { revisionFor, revisionInForce } from "./revision-for-pod.ts";
 import { blueName, greenName, isRollingBack, type RolloutStage } from "./rollout-state.ts";
 import { isPaused } from "./stages.ts";
-import { revisionFor, revisionInForce } from "./target-revision.ts";
 
 export interface RolloutStatus {
   readonly stage: "Idle" | "Restarting" | RolloutStage;

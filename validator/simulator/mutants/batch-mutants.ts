@@ -7,7 +7,7 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "rule 3: a region counts as having payments that its members still fetch",
     edits: [
       {
-        file: "protocol/consensus/vote.ts",
+        file: "protocol/consensus/voting-rules.ts",
         search: "lacking.length === 0 && state.awaitedBatches.size === 0",
         replace: "lacking.length === 0",
       },

@@ -26,7 +26,7 @@ const coreMutations = {
       replace: 'if (first?.block.hash === proposal.block.hash) return ignoreInput(draft, "proposal-duplicate");',
     },
     {
-      file: "protocol/consensus/vote.ts",
+      file: "protocol/consensus/voting-rules.ts",
       search: "if (!proposal || round.own.notarize !== undefined ||",
       replace: "if (!proposal || round.own.notarize === proposal.block.hash ||",
     },
@@ -43,7 +43,7 @@ const coreMutations = {
       replace: "return own.finalize === undefined;",
     },
     {
-      file: "protocol/consensus/vote.ts",
+      file: "protocol/consensus/voting-rules.ts",
       search: "round.own.finalize !== undefined || round.own.nullify",
       replace: "round.own.finalize !== undefined",
     },
@@ -303,7 +303,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Certificates: finalize votes count no more once the block is final",
     edits: [
       {
-        file: "protocol/consensus/vote.ts",
+        file: "protocol/consensus/voting-rules.ts",
         search: 'vote.kind === "finalize" ? vote.view < state.finalized.view - lateViews :',
         replace: "vote.kind === undefined ? true :",
       },

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { cacheScrape, throttleByTime } from "./throttle.ts";
+import { cacheScrape, throttleByTime } from "./endpoint-time-budget.ts";
 
 test("continuous metrics scraping takes at most a fiftieth of the time", async () => {
   let now = 0;

@@ -21,7 +21,7 @@ import { killOrphans, writePidFile } from "./pid-files.ts";
 import { identifyProcess, isAlive } from "./process-identity.ts";
 import { createProcessRuntime, type ProcessRuntime, type ProcessSpec, type ProcessState } from "./process-runtime.ts";
 
-const program = join(import.meta.dirname, "testing", "program.ts");
+const program = join(import.meta.dirname, "testing/scripted-child-process.ts");
 let directory: string;
 let runtime: ProcessRuntime;
 

@@ -45,7 +45,7 @@ test.each([200, 256 * 1024])(
     const { clock, seal, send } = start();
     const frames = seal(alice, 1, bytes);
     let offeredAt = 0;
-    const pace = createGossipPacer(2_000, () => offeredAt);
+    const pace = createGossipPacer(() => offeredAt);
     for (; offeredAt < 10_000; offeredAt++) {
       const delayMs = pace(frames[0]!.length);
       if (delayMs === undefined) continue;
@@ -56,14 +56,6 @@ test.each([200, 256 * 1024])(
     expect(clock.now).toBeLessThanOrEqual(12_000);
   },
 );
-
-test("without a backlog a frame is published at once or refused, and a flood delays no later frame", () => {
-  let now = 0;
-  const pace = createGossipPacer(0, () => now);
-  expect(new Set(Array.from({ length: 1_000 }, () => pace(100)))).toEqual(new Set([0, undefined]));
-  now += 5;
-  expect(pace(100)).toBe(0);
-});
 
 test("replaying a member's old frames does not use up its quota", () => {
   const { sealing, seal, send } = start();

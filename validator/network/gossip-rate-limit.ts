@@ -72,16 +72,14 @@ export function createGossipRateLimiter(
 /** Sustained rate and burst of a publisher, as fractions of the quota. Together they fit into any one-second window. */
 const pacedRate = 0.75;
 const pacedBurst = 0.2;
+const maxBacklogMs = 2_000;
 
 /**
  * Keeps this process within the limit that its peers enforce (a token bucket), so that a fast chain slows down instead
  * of losing messages. The returned function reserves quota for a frame and returns how long the frame has to wait, ms;
  * undefined if the backlog is full.
  */
-export function createGossipPacer(
-  maxBacklogMs: number,
-  now = () => performance.now(),
-): (frameBytes: number) => number | undefined {
+export function createGossipPacer(now = () => performance.now()): (frameBytes: number) => number | undefined {
   const refillMs = (fraction: number) => (1_000 * fraction) / pacedRate;
   let refilledAt = 0;
   return (frameBytes) => {

@@ -20,7 +20,6 @@ function startReceiver(forwards: boolean) {
   const delivered: string[] = [];
   const [cipher, sealing] = [createGossipCipher("chain", author), createGossipCipher("chain", "bob")];
   createGossip({
-    gossipOnly: false,
     service: { topicValidators } as unknown as GossipSub,
     chainId: "chain",
     signer,

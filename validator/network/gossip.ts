@@ -137,7 +137,6 @@ export function createGossipService(
   });
 }
 
-const maxBacklogMs = 2_000;
 const none = new Uint8Array(0);
 const rateLimitError = new Error("gossip above its author's rate limit, or from an unknown author");
 
@@ -166,7 +165,6 @@ export interface GossipOptions {
   readonly sealing: GossipCipher;
   readonly limits: NetworkLimits;
   readonly counters: GossipCounters;
-  readonly gossipOnly: boolean;
   /** Signs with this process's peer key. */
   readonly signer: Ed25519Signer;
   readonly rateLimiter: GossipRateLimiter;
@@ -188,12 +186,8 @@ export interface Gossip {
   subscribed(peer: PeerName): boolean;
 }
 
-function createPublisher(
-  { service, signer, sealing, counters, gossipOnly }: GossipOptions,
-  topic: string,
-): Gossip["publish"] {
-  // With direct streams to fall back on, a proposal must not wait behind relayed copies of votes.
-  const pace = createGossipPacer(gossipOnly ? maxBacklogMs : 0);
+function createPublisher({ service, signer, sealing, counters }: GossipOptions, topic: string): Gossip["publish"] {
+  const pace = createGossipPacer();
   return async (bytes) => {
     try {
       const delayMs = pace(bytes.length + sealOverhead);

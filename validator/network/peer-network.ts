@@ -119,7 +119,6 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
     sealing,
     limits,
     counters,
-    gossipOnly,
     signer: ed25519Signer(options.peerKeySeed),
     rateLimiter,
     shouldForward: (author) => gossipOnly || reach.needsRelayFor(author),

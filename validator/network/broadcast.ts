@@ -32,7 +32,7 @@ export function createBroadcast(options: BroadcastOptions): Network["broadcast"]
     else if (reach.needsRelay) {
       // A Byzantine peer can claim that a relay is needed, which must not slow down the connected members.
       sendDirect(bytes);
-      void gossip.publish(bytes);
+      void gossip.publish(bytes, true);
     } else if (path === "gossip") {
       // Gossipsub silently skips a peer whose stream it has lost, until the next link check reconnects that peer.
       void gossip.publish(bytes).then((recipients) => sendDirect(bytes, recipients));

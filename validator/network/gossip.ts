@@ -179,7 +179,7 @@ export interface Gossip {
   /** Subscribes to the topic, once the service runs. */
   join(): void;
   /** Publishes within the rate limit. Resolves to the peers that the message was written to; never rejects. */
-  publish(bytes: Uint8Array): Promise<readonly PeerName[]>;
+  publish(bytes: Uint8Array, needsRelay?: boolean): Promise<readonly PeerName[]>;
   /** Takes a sender's key and delivers the frames that waited for it. Returns false if the bytes are no key. */
   addSenderKey(from: PeerName, key: Uint8Array): boolean;
   /** Returns whether the peer wants this chain's messages. It says so once its gossip stream to this process is up. */
@@ -188,14 +188,14 @@ export interface Gossip {
 
 function createPublisher({ service, signer, sealing, counters }: GossipOptions, topic: string): Gossip["publish"] {
   const pace = createGossipPacer();
-  return async (bytes) => {
+  return async (bytes, needsRelay = false) => {
     try {
       const delayMs = pace(bytes.length + sealOverhead);
       if (delayMs === undefined) throw rateLimitError;
       if (delayMs > 0) await sleep(delayMs, undefined, { ref: false });
       // Sealed after the delay, because the key may have been rotated meanwhile.
       const frame = sealing.seal(bytes);
-      const { recipients } = await service.publish(topic, signEnvelope(signer, topic, frame));
+      const { recipients } = await service.publish(topic, signEnvelope(signer, topic, frame, Number(needsRelay)));
       counters.messagesOut += recipients.length;
       counters.bytesOut += frame.length;
       return recipients.map(String);
@@ -220,7 +220,7 @@ export function createGossip(options: GossipOptions): Gossip {
     // The quota is checked again because the library admits all messages of an RPC before it validates the first.
     if (from === undefined || !rateLimiter.admits(author, frame)) return TopicValidatorResult.Ignore;
     // TLS authenticates a message that comes straight from its author, but that proves nothing to the next hop.
-    const isSingleHop = relay.toString() === from && !options.shouldForward(from);
+    const isSingleHop = relay.toString() === from && envelope.relayFlag === 0 && !options.shouldForward(from);
     if (!isSingleHop && !verifyEnvelope(envelope, topic)) return TopicValidatorResult.Reject;
     rateLimiter.count(author, frame);
     if (frame.length > limits.gossipBytes + sealOverhead) {

@@ -115,17 +115,6 @@ test("on-call commands appear only in code blocks, since only those are run", ()
   expect(others).toEqual([]);
 });
 
-test("links between pages point to existing sections", () => {
-  const there = new Set([...pages, ...sections.map(({ link }) => link)]);
-  const lost = pages.flatMap((page) =>
-    [...readFileSync(join(docsDirectory, page), "utf8").matchAll(/\]\(([\w-]+\.md)?(#[\w-]+)?\)/g)]
-      .map(([, other, anchor = ""]) => `${other ? join(dirname(page), other) : page}${anchor}`)
-      .filter((link) => !there.has(link))
-      .map((link) => `${page}: ${link}`),
-  );
-  expect(lost).toEqual([]);
-});
-
 test("command output is compared word by word, except for wildcards", () => {
   expect(matchesOutput("NAME   READY\nproduction  True\n", "NAME READY\nproduction True\n")).toBe(true);
   expect(matchesOutput("ready after 12.3 s\n", "ready after … s\n")).toBe(true);

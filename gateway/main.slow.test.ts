@@ -3,11 +3,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { findFreePort } from "../lib/testing/free-port.ts";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { startSwarm, type TestSwarm } from "./testing/fake-swarm.ts";
 import { asSender } from "./testing/harness.ts";
@@ -65,18 +65,9 @@ test("it becomes ready, and SIGTERM ends it with code 0", async () => {
   await swarm.close();
 });
 
-async function freePort(): Promise<number> {
-  const free = createServer().listen(0, "127.0.0.1");
-  await once(free, "listening");
-  const { port } = free.address() as AddressInfo;
-  free.close();
-  await once(free, "close");
-  return port;
-}
-
 test("on shutdown it first reports the outcomes of accepted payments, because it may not restart", async () => {
   const swarm = await startSwarm();
-  const port = await freePort();
+  const port = await findFreePort();
   const child = await startGateway(swarm, port);
   const exited = once(child, "exit");
   for await (const line of createInterface(child.stdout)) if (line.includes("directory agreed")) break;
@@ -99,7 +90,7 @@ test("on shutdown it first reports the outcomes of accepted payments, because it
 
 test("it starts again by itself, on the same port, when the chain was restored", async () => {
   const swarm = await startSwarm();
-  const port = await freePort();
+  const port = await findFreePort();
   const child = await startGateway(swarm, port);
   let agreed = 0;
   for await (const line of createInterface(child.stdout)) {

@@ -1,4 +1,6 @@
 /** Verifies settlement proofs offline, from a proof's bytes and a genesis document that the reader trusts. */
+
+import { tryParseJson } from "../lib/json.ts";
 import type { EpochConfig } from "../protocol/consensus/types.ts";
 import { type MemberKeys, parseMemberKeys, verifyPossession } from "../protocol/crypto/bls.ts";
 import { verifyCertificate } from "../protocol/crypto/quorum-certificate-verification.ts";
@@ -9,7 +11,6 @@ import {
   type TrustAnchor,
   verifyProof,
 } from "../protocol/ledger/settlement-proof.ts";
-import { tryParseJson } from "./kube/object-types-and-accessors.ts";
 
 /** The parts of a genesis document that a reader of proofs needs. */
 export interface TrustedGenesis {

@@ -89,7 +89,7 @@ export const recordOutputSchema = z.object({
   }),
   party: text("Seat that sent the message, or client that called; empty for the validator itself."),
   what: text(
-    "Kind of record: `proposal`, `vote`, `certificate`, `heard`, `batch`, or the name of an administrative action.",
+    "Kind of record: `proposal`, `vote`, `certificate`, `relayed`, `batch`, or the name of an administrative action.",
   ),
   vote: text("`notarize`, `nullify` or `finalize`.").optional(),
   epoch: count("Epoch of the validator set.").optional(),

@@ -201,7 +201,7 @@ describe("swarm audit show", () => {
   test("filters by view, member, administrator and time, in time order", async () => {
     const act = createActionRecord(start + 50, "CN=ann,O=bank", { act: "SubmitGovernance", code: "ok" });
     const order = { order: "spec 8: replicas 7", by: "eve@bank", source: "the API server's admission" };
-    const noted = createActionRecord(start + 60, "CN=operator", { act: "NoteOrder", ...order, code: "ok" });
+    const noted = createActionRecord(start + 60, "CN=operator", { act: "RecordCommand", ...order, code: "ok" });
     write(0, [...recordsOf(0), act, noted]);
     write(1, recordsOf(1));
     const show = async (...args: string[]) => {
@@ -216,7 +216,7 @@ describe("swarm audit show", () => {
       ["1", "received", [0]],
     ]);
     expect(await show("--party", "ann")).toMatchObject([{ what: "SubmitGovernance", party: "CN=ann,O=bank" }]);
-    expect(await show("--party", "eve@bank")).toMatchObject([{ what: "NoteOrder", party: "CN=operator" }]);
+    expect(await show("--party", "eve@bank")).toMatchObject([{ what: "RecordCommand", party: "CN=operator" }]);
     const moment = new Date(start + 9).toISOString();
     expect(await show("--member", "seat-0", "--since", moment, "--until", moment)).toHaveLength(3);
     expect((await home.run(["audit", "show", "--view", "301"])).code).toBe(3);

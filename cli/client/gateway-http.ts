@@ -2,6 +2,7 @@
 import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
+import { tryParseJson } from "../../lib/json.ts";
 import { readBounded } from "../../operator/kube/response-reader.ts";
 
 /** A gateway's URL, with an agent if certificates are needed. */
@@ -64,12 +65,4 @@ export async function requestGateway(
   const read = await readBounded(response, maxResponseBytes);
   if (read.kind !== "whole") throw new Error(read.kind === "broken" ? read.message : "the answer is too large");
   return { status: response.statusCode ?? 0, headers: response.headers, body: tryParseJson(read.text) };
-}
-
-function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

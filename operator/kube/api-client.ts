@@ -7,8 +7,9 @@
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from "node:https";
 import type { KubeConfig } from "@kubernetes/client-node";
+import { tryParseJson } from "../../lib/json.ts";
 import { type Clock, waitForAbort } from "./clock.ts";
-import { arrayAt, isRecord, type JsonRecord, numberAt, textAt, tryParseJson } from "./object-types-and-accessors.ts";
+import { arrayAt, isRecord, type JsonRecord, numberAt, textAt } from "./object-types-and-accessors.ts";
 import { readBounded, readBoundedLines } from "./response-reader.ts";
 
 /** Content type of a request body. */

@@ -88,15 +88,6 @@ export function pathOf(kind: Kind, namespace?: string, name?: string, subresourc
   return parts.join("/");
 }
 
-/** Parses JSON; undefined when the text is malformed. */
-export function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
 export function isRecord(value: unknown): value is JsonRecord {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,15 +1,9 @@
 /** Runs one watch: reads events from a resourceVersion on until the stream ends. */
+
+import { tryParseJson } from "../../lib/json.ts";
 import { type ApiClient, type ApiFailure, createFailure, failureFromStatus, type StreamItem } from "./api-client.ts";
 import type { Selection } from "./list-pages.ts";
-import {
-  isRecord,
-  type Kind,
-  pathOf,
-  readObject,
-  type StoredObject,
-  textAt,
-  tryParseJson,
-} from "./object-types-and-accessors.ts";
+import { isRecord, type Kind, pathOf, readObject, type StoredObject, textAt } from "./object-types-and-accessors.ts";
 
 export type WatchEvent =
   | { readonly kind: "changed" | "gone"; readonly object: StoredObject }

@@ -4,6 +4,7 @@
  * swarm.
  */
 import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
 import { parseStored } from "../api/common.ts";
 import { type Explanation, explanationData, explanationName } from "../api/plan-explanation-config-map.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
@@ -21,7 +22,6 @@ import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/observed
 import { revisionOf, revisionText } from "../plan/revision.ts";
 import { unownedMetadata } from "./metadata.ts";
 import { auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
-import { tryParseJson } from "./validator-config.ts";
 
 const text = () => z.string().max(1_024);
 const names = () => z.array(text()).max(1_100).readonly();

@@ -3,6 +3,7 @@
  * after its identity.
  */
 
+import { tryParseJson } from "../../lib/json.ts";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { parseStored } from "../api/common.ts";
 import { announcedAddresses } from "../api/rules/seat-names.ts";
@@ -47,14 +48,6 @@ export function withFormerRegion(spec: ValidatorSwarmSpec, region: string, confi
   if (spec.regions.some(({ name }) => name === region)) return spec;
   const former = parseStored(regionSchema, tryParseJson(config?.metadata.annotations?.[regionAnnotation] ?? "null"));
   return former.success ? { ...spec, regions: [...spec.regions, former.data] } : spec;
-}
-
-export function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function validatorConfig({ swarm, spec, identity, region, genesis, others }: ConfigInput, platform: Platform): object {

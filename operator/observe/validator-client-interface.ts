@@ -68,7 +68,7 @@ export interface Validators {
   /** Relays a user-signed transaction until it has an outcome; undefined when there is none. */
   readonly govern: (swarm: ObjectKey, transaction: Uint8Array | undefined) => Promise<GovernanceResult>;
   /** Records a user command in the audit trails of the validators that respond. */
-  readonly noteOrder: (swarm: ObjectKey, order: AuditedCommand) => Promise<CallResult>;
+  readonly recordCommand: (swarm: ObjectKey, order: AuditedCommand) => Promise<CallResult>;
   /** Height of the first block at which validators hold two different final ones; undefined when none was seen. */
   readonly forkedAt: (swarm: ObjectKey) => number | undefined;
   readonly forget: (swarm: ObjectKey) => void;

@@ -113,7 +113,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
       const outcome = await followed?.governor.relay(transaction);
       return { governance: followed?.collector.lightClient()?.governance()?.governance, transaction: outcome };
     },
-    noteOrder: async (swarm, order) => swarms.get(swarm)?.collector.noteOrder(order) ?? notConnected,
+    recordCommand: async (swarm, order) => swarms.get(swarm)?.collector.recordCommand(order) ?? notConnected,
     forget,
     async close() {
       for (const swarm of [...swarms.keys()]) forget(swarm);

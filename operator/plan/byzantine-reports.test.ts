@@ -52,11 +52,17 @@ describe("a claim without proof", () => {
 
 describe("a Byzantine validator", () => {
   test("cannot make another silent, nor itself heard", () => {
-    const hearsNone = withForgedReport("s-r0-0", () => ({ heard: [] }));
+    const hearsNone = withForgedReport("s-r0-0", () => ({ liveMembers: [] }));
     expect(readChain(four, hearsNone, now)?.available).toBe(8);
-    const dead = honest.reports.map((report) => ({ ...report, heard: report.heard.filter((id) => id !== "s-r0-0") }));
-    const heard = ["s-r0-0", "s-r1-0", "s-r2-0", "s-r3-0"];
-    const claimsVoting = withForgedReport("s-r0-0", () => ({ voting: true, heard }), { ...honest, reports: dead });
+    const dead = honest.reports.map((report) => ({
+      ...report,
+      liveMembers: report.liveMembers.filter((id) => id !== "s-r0-0"),
+    }));
+    const liveMembers = ["s-r0-0", "s-r1-0", "s-r2-0", "s-r3-0"];
+    const claimsVoting = withForgedReport("s-r0-0", () => ({ voting: true, liveMembers }), {
+      ...honest,
+      reports: dead,
+    });
     expect(readChain(four, claimsVoting, now)?.voting.get("s-r0-0")).toBe("no");
   });
 
@@ -125,7 +131,7 @@ const report: fc.Arbitrary<Report> = fc.record({
   ),
   root: claim,
   sets: claim,
-  heard: fc.array(fc.oneof(identity, fc.constantFrom("s-r0-0", "s-r1-0", "constructor")), { maxLength: 8 }),
+  liveMembers: fc.array(fc.oneof(identity, fc.constantFrom("s-r0-0", "s-r1-0", "constructor")), { maxLength: 8 }),
   outcomes: claim,
 });
 

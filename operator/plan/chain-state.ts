@@ -41,7 +41,7 @@ export interface Chain {
    * Ids of members that at least one correct peer hears, whatever their own pods and kubelets say. Empty without a
    * quorum of reports: views may stand still then, and the votes of the last ones say nothing about now.
    */
-  readonly heard: ReadonlySet<string>;
+  readonly liveMembers: ReadonlySet<string>;
   /** Power of the members that certainly vote. */
   readonly available: number;
   /** Newest height proven by a fresh report. */
@@ -72,7 +72,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   const here = current.members.flatMap((member): Reporter[] => {
     const report = own(member);
     if (!report || report.epoch !== current.epoch || report.role !== "validator") return [];
-    return [{ member, heard: report.heard, perhaps: report.heard }];
+    return [{ member, liveMembers: report.liveMembers, perhaps: report.liveMembers }];
   });
   const reporters = [...here, ...externalReporters(current, fresh, snapshot, now)];
   const reporting = powerOf(reporters.map(({ member }) => member));
@@ -81,13 +81,13 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   const threshold = desired.faultModel === "Crash" ? 0 : fault;
   const liveness = (member: SetMember) => livenessOf(member, reporters);
   const isHeard = (member: SetMember) => liveness(member).by > threshold;
-  const heard = new Set(reporting >= quorum ? current.members.filter(isHeard).map(({ id }) => id) : []);
+  const liveMembers = new Set(reporting >= quorum ? current.members.filter(isHeard).map(({ id }) => id) : []);
   const voting = new Map(
     current.members.map((member) => {
       const silent = liveness(member).notBy >= quorum;
       return [
         member.id,
-        silent ? ("no" as const) : evaluateVoting(member, own(member), isHeard(member), heard, snapshot),
+        silent ? ("no" as const) : evaluateVoting(member, own(member), isHeard(member), liveMembers, snapshot),
       ];
     }),
   );
@@ -103,7 +103,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
     reporting,
     trusted: state === "current" && reporting >= quorum,
     voting,
-    heard,
+    liveMembers,
     available: powerOf(current.members.filter((member) => voting.get(member.id) === "yes")),
     height: heights.filter(Number.isSafeInteger).reduce((max, each) => Math.max(max, each), 0),
     named: new Set([current, ...pendings].flatMap((set) => set?.members.map((member) => member.blsKey) ?? [])),
@@ -146,7 +146,7 @@ export function volumeOf(volumes: readonly Volume[], blsKey: string): Volume | u
 interface Reporter {
   readonly member: SetMember;
   /** Ids of the members that it hears. */
-  readonly heard: readonly string[];
+  readonly liveMembers: readonly string[];
   /** Ids of the members that it may hear. */
   readonly perhaps: readonly string[];
 }
@@ -168,11 +168,11 @@ function externalReporters(
   const voters = following.filter(({ role, voting, podUid }) => role === "validator" && voting && ready.has(podUid));
   // While a green that holds the only seat is down, its blue still hears the others.
   const observers = voters.length > 0 ? voters : following.filter(({ role }) => role === "learner");
-  const perhaps = observers.flatMap(({ heard }) => heard);
-  const heard = perhaps.filter((id) => observers.every((each) => each.heard.includes(id)));
+  const perhaps = observers.flatMap(({ liveMembers }) => liveMembers);
+  const liveMembers = perhaps.filter((id) => observers.every((each) => each.liveMembers.includes(id)));
   return members
-    .filter(({ managed, id }) => !managed && heard.includes(id))
-    .map((member) => ({ member, heard, perhaps }));
+    .filter(({ managed, id }) => !managed && liveMembers.includes(id))
+    .map((member) => ({ member, liveMembers, perhaps }));
 }
 
 /** Power of the other members that hear this member's votes, and of those that certainly do not. */
@@ -180,7 +180,7 @@ function livenessOf(member: SetMember, all: readonly Reporter[]): { readonly by:
   const others = all.filter((each) => each.member !== member);
   const reportedBy = (some: readonly Reporter[]) => powerOf(some.map((each) => each.member));
   return {
-    by: reportedBy(others.filter(({ heard }) => heard.includes(member.id))),
+    by: reportedBy(others.filter(({ liveMembers }) => liveMembers.includes(member.id))),
     notBy: reportedBy(others.filter(({ perhaps }) => !perhaps.includes(member.id))),
   };
 }
@@ -193,7 +193,7 @@ function evaluateVoting(
   member: SetMember,
   own: Report | undefined,
   isHeard: boolean,
-  heard: Chain["heard"],
+  liveMembers: Chain["liveMembers"],
   snapshot: Snapshot,
 ): Voting {
   const pod = podOf(member, snapshot);
@@ -202,7 +202,7 @@ function evaluateVoting(
   if (pod?.deleting) return "unknown";
   // A pod that can be asked has to confirm its vote itself: it may have restarted.
   const canQuery = pod !== undefined && isNodeReachable(pod, snapshot);
-  if (!canQuery) return heard.has(member.id) ? "yes" : "unknown";
+  if (!canQuery) return liveMembers.has(member.id) ? "yes" : "unknown";
   return isHeard && pod.ready && own?.voting === true && own.role === "validator" ? "yes" : "unknown";
 }
 

@@ -61,7 +61,7 @@ test("after the only local seat loses its volume, the status says that another i
   const keys = keysFor("another key");
   const conditionWith = (about: ConditionType, sets: Report["sets"]) => {
     const reports = seen.reports.map((report): Report => {
-      const claimed = { role: "learner", voting: false, heard: [], blockTime: 0 } as const;
+      const claimed = { role: "learner", voting: false, liveMembers: [], blockTime: 0 } as const;
       return { ...report, ...claimed, identity: successor.name, keys: { kind: "verified", value: keys }, sets };
     });
     const memory = { ...emptyMemory, seats: [{ seat: "s-r0-0", generation: 2, volumeSeen: true }] };
@@ -107,7 +107,7 @@ test("an external member counts as voting only if every local validator hears it
   const snapshot = observe(runningWorld(scenarioOf(two)), scenarioOf(two));
   const votingWith = (deaf: number) => {
     const reports = snapshot.reports.map((report, i) =>
-      i < deaf ? { ...report, heard: report.heard.filter((id) => id !== "bank-1") } : report,
+      i < deaf ? { ...report, liveMembers: report.liveMembers.filter((id) => id !== "bank-1") } : report,
     );
     return readChain(two, { ...snapshot, reports }, now)?.voting.get("bank-1");
   };

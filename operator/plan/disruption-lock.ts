@@ -141,7 +141,7 @@ function checkRestartProgress(facts: Facts, chain: Chain, lock: DisruptionLock):
   if (
     seat.holder.pod?.uid !== lock.podUid &&
     isOutdated(facts, seat.holder) &&
-    isBroken(seat.holder, chain.heard.has(id))
+    isBroken(seat.holder, chain.liveMembers.has(id))
   )
     return done(`${identity} does not work, and the spec has changed since, so it is restarted again.`);
   const open = whyNotRecovered(facts, chain, lock, id);
@@ -292,7 +292,7 @@ function restartsBrokenPod(
   { purpose, seats: [id = ""], identities: [name] }: Disruption,
 ) {
   const identity = identities.find((each) => each.name === name);
-  return purpose === "restart" && identity !== undefined && isBroken(identity, chain.heard.has(id));
+  return purpose === "restart" && identity !== undefined && isBroken(identity, chain.liveMembers.has(id));
 }
 
 const isDown = (facts: Facts, chain: Chain, claim: Disruption) =>

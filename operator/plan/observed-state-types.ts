@@ -172,7 +172,7 @@ export interface Report {
   /** Protocol versions that its software says it knows. */
   readonly protocolVersions?: readonly number[];
   /** Ids of the members whose votes it saw in its last views. */
-  readonly heard: readonly string[];
+  readonly liveMembers: readonly string[];
   /** Time of the newest final block, as it says, ms since the Unix epoch. */
   readonly blockTime?: number;
   /** Outcomes of transactions whose receipts it showed under a certified root. */

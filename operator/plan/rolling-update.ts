@@ -158,7 +158,9 @@ function outdatedVoters(facts: Facts, chain: Chain, among: readonly Identity[]):
     .flatMap((seat): Outdated[] => {
       const { member, holder } = seat;
       if (!member || !holder?.pod || !among.includes(holder) || !isOutdated(facts, holder)) return [];
-      const voting = isBroken(holder, chain.heard.has(member.id)) ? "no" : (chain.voting.get(member.id) ?? "unknown");
+      const voting = isBroken(holder, chain.liveMembers.has(member.id))
+        ? "no"
+        : (chain.voting.get(member.id) ?? "unknown");
       return [{ seat: seat.id, identity: holder, pod: holder.pod, power: member.power, voting }];
     })
     .toSorted(
@@ -170,8 +172,8 @@ function outdatedVoters(facts: Facts, chain: Chain, among: readonly Identity[]):
  * Whether the kubelet calls the pod unready, the validator does not say that it votes, and no peers show that it does.
  * Its repair then needs no reports.
  */
-export const isBroken = ({ pod, report }: Identity, heard: boolean) =>
-  pod !== undefined && !pod.ready && report?.voting !== true && !heard;
+export const isBroken = ({ pod, report }: Identity, isLive: boolean) =>
+  pod !== undefined && !pod.ready && report?.voting !== true && !isLive;
 
 function claimRestart(facts: Facts, { seat, identity, pod, power, voting }: Outdated): Decision {
   const why = whyReplaced(facts, identity);

@@ -25,7 +25,7 @@ async function reconcileOnce(localUser?: string, answers: (order: AuditedCommand
     options: {
       platform: localUser === undefined ? {} : { localUser },
       validators: {
-        async noteOrder(_, order) {
+        async recordCommand(_, order) {
           if (!answers(order)) return { kind: "failed", reason: "no validator answers" };
           recorded.push(order);
           return { kind: "done" };

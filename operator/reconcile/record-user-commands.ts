@@ -14,7 +14,7 @@ import type { Validators } from "../observe/validator-client-interface.ts";
 interface AuditContext {
   readonly options: {
     readonly platform: Pick<Platform, "localUser">;
-    readonly validators: Pick<Validators, "noteOrder">;
+    readonly validators: Pick<Validators, "recordCommand">;
   };
   readonly run: Pick<Run, "key" | "objects" | "writer">;
   readonly object: StoredObject;
@@ -41,7 +41,7 @@ export async function auditUserCommands({ options, run, object, writes }: AuditC
   if (isStamped === undefined) return;
   for (const command of fresh) {
     const author = localUser === undefined ? authorOf(command, isStamped) : { by: localUser, source: "local user" };
-    const result = await options.validators.noteOrder(key, { order: command.text, ...author });
+    const result = await options.validators.recordCommand(key, { order: command.text, ...author });
     if (result.kind !== "done") break;
     audited.set(command.kind, command.text);
   }

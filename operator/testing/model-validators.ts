@@ -39,10 +39,10 @@ function keysOf(identity: string): PublicKeys {
   return { blsKey: hex(bls.publicKey), peerKey: hex(peer), proofOfPossession: hex(bls.provePossession(peer)) };
 }
 
-const stubs: Pick<Validators, "govern" | "noteOrder" | "lastError"> = {
+const stubs: Pick<Validators, "govern" | "recordCommand" | "lastError"> = {
   lastError: () => "",
   govern: async () => ({ governance: undefined, transaction: undefined }),
-  noteOrder: async () => ({ kind: "done" }),
+  recordCommand: async () => ({ kind: "done" }),
 };
 
 /** `wake` is called when reports change, as with real validators. */
@@ -82,7 +82,7 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
       const members = new Set(set?.members.map(({ blsKey }) => blsKey));
       const signs = (identity: string) => started.has(identity) && !silent.has(identity);
       const running = targets.filter(({ identity }) => signs(identity) && members.has(keysAt(identity).blsKey));
-      const heard = set?.members
+      const liveMembers = set?.members
         .filter(({ blsKey }) => running.some(({ identity }) => keysAt(identity).blsKey === blsKey))
         .map(({ id }) => id);
       return targets.map(({ identity, podUid }): Report => {
@@ -102,7 +102,7 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
           height: claim(height),
           root: { kind: "absent" },
           sets: set ? claim({ current: set, pending: undefined }) : { kind: "absent" },
-          heard: follows ? (heard ?? []) : [],
+          liveMembers: follows ? (liveMembers ?? []) : [],
           outcomes: claim([]),
         };
       });

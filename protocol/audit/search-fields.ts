@@ -5,7 +5,7 @@ import { messageHeaderLength } from "../codec/payment-message.ts";
 import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
 
 export interface SearchFields {
-  /** `proposal`, `vote`, `certificate`, `heard`, `batch`, `unreadable`, or the name of an action. */
+  /** `proposal`, `vote`, `certificate`, `relayed`, `batch`, `unreadable`, or the name of an action. */
   readonly what: string;
   /** `notarize`, `nullify` or `finalize`; for votes heard from others also `proposal`. */
   readonly vote?: string;
@@ -47,7 +47,7 @@ function extractMessageFields(message: Gossip): SearchFields {
       return { what: "proposal", epoch, view, height, block: hash, signers: [proposer], batches };
     }
     case "vote":
-    case "heard": {
+    case "relayed": {
       const { kind, epoch, view, block, signer } = message.kind === "vote" ? message.vote : message.statement;
       return { what: message.kind, vote: kind, epoch, view, block, signers: [signer] };
     }

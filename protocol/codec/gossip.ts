@@ -54,7 +54,7 @@ export type Gossip =
   | { readonly kind: "batch"; readonly batch: BatchAnnouncement }
   | { readonly kind: "governance"; readonly transaction: Uint8Array }
   /** A message signed by another member, as the sender received it. */
-  | { readonly kind: "heard"; readonly statement: Statement };
+  | { readonly kind: "relayed"; readonly statement: Statement };
 
 /** Maximum size of one gossip message before sealing, in bytes. */
 export const maxGossipLength = 256 * 1024;
@@ -96,9 +96,9 @@ function toWireContent(message: Gossip): NonNullable<MessageInitShape<typeof Bro
     }
     case "governance":
       return { case: "governance", value: { transaction: message.transaction } };
-    case "heard":
+    case "relayed":
       return {
-        case: "heard",
+        case: "relayed",
         value: { ...toWireVote(message.statement), kind: statementCode(message.statement.kind) },
       };
   }
@@ -132,8 +132,8 @@ export function fromWireGossip(wire: WireBroadcast): Decoded<Gossip> {
         ? refused("governance: too large", "too-large")
         : decoded({ kind: "governance", transaction });
     }
-    case "heard":
-      return map(decodeStatement(wire.content.value), (statement) => ({ kind: "heard", statement }));
+    case "relayed":
+      return map(decodeStatement(wire.content.value), (statement) => ({ kind: "relayed", statement }));
     case undefined:
       return refused("gossip: a kind not known here", "unknown");
   }

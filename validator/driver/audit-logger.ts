@@ -202,7 +202,7 @@ function countedView(message: Gossip, current: number): number | undefined {
       return message.certificate.view;
     case "proposal":
       return message.proposal.block.header.view;
-    case "heard":
+    case "relayed":
       return message.statement.view;
     case "batch":
     case "governance":

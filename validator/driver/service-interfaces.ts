@@ -207,7 +207,7 @@ export interface ValidatorStatus {
   readonly blockPayments: number;
   readonly blockView: number;
   /** Seats whose votes were seen here in the last views (`liveness-tracker.ts`). */
-  readonly heard: readonly string[];
+  readonly liveMembers: readonly string[];
 }
 
 /** Outcome of a governance transaction, as far as this validator can prove it. */

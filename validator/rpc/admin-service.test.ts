@@ -45,11 +45,11 @@ describe("a watcher that asked for significant changes", () => {
       script.status = { ...script.status, ...change };
       script.changed();
     };
-    expect((await watch.next()).value).toMatchObject({ finalizedHeight: 5n, heard: ["one"] });
+    expect((await watch.next()).value).toMatchObject({ finalizedHeight: 5n, liveMembers: ["one"] });
     await expect.poll(script.watching).toBe(1);
     for (const finalizedHeight of [6, 7]) updateStatus({ finalizedHeight, view: finalizedHeight + 2 });
-    updateStatus({ heard: [] });
-    expect((await watch.next()).value).toMatchObject({ finalizedHeight: 7n, heard: [] });
+    updateStatus({ liveMembers: [] });
+    expect((await watch.next()).value).toMatchObject({ finalizedHeight: 7n, liveMembers: [] });
     for (const finalizedHeight of [8, 9, 10]) updateStatus({ finalizedHeight });
     expect((await watch.next()).value).toMatchObject({ finalizedHeight: 10n });
     leave.abort();

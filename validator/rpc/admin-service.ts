@@ -81,7 +81,7 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
 
   // The order is audit-logged like every administrative call (`call-audit.ts`).
   router.rpc(
-    AdminService.method.noteOrder,
+    AdminService.method.recordCommand,
     unary((_, context) => {
       requireOperator(context, "record orders");
       return {};
@@ -161,8 +161,8 @@ type StatusMessage = ReturnType<typeof statusMessage>;
 function isSignificantChange(before: StatusMessage, now: StatusMessage, heightStep: number): boolean {
   if (heightStep === 0) return true;
   const moved = Number(now.finalizedHeight ?? 0) - Number(before.finalizedHeight ?? 0);
-  const fingerprint = ({ role, voting, epoch, notReady, heard }: StatusMessage) =>
-    [role, voting, epoch, notReady, ...(heard ?? [])].join();
+  const fingerprint = ({ role, voting, epoch, notReady, liveMembers }: StatusMessage) =>
+    [role, voting, epoch, notReady, ...(liveMembers ?? [])].join();
   return moved >= heightStep || fingerprint(before) !== fingerprint(now);
 }
 

@@ -255,8 +255,8 @@ describe("what a certificate may read", () => {
 });
 
 test("only operators record orders", async () => {
-  await expectDenied(as(bankA).admin.noteOrder({ order: "restart", by: "ann" }));
-  expect(await codeOf(as(operator).admin.noteOrder({ order: "restart", by: "ann" }))).toBe("ok");
+  await expectDenied(as(bankA).admin.recordCommand({ order: "restart", by: "ann" }));
+  expect(await codeOf(as(operator).admin.recordCommand({ order: "restart", by: "ann" }))).toBe("ok");
 });
 
 describe("the backup role", () => {

@@ -156,7 +156,7 @@ export function statusMessage(
     block: bytesOf(status.block),
     blockPayments: status.blockPayments,
     blockView: BigInt(status.blockView),
-    heard: [...status.heard],
+    liveMembers: [...status.liveMembers],
     historyFrom: BigInt(status.historyFrom),
   };
 }

@@ -109,7 +109,7 @@ test("an honest validator is reported at once, whatever nine others do", async (
     wide: await serve({
       ...good,
       async *watchStatus() {
-        yield { role: "validator", heard: Array.from({ length: 1 << 20 }, (_, i) => `seat-${i}`) };
+        yield { role: "validator", liveMembers: Array.from({ length: 1 << 20 }, (_, i) => `seat-${i}`) };
       },
     }),
     forged: await serve({
@@ -164,7 +164,7 @@ test("oversized status fields are truncated", async () => {
     epoch: 2n ** 63n,
     finalizedHeight: 2n ** 64n - 1n,
     stateRoot: new Uint8Array(4_096),
-    heard: ["seat-1", "seat-1", "../../etc", "x".repeat(64), ""],
+    liveMembers: ["seat-1", "seat-1", "../../etc", "x".repeat(64), ""],
   };
   const collector = watch({
     odd: await serve({
@@ -176,7 +176,7 @@ test("oversized status fields are truncated", async () => {
     }),
   });
   const report = await collector.until(() => collector.report("odd"));
-  expect(report).toMatchObject({ role: "unknown", epoch: -1, heard: ["seat-1"] });
+  expect(report).toMatchObject({ role: "unknown", epoch: -1, liveMembers: ["seat-1"] });
   expect(JSON.stringify(report).length).toBeLessThan(2_000);
 });
 
@@ -188,7 +188,7 @@ test("a status flood is throttled, and a Byzantine validator is polled with grow
     async *watchStatus(_, { signal }) {
       for (let epoch = 3n; !signal.aborted; epoch += 1n) {
         sent += 1;
-        yield { role: "validator", epoch, finalizedHeight: 1_000_000n, heard: Array(500).fill("seat-0") };
+        yield { role: "validator", epoch, finalizedHeight: 1_000_000n, liveMembers: Array(500).fill("seat-0") };
       }
     },
     async getChainReport(request, context) {

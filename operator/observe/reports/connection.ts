@@ -65,7 +65,7 @@ export interface Connection {
   readonly chainReport: (trustedEpoch: number, transactions: readonly Uint8Array[]) => Promise<GetChainReportResponse>;
   readonly provideGenesis: (document: Uint8Array) => Promise<void>;
   readonly submitGovernance: (transaction: Uint8Array) => Promise<void>;
-  readonly noteOrder: (order: AuditedCommand) => Promise<void>;
+  readonly recordCommand: (order: AuditedCommand) => Promise<void>;
   /** Resolves when everything has ended. */
   readonly close: () => Promise<void>;
 }
@@ -153,8 +153,8 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
     async submitGovernance(transaction) {
       await link.small.submitGovernance({ transaction }, call);
     },
-    async noteOrder(order) {
-      await link.small.noteOrder(order, call);
+    async recordCommand(order) {
+      await link.small.recordCommand(order, call);
     },
     async close() {
       closing.abort();

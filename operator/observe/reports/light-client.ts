@@ -4,6 +4,7 @@
  */
 
 import { createCache } from "../../../lib/cache.ts";
+import { tryParseJson } from "../../../lib/json.ts";
 import { blockHash } from "../../../protocol/codec/block.ts";
 import type { CoverageState, Digest, EpochConfig, Header } from "../../../protocol/consensus/types.ts";
 import { type MemberKeys, parseMemberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
@@ -21,7 +22,6 @@ import {
 import { parseGenesis } from "../../../protocol/ledger/genesis.ts";
 import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { tryParseJson } from "../../kube/object-types-and-accessors.ts";
 import type { Claim, Shadow, TransactionOutcome } from "../../plan/observed-state-types.ts";
 import { hex, sanitizeText } from "./parse-unverified-status.ts";
 import { readShadow } from "./verify-shadow-state-root.ts";

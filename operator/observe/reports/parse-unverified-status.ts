@@ -18,7 +18,7 @@ export interface ClaimedStatus {
   readonly blockTime?: number;
   /** State root after its newest executed block, hexadecimal. */
   readonly root: string;
-  readonly heard: readonly string[];
+  readonly liveMembers: readonly string[];
   /** Protocol versions that its software knows. */
   readonly protocolVersions: readonly number[];
 }
@@ -39,7 +39,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     height: toSafeInteger(status.finalizedHeight),
     blockTime: toSafeInteger(status.blockTime),
     root: hex(status.stateRoot.subarray(0, 32)),
-    heard: [...new Set(status.heard.slice(0, maxMembers).filter((id) => memberName.test(id)))].sort(),
+    liveMembers: [...new Set(status.liveMembers.slice(0, maxMembers).filter((id) => memberName.test(id)))].sort(),
     protocolVersions: status.protocolVersions.slice(0, maxVersions),
   };
 }

@@ -59,12 +59,12 @@ const unproven = { epoch: -1, degradedRegions: [], protocol: undefined };
 /** A digest that changes only when the planner would act on the difference. */
 export function digestOf(report: Report | undefined): string {
   if (!report) return "";
-  const { identity, podUid, keys, role, voting, epoch, height, root, sets, shadow, heard, outcomes } = report;
+  const { identity, podUid, keys, role, voting, epoch, height, root, sets, shadow, liveMembers, outcomes } = report;
   const step = role === "learner" && height.kind === "verified" ? Math.floor(height.value / learnerStep) : 0;
   // A set does not change during its epoch.
   const { epoch: proven, degradedRegions, protocol } = sets.kind === "verified" ? sets.value.current : unproven;
   const claims = [height.kind, root.kind, sets.kind, proven, degradedRegions, protocol];
   // The counters are left out, because they grow with every block.
   const compared = shadow && [shadow.kind, shadow.kind === "verified" ? shadow.value.mismatch : undefined];
-  return JSON.stringify([identity, podUid, keys, role, voting, epoch, step, claims, compared, heard, outcomes]);
+  return JSON.stringify([identity, podUid, keys, role, voting, epoch, step, claims, compared, liveMembers, outcomes]);
 }

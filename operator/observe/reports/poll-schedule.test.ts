@@ -5,7 +5,16 @@ import type { ClaimedStatus } from "./parse-unverified-status.ts";
 import { afterReport, backoffUntil, dueAt, initialPollState, type PollState } from "./poll-schedule.ts";
 
 const statusAt = (height: number, epoch = 0): ClaimedStatus => {
-  return { role: "validator", voting: true, epoch, view: height, height, root: "", heard: [], protocolVersions: [] };
+  return {
+    role: "validator",
+    voting: true,
+    epoch,
+    view: height,
+    height,
+    root: "",
+    liveMembers: [],
+    protocolVersions: [],
+  };
 };
 const proven = (height: number, epoch = 0): ReportVerification => {
   return { kind: "proven", header: { height, epoch }, trusted: {}, shadow: { kind: "absent" } } as ReportVerification;

@@ -66,7 +66,7 @@ test("before genesis only statuses and keys are reported; with it, everything is
     regions.map((region) => [`quickstart-${region}-0`, true]),
   );
   expect(set.parameters["checkpointInterval"]).toBe(200);
-  await swarm.until(() => swarm.reporters.reports().every(({ heard }) => heard.length === 4) || undefined);
+  await swarm.until(() => swarm.reporters.reports().every(({ liveMembers }) => liveMembers.length === 4) || undefined);
   const report = swarm.report(first[0]!);
   expect(report).toMatchObject({ identity: first[0], podUid: `uid of ${first[0]}`, root: { kind: "verified" } });
   expect(Math.abs(Date.now() - report.observedAt)).toBeLessThan(15_000);
@@ -96,8 +96,8 @@ test("a learner is admitted, catches up and takes the seat", { timeout: limit },
   expect(rotated.members[0]).toMatchObject({ id: seat, blsKey: keys.blsKey });
   expect(rotated.learners).toEqual([]);
   await swarm.until(() => {
-    const { role, voting, heard } = swarm.report(second);
-    return (role === "validator" && voting && heard.includes(seat)) || undefined;
+    const { role, voting, liveMembers } = swarm.report(second);
+    return (role === "validator" && voting && liveMembers.includes(seat)) || undefined;
   });
 });
 
@@ -124,7 +124,7 @@ test("four seats become five, and a change above F is refused with the chain's s
   expect(await governor.submit(joins(keys.proofOfPossession))).toMatchObject({ kind: "submitted" });
   const five = await epochOf(4, [...voters, fifth]);
   expect(five.members.map(({ power }) => power)).toEqual([12, 12, 12, 12, 12]);
-  await swarm.until(() => swarm.report(second).heard.includes(seat) || undefined);
+  await swarm.until(() => swarm.report(second).liveMembers.includes(seat) || undefined);
 
   const members = membersOf(five).slice(0, 3);
   const shrink = transaction(4, { kind: "set-members", members, requiredRegions: { "eu-west": 1 } });
@@ -139,7 +139,7 @@ test("an idle swarm costs only its statuses", { timeout: limit }, async () => {
   const { fleet, reporters } = swarm;
   await swarm.stop(first[0]!);
   const settled = () =>
-    reporters.reports().every((report) => report.heard.length === 5 && certified(report)?.epoch === 4);
+    reporters.reports().every((report) => report.liveMembers.length === 5 && certified(report)?.epoch === 4);
   await swarm.until(() => settled() || undefined);
   const height = () => fleet.view.state.seats()[1]!.status!.finalizedHeight;
   const [notified, checked, then] = [swarm.changes.length, reporters.lightClient()!.checked(), height()];

@@ -66,7 +66,7 @@ export interface ReportCollector {
   /** Submits a governance transaction to every validator that answers; `done` when one of them accepted it. */
   readonly submitGovernance: (transaction: Uint8Array) => Promise<CallResult>;
   /** Records the command in the trail of every validator that responds; `done` when one of them did. */
-  readonly noteOrder: (order: AuditedCommand) => Promise<CallResult>;
+  readonly recordCommand: (order: AuditedCommand) => Promise<CallResult>;
   readonly close: () => Promise<void>;
 }
 
@@ -196,7 +196,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     refresh: poller.round,
     provideGenesis: (identity, genesis) => provide(identity, pods.get(identity), genesis),
     submitGovernance: (transaction) => callAll(pods.values(), (each) => each.submitGovernance(transaction)),
-    noteOrder: (order) => callAll(pods.values(), (each) => each.noteOrder(order)),
+    recordCommand: (order) => callAll(pods.values(), (each) => each.recordCommand(order)),
     async close() {
       closed = true;
       poller.close();

@@ -66,7 +66,7 @@ test("a pod is asked over mutual TLS, under the name in its certificate", async 
   const server = await servePod(authority, dns);
 
   const good = await queryPod(server, authority.cert, operator, dns);
-  await expect.poll(() => good.report("one")).toMatchObject({ role: "validator", heard: ["one"] });
+  await expect.poll(() => good.report("one")).toMatchObject({ role: "validator", liveMembers: ["one"] });
   expect(await good.provideGenesis("one", Buffer.from("{}"))).toEqual({ kind: "done" });
   for (const bad of [
     await queryPod(server, authority.cert, operator),

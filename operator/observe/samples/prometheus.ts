@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { tryParseJson } from "../../kube/object-types-and-accessors.ts";
+import { tryParseJson } from "../../../lib/json.ts";
 import { readingOf, scrapedMetrics } from "./metrics-reading.ts";
 import { fetchText, type SampleSource, type SampleTarget, type ScrapeResult } from "./metrics-source-interface.ts";
 import { parseFiniteNumber, type Sample } from "./prometheus-text-parser.ts";

@@ -97,7 +97,7 @@ function reportsOf(world: World, scenario: Scenario): readonly Report[] {
   const others = externalVoters(world);
   // Without a quorum views stand still, and reports go on listing the votes of the last ones.
   const stands = world.chain !== undefined && votingPower(world, false) < quorumOf(world, scenario);
-  const heard = members
+  const liveMembers = members
     .filter((each) => stands || voters.includes(each.blsKey) || others.includes(each))
     .map(({ id }) => id);
   return world.regions.flatMap((region) =>
@@ -109,7 +109,7 @@ function reportsOf(world: World, scenario: Scenario): readonly Report[] {
         nodeOf(region, process.node)?.state === "up" &&
         !region.mute.includes(process.identity);
       if (!answers) return [];
-      const report = reportOf(world, scenario, region, process, heard);
+      const report = reportOf(world, scenario, region, process, liveMembers);
       return [stands || report.sets.kind === "absent" ? report : { ...report, blockTime: now }];
     }),
   );
@@ -143,7 +143,7 @@ function reportOf(
   scenario: Scenario,
   region: ModelRegion,
   process: ModelProcess,
-  heard: readonly string[],
+  liveMembers: readonly string[],
 ): Report {
   const { chain } = world;
   const volume = region.volumes.find(({ name, key }) => name === process.identity && key === process.key);
@@ -168,7 +168,7 @@ function reportOf(
         ? { kind: "verified", value: { current: chain.current, pending: chain.pending } }
         : { kind: "absent" },
     protocolVersions: [1, 2],
-    heard,
+    liveMembers,
     outcomes:
       follows && chain.refused.length > 0
         ? {

@@ -199,9 +199,9 @@ export const gossip: fc.Arbitrary<Gossip> = fc.oneof(
   certificates.map((certificate) => ({ kind: "certificate", certificate }) as const),
   announcements.map((batch) => ({ kind: "batch", batch }) as const),
   fc.uint8Array({ maxLength: 60 }).map((transaction) => ({ kind: "governance", transaction }) as const),
-  votes.map((vote) => ({ kind: "heard", statement: vote }) as const),
+  votes.map((vote) => ({ kind: "relayed", statement: vote }) as const),
   votes.map((vote) => {
     const statement: Statement = { ...vote, kind: "proposal", signature: vote.signature.subarray(0, 64) };
-    return { kind: "heard", statement } as const;
+    return { kind: "relayed", statement } as const;
   }),
 );

@@ -80,13 +80,13 @@ test("a report leads from genesis to the set, the governance set and the outcome
 
 test("a silent member is no longer reported as live after eight views, also across an epoch change", async () => {
   const swarm = await startSwarm({ seed: 42, parameters: { epochBlocks: 6, idleInterval: 50 } });
-  const heard = () => swarm.status(0).heard;
-  await swarm.until(() => heard().length === 4, 20_000);
+  const liveMembers = () => swarm.status(0).liveMembers;
+  await swarm.until(() => liveMembers().length === 4, 20_000);
   swarm.crash(3);
   const { epoch } = swarm.status(0);
   await swarm.until(() => swarm.status(0).epoch > epoch, 20_000);
   // The next epoch inherits the last one's liveness data, so a voting member is never reported as silent.
-  expect(heard().slice(0, 3)).toEqual(["seat-0", "seat-1", "seat-2"]);
-  await swarm.until(() => !heard().includes("seat-3"), 20_000);
-  expect(heard()).toEqual(["seat-0", "seat-1", "seat-2"]);
+  expect(liveMembers().slice(0, 3)).toEqual(["seat-0", "seat-1", "seat-2"]);
+  await swarm.until(() => !liveMembers().includes("seat-3"), 20_000);
+  expect(liveMembers()).toEqual(["seat-0", "seat-1", "seat-2"]);
 });

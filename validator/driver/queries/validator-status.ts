@@ -167,7 +167,7 @@ export function createStatus(options: StatusOptions): Status {
         block: block?.hash ?? zeroDigest,
         blockView: block?.header.view ?? 0,
         blockPayments: block?.body.batches.reduce((sum, batch) => sum + batch.payments, 0) ?? 0,
-        heard: liveness.liveMembers(now),
+        liveMembers: liveness.liveMembers(now),
       };
     },
   };

@@ -99,7 +99,7 @@ function createDetectors() {
       network: {
         broadcast(bytes) {
           const gossip = decodeGossip(bytes);
-          if (gossip.kind === "ok" && gossip.value.kind === "heard") onRelay(gossip.value.statement);
+          if (gossip.kind === "ok" && gossip.value.kind === "relayed") onRelay(gossip.value.statement);
         },
       },
       keys: () => keys,

@@ -154,7 +154,7 @@ export function createEquivocationDetector(options: EquivocationDetectorOptions)
     if (isAccused(record.keys.config, statement.signer)) return;
     record.relayed.add(statement);
     // The signer may have sent a bad signature, and a peer that relayed it would be blamed.
-    if (verifyStatement(record.keys, statement)) network.broadcast(encodeGossip({ kind: "heard", statement }));
+    if (verifyStatement(record.keys, statement)) network.broadcast(encodeGossip({ kind: "relayed", statement }));
   }
 
   return {

@@ -66,7 +66,7 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
         if (seat === undefined) return;
         options.announced(seat, message.batch.digest, message.batch.holders);
         return feed({ kind: "batch-hinted", digest: message.batch.digest, holders: message.batch.holders });
-      case "heard":
+      case "relayed":
         if (seat === undefined) return;
         auditLogger.logReceived(from, message, bytes);
         return equivocationDetector.receiveRelayed(from, message.statement);
@@ -162,7 +162,7 @@ function epochOf(message: Gossip): number | undefined {
       return message.certificate.epoch;
     case "proposal":
       return message.proposal.block.header.epoch;
-    case "heard":
+    case "relayed":
       return message.statement.epoch;
     case "batch":
     case "governance":

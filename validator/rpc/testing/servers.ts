@@ -89,7 +89,7 @@ export const status: ValidatorStatus = {
   block: digest("cd".repeat(32)),
   blockPayments: 9,
   blockView: 4,
-  heard: ["one"],
+  liveMembers: ["one"],
 };
 
 /** Returns a payment message from an institution. Its signature is invalid. */

@@ -58,10 +58,10 @@ export declare type Broadcast = Message<"validator.v1.Broadcast"> & {
     /**
      * Another member's vote, relayed by the sender. A member that received a different one can prove equivocation.
      *
-     * @generated from field: validator.v1.Vote heard = 6;
+     * @generated from field: validator.v1.Vote relayed = 6;
      */
     value: Vote;
-    case: "heard";
+    case: "relayed";
   } | { case: undefined; value?: undefined };
 };
 
@@ -127,7 +127,7 @@ export declare const BlockSchema: GenMessage<Block>;
  */
 export declare type Vote = Message<"validator.v1.Vote"> & {
   /**
-   * The kind of vote. In `Broadcast.heard` also 0: a proposal, with its ed25519 signature.
+   * The kind of vote. In `Broadcast.relayed` also 0: a proposal, with its ed25519 signature.
    *
    * @generated from field: uint32 kind = 1;
    */

@@ -1659,9 +1659,9 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
   /**
    * Seats whose votes arrived here in the last 8 views.
    *
-   * @generated from field: repeated string heard = 24;
+   * @generated from field: repeated string live_members = 24;
    */
-  heard: string[];
+  liveMembers: string[];
 
   /**
    * Seat of the current view's leader.
@@ -1739,9 +1739,9 @@ export declare const PeerStatusSchema: GenMessage<PeerStatus>;
 /**
  * Texts of at most 1,024 characters each; longer ones are cut.
  *
- * @generated from message validator.v1.NoteOrderRequest
+ * @generated from message validator.v1.RecordCommandRequest
  */
-export declare type NoteOrderRequest = Message<"validator.v1.NoteOrderRequest"> & {
+export declare type RecordCommandRequest = Message<"validator.v1.RecordCommandRequest"> & {
   /**
    * What was ordered.
    *
@@ -1765,22 +1765,22 @@ export declare type NoteOrderRequest = Message<"validator.v1.NoteOrderRequest"> 
 };
 
 /**
- * Describes the message validator.v1.NoteOrderRequest.
- * Use `create(NoteOrderRequestSchema)` to create a new message.
+ * Describes the message validator.v1.RecordCommandRequest.
+ * Use `create(RecordCommandRequestSchema)` to create a new message.
  */
-export declare const NoteOrderRequestSchema: GenMessage<NoteOrderRequest>;
+export declare const RecordCommandRequestSchema: GenMessage<RecordCommandRequest>;
 
 /**
- * @generated from message validator.v1.NoteOrderResponse
+ * @generated from message validator.v1.RecordCommandResponse
  */
-export declare type NoteOrderResponse = Message<"validator.v1.NoteOrderResponse"> & {
+export declare type RecordCommandResponse = Message<"validator.v1.RecordCommandResponse"> & {
 };
 
 /**
- * Describes the message validator.v1.NoteOrderResponse.
- * Use `create(NoteOrderResponseSchema)` to create a new message.
+ * Describes the message validator.v1.RecordCommandResponse.
+ * Use `create(RecordCommandResponseSchema)` to create a new message.
  */
-export declare const NoteOrderResponseSchema: GenMessage<NoteOrderResponse>;
+export declare const RecordCommandResponseSchema: GenMessage<RecordCommandResponse>;
 
 /**
  * @generated from message validator.v1.SubmitGovernanceRequest
@@ -1973,12 +1973,12 @@ export declare const AdminService: GenService<{
   /**
    * Records in the audit trail who gave the operator an order. Changes nothing else.
    *
-   * @generated from rpc validator.v1.AdminService.NoteOrder
+   * @generated from rpc validator.v1.AdminService.RecordCommand
    */
-  noteOrder: {
+  recordCommand: {
     methodKind: "unary";
-    input: typeof NoteOrderRequestSchema;
-    output: typeof NoteOrderResponseSchema;
+    input: typeof RecordCommandRequestSchema;
+    output: typeof RecordCommandResponseSchema;
   },
   /**
    * Returns what this validator can prove of the chain to a reader who trusts an earlier validator set

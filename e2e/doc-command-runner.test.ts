@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { allSuites } from "../tools/verify/suites.ts";
 import { coveredElsewhere, quickstartCommands, smokeCommands } from "./commands/smoke-commands.ts";

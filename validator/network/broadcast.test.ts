@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import type { RunningNetwork as Host } from "./peer-network.ts";
 import { addressOf, connectAll, createInbox, freshSeed, peerEvent, startHost, stopAll } from "./testing.ts";
@@ -11,18 +12,31 @@ async function startThree(gossipOnly = false): Promise<[Host, Host, Host]> {
   return hosts;
 }
 
-test("proposals of the largest size reach a member and a learner by gossip alone, across epochs", async () => {
+test("proposals of the largest size reach a member and a learner by gossip, across epochs", async () => {
   const [leader, member, learner] = await startThree();
-  const inboxes = [member, learner].map(createInbox);
+  const receivedByGossip = () => [member, learner].map((host) => host.stats().gossip.messagesIn);
   // 10 MiB exceed both a stream's window and the quota of two seconds.
   for (let view = 0; view < 40; view++) {
     if (view % 4 === 0) leader.setPeers([addressOf(member), { ...addressOf(learner), learner: true }]);
-    const proposal = String(view).padEnd(256 * 1024);
-    leader.broadcast(Buffer.from(proposal), "gossip");
-    for (const inbox of inboxes) expect(await inbox.next(proposal)).toBe(leader.self);
+    leader.broadcast(Buffer.alloc(256 * 1024, view), "gossip");
+    await expect.poll(receivedByGossip, { interval: 5 }).toEqual([view + 1, view + 1]);
   }
   for (const host of [member, learner])
-    expect(host.stats()).toMatchObject({ penalties: 0, gossip: { messagesIn: 40, directIn: 0 } });
+    expect(host.stats()).toMatchObject({ penalties: 0, gossip: { refused: 0, unsealedDropped: 0 } });
+});
+
+test("a proposal does not wait for the gossip backlog, and is still published", async () => {
+  const [leader, member] = await startThree();
+  const received = createInbox(member).next("proposal");
+  // 3 MiB exceed the burst, but not the quota of a receiver that is slow and reads them at once.
+  for (let i = 0; i < 12; i++) leader.broadcast(Buffer.alloc(256 * 1024, i), "gossip");
+  leader.broadcast(Buffer.from("proposal"), "gossip");
+  await setImmediate();
+  const { messagesOut, directOut } = leader.stats().gossip;
+  expect(messagesOut).toBeLessThan(2 * 13);
+  expect(messagesOut + directOut).toBeGreaterThanOrEqual(2 * 13);
+  expect(await received).toBe(leader.self);
+  await expect.poll(() => member.stats().gossip.messagesIn).toBe(13);
 });
 
 test("a gossip-only member sends nothing directly, and is relayed around a broken link", async () => {

@@ -34,7 +34,7 @@ export function createBroadcast(options: BroadcastOptions): Network["broadcast"]
       sendDirect(bytes);
       void gossip.publish(bytes, true);
     } else if (path === "gossip") {
-      // Gossipsub silently skips a peer whose stream it has lost, until the next link check reconnects that peer.
+      // A proposal waits neither for the backlog, nor for the link check to reconnect a peer that gossipsub has lost.
       void gossip.publish(bytes).then((recipients) => sendDirect(bytes, recipients));
     } else sendDirect(bytes);
   };

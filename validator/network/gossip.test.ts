@@ -34,8 +34,8 @@ function startReceiver(forwards: boolean) {
   });
   sealing.addSenderKey(author, cipher.ownKey);
   const seal = () => cipher.seal(Buffer.from("vote"));
-  const receive = (relay: string, by = signer, frame = seal()) =>
-    topicValidators.get(topic)?.(relay, { data: signEnvelope(by, topic, frame) });
+  const receive = (relay: string, by = signer, frame = seal(), relayFlag = 0) =>
+    topicValidators.get(topic)?.(relay, { data: signEnvelope(by, topic, frame, relayFlag) });
   return { seal, receive, penalized, delivered };
 }
 
@@ -61,4 +61,9 @@ test("messages from a fully connected author are delivered up to its quota, and 
   for (let i = 0; i < 600; i++) expect(receive(author)).toBe(Ignore);
   expect(delivered.length).toBeGreaterThan(500);
   expect(delivered.length).toBeLessThanOrEqual(512);
+});
+
+test("a flagged message is forwarded before its author's list of links has arrived", () => {
+  const { seal, receive } = startReceiver(false);
+  expect([forger, signer].map((by) => receive(author, by, seal(), 1))).toEqual([Reject, Accept]);
 });

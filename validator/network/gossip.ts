@@ -3,7 +3,6 @@
  * sender, sealed, and checked on arrival.
  */
 import { hash } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   type GossipSub,
   gossipsub,
@@ -178,7 +177,10 @@ export interface GossipOptions {
 export interface Gossip {
   /** Subscribes to the topic, once the service runs. */
   join(): void;
-  /** Publishes within the rate limit. Resolves to the peers that the message was written to; never rejects. */
+  /**
+   * Publishes within the rate limit. Resolves to the peers that the message was written to, without waiting for quota:
+   * a message that joins the backlog has none yet. Never rejects.
+   */
   publish(bytes: Uint8Array, needsRelay?: boolean): Promise<readonly PeerName[]>;
   /** Takes a sender's key and delivers the frames that waited for it. Returns false if the bytes are no key. */
   addSenderKey(from: PeerName, key: Uint8Array): boolean;
@@ -188,11 +190,8 @@ export interface Gossip {
 
 function createPublisher({ service, signer, sealing, counters }: GossipOptions, topic: string): Gossip["publish"] {
   const pace = createGossipPacer();
-  return async (bytes, needsRelay = false) => {
+  async function write(bytes: Uint8Array, needsRelay: boolean): Promise<readonly PeerName[]> {
     try {
-      const delayMs = pace(bytes.length + sealOverhead);
-      if (delayMs === undefined) throw rateLimitError;
-      if (delayMs > 0) await sleep(delayMs, undefined, { ref: false });
       // Sealed after the delay, because the key may have been rotated meanwhile.
       const frame = sealing.seal(bytes);
       const { recipients } = await service.publish(topic, signEnvelope(signer, topic, frame, Number(needsRelay)));
@@ -200,10 +199,18 @@ function createPublisher({ service, signer, sealing, counters }: GossipOptions, 
       counters.bytesOut += frame.length;
       return recipients.map(String);
     } catch {
-      // The backlog is full or the service is stopping. Consensus retransmits what matters.
+      // The service is stopping.
       counters.publishFailed += 1;
       return [];
     }
+  }
+  return async (bytes, needsRelay = false) => {
+    const delayMs = pace(bytes.length + sealOverhead);
+    if (delayMs === 0) return await write(bytes, needsRelay);
+    // The backlog is full. Consensus retransmits what matters.
+    if (delayMs === undefined) counters.publishFailed += 1;
+    else setTimeout(write, delayMs, bytes, needsRelay).unref();
+    return [];
   };
 }
 

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Devnet } from "../devnet/devnet.ts";
-import { trustGenesis, verifyOffline } from "../operator/proof-verification.ts";
+import { trustGenesis, verifyOffline } from "../operator/settlement-proof-verification.ts";
 import { bytesEqual } from "../protocol/codec/binary-reader-writer.ts";
 import { readEntry } from "../protocol/codec/payment-bundle.ts";
 

@@ -131,7 +131,7 @@ function addCommands(program: Command, builder: CommandBuilder): void {
   )
     .argument("<file>", "YAML file of a swarm, or - for standard input")
     .action((file: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./governance/make-keys.ts")).makeKeys(file, output)),
+      run(options, async (output) => (await import("./governance/make-trial-keys.ts")).makeKeys(file, output)),
     );
   program.commandsGroup("Payments:");
   addPaymentCommands(builder);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect, type RunnerTask, test } from "vitest";
-import { startStopwatch } from "../lib/testing/scaled-clock.ts";
+import { startStopwatch } from "../lib/testing/cpu-speed-clock.ts";
 
 /** Defines a test that is annotated with the host's slowdown, and with the figures that `run` returns as a string. */
 export function scenario(name: string, run: () => unknown): void {

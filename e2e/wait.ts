@@ -1,4 +1,4 @@
-import { withScaledTimeout } from "../lib/testing/scaled-clock.ts";
+import { withScaledTimeout } from "../lib/testing/cpu-speed-clock.ts";
 
 /**
  * Evaluates `holds` now and at each notification, and returns the milliseconds until it held. `subscribe` returns its

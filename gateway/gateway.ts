@@ -14,8 +14,8 @@ import { createDispatcher, type DispatcherOptions } from "./delivery/feed-dispat
 import { openFeeds, pushFeeds } from "./delivery/institution-feeds.ts";
 import type { GatewayContext, Institution } from "./http/handler-context.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
+import { runAsInstitution } from "./runtime/fair-cpu-scheduler.ts";
 import { createMetrics, type Metrics } from "./runtime/metrics.ts";
-import { runAsInstitution } from "./runtime/scheduler.ts";
 import { type ChainFolders, openChainFolders } from "./store/chain-folders.ts";
 import type { Store } from "./store/idempotency-store.ts";
 import { openStore } from "./store/journal-store.ts";

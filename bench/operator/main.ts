@@ -10,7 +10,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { createApiServer } from "../../devnet/api-server/api-server.ts";
 import { clusterPlatform } from "../../operator/cluster/platform.ts";
-import { quickstart } from "../../operator/contract/quickstart.ts";
+import { quickstart } from "../../operator/contract/quickstart-fixture.ts";
 import { startOperator } from "../../operator/controller.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";

@@ -1,5 +1,5 @@
 /** The result of an experiment, for people and for programs. */
-import { bold, dim, green, red } from "../../cli/client/terminal.ts";
+import { bold, dim, green, red } from "../../cli/client/terminal-formatting.ts";
 import { formatMs } from "./duration.ts";
 import type { Bounds, Experiment } from "./experiment-parser.ts";
 import type { Safety } from "./safety-checks.ts";

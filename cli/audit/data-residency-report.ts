@@ -1,10 +1,10 @@
 /** `swarm audit residency`: which members held and signed the payments of residency zones, and where they are. */
 import { createResidencyAnalyzer, type Holder, type ZonedBatch } from "../../protocol/audit/data-residency-analyzer.ts";
-import { bold, dim, green, red } from "../client/terminal.ts";
+import { bold, dim, green, red } from "../client/terminal-formatting.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ResidencyOutput } from "./json-output-schemas.ts";
-import { readChains } from "./read-chains.ts";
+import { readChains } from "./read-proven-blocks.ts";
 
 export interface ResidencyOptions {
   readonly zone?: string;

@@ -7,13 +7,13 @@ import { renderIncidentDraft } from "../../protocol/audit/incident-html.ts";
 import { createValuation, type Valuation } from "../../protocol/audit/payment-value-totals.ts";
 import { describeActor } from "../../protocol/audit/record.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
-import { bold, red, yellow } from "../client/terminal.ts";
+import { bold, red, yellow } from "../client/terminal-formatting.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { readBlockFilesSince } from "./block-files.ts";
 import type { IncidentOutput } from "./json-output-schemas.ts";
-import { readChains } from "./read-chains.ts";
+import { readChains } from "./read-proven-blocks.ts";
 import { describeUnread } from "./verify-and-show.ts";
 
 export interface IncidentOptions {

@@ -14,19 +14,14 @@ import { listSetChangesOnDay } from "../../protocol/audit/validator-set-changes.
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import { dayKey, dayMs, findCheckpointOfDay, findNextToSign } from "../../validator/checkpoint/auditor-signed-days.ts";
 import { type ObjectStore, writeAndVerify } from "../../validator/checkpoint/object-store.ts";
 import { withOpenVolume } from "../../validator/checkpoint/restore-rehearsal.ts";
-import {
-  dayKey,
-  dayMs,
-  findCheckpointOfDay,
-  findNextToSign,
-} from "../../validator/checkpoint/signed-daily-snapshots.ts";
 import { openManifest, verifyStoredCheckpoint } from "../../validator/checkpoint/verify.ts";
 import { verifyAuditorSignature } from "../client/auditor-key-folder.ts";
 import { developmentAuditorDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";
-import { bold, dim, green, red } from "../client/terminal.ts";
+import { bold, dim, green, red } from "../client/terminal-formatting.ts";
 import { loadGenesisFile } from "../cluster/trusted-genesis.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";

@@ -13,11 +13,11 @@ import { type Gap, mergeTrails, type RecordWithOrigin, readAll } from "../../pro
 import { type TrailFiles, type TrailVerdict, verifyRecords } from "../../protocol/audit/trail-verification.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";
-import { bold, dim, green, red, yellow } from "../client/terminal.ts";
+import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { awaitStdoutDrain, type Output, writeJson } from "../output/output.ts";
+import { createAuditChains } from "./chains-from-trails.ts";
 import type { RecordOutput, TrailsResult } from "./json-output-schemas.ts";
-import { createAuditChains } from "./reconstruct-chains.ts";
 import { findTrailFolders, openTrailFolder, originOf } from "./trail-folders.ts";
 
 export interface AuditVerifyOptions {

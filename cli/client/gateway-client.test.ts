@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { expect, test, vi } from "vitest";
 import { sampleFiles } from "../../devnet/view/send-sample-payments.ts";
 import { isFinal, readCreditTransfer, submitFile, withTodaysDate } from "./gateway-client.ts";
-import { groupThousands, paymentTable } from "./terminal.ts";
+import { groupThousands, paymentTable } from "./terminal-formatting.ts";
 
 test("every sample file is read with its parties, and each payment has a UETR", () => {
   for (const file of sampleFiles()) {

@@ -1,5 +1,5 @@
 /** The trusted genesis document from which everything is verified: from a file, or from the API server. */
-import { type TrustedGenesis, trustGenesis } from "../../operator/proof-verification.ts";
+import { type TrustedGenesis, trustGenesis } from "../../operator/settlement-proof-verification.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { type Failed, failed } from "./api-error-messages.ts";

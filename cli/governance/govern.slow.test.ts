@@ -15,7 +15,7 @@ import {
   parseDocumentedOutput,
   swarmResource,
 } from "../testing/api-server-fixture.ts";
-import { healthyStatus, quickstart } from "../testing/quickstart.ts";
+import { healthyStatus, quickstart } from "../testing/swarm-status-fixture.ts";
 import { readChange } from "./change-document.ts";
 
 const seeds = ["11", "22", "33"].map((byte) => byte.repeat(32));

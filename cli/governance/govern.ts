@@ -22,14 +22,14 @@ import {
   signAlso,
 } from "../../protocol/ledger/governance-transaction.ts";
 import { readInput } from "../client/read-file.ts";
-import { bold, green, red } from "../client/terminal.ts";
+import { bold, green, red } from "../client/terminal-formatting.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { GovernResult } from "../output/schemas.ts";
 import { isFailed, sendOrder, swarmReader } from "../swarms/replace-restart-hibernate-wake.ts";
-import { waitForSwarm } from "../swarms/wait.ts";
+import { waitForSwarm } from "../swarms/wait-helpers.ts";
 import { formatChange, readChange } from "./change-document.ts";
 
 export interface GovernOptions {

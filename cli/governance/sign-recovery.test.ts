@@ -5,7 +5,7 @@ import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { checkRecoveryStatement } from "../../protocol/ledger/disaster-recovery.ts";
 import { type Cluster, createCluster } from "../testing/api-server-fixture.ts";
-import { condition } from "../testing/quickstart.ts";
+import { condition } from "../testing/swarm-status-fixture.ts";
 
 const checkpoints = "validatorswarm.io/v1alpha1/swarmcheckpoints";
 const seeds = ["11".repeat(32), "22".repeat(32)];

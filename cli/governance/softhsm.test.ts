@@ -6,7 +6,7 @@ import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { createSoftHsm, hasSoftHsm, needsSoftHsm, type SoftHsm } from "../../lib/keys/testing/softhsm.ts";
 import { parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import { type Cluster, createCluster, swarmResource } from "../testing/api-server-fixture.ts";
-import { healthyStatus, quickstart } from "../testing/quickstart.ts";
+import { healthyStatus, quickstart } from "../testing/swarm-status-fixture.ts";
 
 const seeds = [1, 2].map((fill) => Buffer.alloc(32, fill));
 const keys = seeds.map((seed) => Buffer.from(ed25519Signer(seed).publicKey).toString("hex"));

@@ -5,8 +5,8 @@ import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import { createProgram } from "../program.ts";
 import { createCluster, failure, podResource, swarmResource } from "../testing/api-server-fixture.ts";
-import { putQuickstart } from "../testing/quickstart.ts";
 import { createHome, mainFile } from "../testing/run-cli-process.ts";
+import { putQuickstart } from "../testing/swarm-status-fixture.ts";
 import { completeCommandLine } from "./completion.ts";
 
 describe("from the command tree", () => {

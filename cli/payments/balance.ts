@@ -1,7 +1,7 @@
 /** `swarm balance [BIC]` */
 import { problemOf } from "../client/gateway-client.ts";
 import { type GatewayAddress, type GatewayResponse, requestGateway } from "../client/gateway-http.ts";
-import { groupThousands, table } from "../client/terminal.ts";
+import { groupThousands, table } from "../client/terminal-formatting.ts";
 import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";

@@ -9,7 +9,7 @@ import {
   withTodaysDate,
 } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
-import { bold, paymentTable, red } from "../client/terminal.ts";
+import { bold, paymentTable, red } from "../client/terminal-formatting.ts";
 import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";

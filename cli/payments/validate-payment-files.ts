@@ -5,7 +5,7 @@ import { isReasonCode } from "../../gateway/iso20022/reason-codes.ts";
 import { checkOffline } from "../../gateway/submission/offline-check.ts";
 import { type DryRunResult, dryRunFile, type FileStatus, readCreditTransfer } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
-import { bold, green, red, table } from "../client/terminal.ts";
+import { bold, green, red, table } from "../client/terminal-formatting.ts";
 import { findGateway, type GatewayOptions, type OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";

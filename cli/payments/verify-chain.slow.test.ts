@@ -12,7 +12,7 @@ import {
   parseDocumentedOutput,
   podResource,
 } from "../testing/api-server-fixture.ts";
-import { markAsDevnet, putQuickstart, regions, setPodPorts } from "../testing/quickstart.ts";
+import { markAsDevnet, putQuickstart, regions, setPodPorts } from "../testing/swarm-status-fixture.ts";
 
 const main = branch("main", { length: 30 });
 const behind = branch("main", { length: 12, after: main.blocks.slice(0, 12) });

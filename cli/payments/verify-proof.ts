@@ -2,10 +2,10 @@
 
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
-import { type TrustedGenesis, verifyOffline } from "../../operator/proof-verification.ts";
+import { type TrustedGenesis, verifyOffline } from "../../operator/settlement-proof-verification.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import { readInput } from "../client/read-file.ts";
-import { bold, dim, green, groupThousands, red } from "../client/terminal.ts";
+import { bold, dim, green, groupThousands, red } from "../client/terminal-formatting.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrustedGenesis } from "../cluster/trusted-genesis.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";

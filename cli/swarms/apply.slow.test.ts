@@ -12,7 +12,7 @@ import {
   parseDocumentedOutput,
   swarmResource,
 } from "../testing/api-server-fixture.ts";
-import { quickstart, quickstartFile, scalableQuickstart } from "../testing/quickstart.ts";
+import { quickstart, quickstartFile, scalableQuickstart } from "../testing/swarm-status-fixture.ts";
 
 let cluster: Cluster;
 beforeEach(async () => {

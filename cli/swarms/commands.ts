@@ -104,7 +104,7 @@ export function addObjectCommands({ command, onCluster, inCluster }: CommandBuil
     .argument("<name>", "name of the swarm", parseName)
     .action((named: string, options: ClusterCommandOptions) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./explain.ts")).explainSwarm(cluster, named, output),
+        (await import("./explain-operator-plan.ts")).explainSwarm(cluster, named, output),
       ),
     );
   onCluster(command("logs", "Show the log of a validator or a gateway."))

@@ -14,7 +14,7 @@ import {
   podResource,
   swarmResource,
 } from "../testing/api-server-fixture.ts";
-import { condition, healthyStatus, pod, putQuickstart, quickstart } from "../testing/quickstart.ts";
+import { condition, healthyStatus, pod, putQuickstart, quickstart } from "../testing/swarm-status-fixture.ts";
 
 let cluster: Cluster;
 beforeEach(async () => {

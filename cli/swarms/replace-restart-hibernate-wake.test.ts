@@ -7,7 +7,7 @@ import {
   parseDocumentedOutput,
   swarmResource,
 } from "../testing/api-server-fixture.ts";
-import { healthyStatus, quickstart, seat } from "../testing/quickstart.ts";
+import { healthyStatus, quickstart, seat } from "../testing/swarm-status-fixture.ts";
 
 let cluster: Cluster;
 beforeEach(async () => {

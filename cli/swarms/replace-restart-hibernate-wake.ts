@@ -12,7 +12,7 @@ import {
 } from "../../operator/kube/object-types-and-accessors.ts";
 import { replaceAnnotation, replacedOf, restartAnnotation } from "../../operator/objects/names.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
-import { bold } from "../client/terminal.ts";
+import { bold } from "../client/terminal-formatting.ts";
 import { type Failed, failed, failureOf } from "../cluster/api-error-messages.ts";
 import { getObject, listObjects, sendRequest } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";

@@ -9,8 +9,8 @@ import {
   podResource,
   swarmResource,
 } from "../testing/api-server-fixture.ts";
-import { pod, putQuickstart } from "../testing/quickstart.ts";
 import { former, revision, rolloutStatus } from "../testing/rollout-status-fixture.ts";
+import { pod, putQuickstart } from "../testing/swarm-status-fixture.ts";
 import { outcomeOf, refusalReason } from "./rollout.ts";
 import { statusLines } from "./status-format.ts";
 import { buildSwarmReport } from "./status-report.ts";

@@ -8,7 +8,7 @@ import {
   parseDocumentedOutput,
   swarmResource,
 } from "../testing/api-server-fixture.ts";
-import { condition, healthyStatus, scalableQuickstart } from "../testing/quickstart.ts";
+import { condition, healthyStatus, scalableQuickstart } from "../testing/swarm-status-fixture.ts";
 
 let cluster: Cluster;
 beforeEach(async () => {

@@ -4,7 +4,7 @@ import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, numberAt, pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
-import { bold, dim, green } from "../client/terminal.ts";
+import { bold, dim, green } from "../client/terminal-formatting.ts";
 import { failureOf } from "../cluster/api-error-messages.ts";
 import { getObject, sendRequest } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
@@ -12,7 +12,7 @@ import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ScaleResult, SwarmReport } from "../output/schemas.ts";
 import { buildSwarmReport } from "./status-report.ts";
-import { waitForSwarm } from "./wait.ts";
+import { waitForSwarm } from "./wait-helpers.ts";
 
 export interface ScaleOptions {
   readonly replicas: number;

@@ -1,6 +1,6 @@
 /** Formats a swarm for a terminal: a summary, then its regions with their seats. */
 import { countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
-import { bold, cyan, dim, green, red, table, yellow } from "../client/terminal.ts";
+import { bold, cyan, dim, green, red, table, yellow } from "../client/terminal-formatting.ts";
 import type { PairReport, RegionReport, SeatReport, SwarmReport } from "../output/schemas.ts";
 
 /** One swarm in full, or all of a namespace with a line each. */

@@ -9,7 +9,7 @@ import { type Output, writeJson } from "../output/output.ts";
 import { type LiveMetrics, scrapeValidators } from "./live-metrics.ts";
 import { statusLines } from "./status-format.ts";
 import { buildSwarmReports } from "./status-report.ts";
-import { createOutageReporter } from "./wait.ts";
+import { createOutageReporter } from "./wait-helpers.ts";
 
 /** Interval between requests for heights, ms; the API server reports everything else. */
 const scrapeIntervalMs = 2_000;

@@ -19,7 +19,7 @@ import {
   regions,
   seat,
   setPodPorts,
-} from "../testing/quickstart.ts";
+} from "../testing/swarm-status-fixture.ts";
 
 let cluster: Cluster;
 beforeEach(async () => {

@@ -1,6 +1,6 @@
 /** A blue-green rollout as an operator reports it. */
 import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
-import { regions } from "./quickstart.ts";
+import { regions } from "./swarm-status-fixture.ts";
 
 export const revision = "0123abcd";
 export const former = "89efcdab";

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { ConnectError } from "@connectrpc/connect";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { sleepScaled } from "../../lib/testing/scaled-clock.ts";
+import { sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import {
   buildMessage,
   creditTransfer,

@@ -1,6 +1,6 @@
 /** Checks that every message acknowledged to the load generator has settled. */
 import { ConnectError } from "@connectrpc/connect";
-import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { GetMessageResponse_State as MessageState } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Devnet } from "../devnet.ts";
 import { findUnsettled, type Load } from "./load-generator.ts";

@@ -1,9 +1,9 @@
 /** Explains a payment's proof after verifying it offline against this chain's genesis. */
 import { readFileSync } from "node:fs";
 import { fetchProof } from "../../cli/client/fetch-payment-proof.ts";
-import { groupThousands } from "../../cli/client/terminal.ts";
+import { groupThousands } from "../../cli/client/terminal-formatting.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
-import { type TrustedGenesis, trustGenesis, verifyOffline } from "../../operator/proof-verification.ts";
+import { type TrustedGenesis, trustGenesis, verifyOffline } from "../../operator/settlement-proof-verification.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import { decodeProof, type Proof } from "../../protocol/ledger/settlement-proof.ts";

@@ -1,6 +1,16 @@
 /** The live view in the terminal: redrawn in place on a terminal, occasional plain lines elsewhere. */
 
-import { bold, cyan, dim, green, progressText, red, table, useColour, yellow } from "../../cli/client/terminal.ts";
+import {
+  bold,
+  cyan,
+  dim,
+  green,
+  progressText,
+  red,
+  table,
+  useColour,
+  yellow,
+} from "../../cli/client/terminal-formatting.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import type { LiveStats, SwarmStats } from "../live-stats.ts";
 import type { SwarmObserver, SwarmView } from "../live-swarm-state.ts";

@@ -1,7 +1,7 @@
 /** Shared fixture of the API scenarios: API server clients. */
 import { join } from "node:path";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import type { ProcessResult } from "../../lib/testing/run-process.ts";
-import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import { type ApiClient, type ApiRequest, type ApiResponse, createApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";

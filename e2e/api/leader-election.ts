@@ -9,7 +9,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { beforeAll } from "vitest";
-import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
+import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { beforeAll } from "vitest";
 import { type Percentiles, percentiles } from "../../bench/statistics.ts";
-import { sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { sleepScaled, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 import { attacks, LARGEST_FILES } from "./denial-of-service-attacks.ts";
 import { type Swarm, startSwarm, stopProcess, type Target } from "./mtls-swarm-fixture.ts";

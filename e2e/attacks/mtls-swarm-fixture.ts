@@ -9,7 +9,7 @@ import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { seedSigner } from "../../lib/keys/signer.ts";
 import { type Authority, type Issued, issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
-import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { bundleInto } from "../../tools/image/bundle.ts";

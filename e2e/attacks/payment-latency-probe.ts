@@ -6,7 +6,7 @@ import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { createInterface } from "node:readline";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
-import { scaledNow, sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow, sleepScaled, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { fetchContract } from "../gateways/bank-client.ts";
 import { banks, type Target } from "./mtls-swarm-fixture.ts";
 

@@ -2,8 +2,8 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll } from "vitest";
+import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
 import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tiled-merkle-tree.ts";
 import { scenario } from "../vitest-helpers.ts";
 import { type TamperedFiles, type TrailFixture, writeTrailFixture } from "./trail-fixture.ts";

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { beforeEach } from "vitest";
-import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
+import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { copyExperiments, findExceededBounds } from "../scale-chaos-time-limits.ts";
 import { scenario, useCleanup } from "../vitest-helpers.ts";
 import { checkSchemas } from "./chaos-mesh-schema-generator.ts";

@@ -4,8 +4,8 @@
  */
 import { delimiter, join } from "node:path";
 import { beforeAll, test } from "vitest";
+import { scaleInterval } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import { scaleInterval } from "../../lib/testing/scaled-clock.ts";
 import { startDevnetProcess } from "../console/devnet-process.ts";
 import { runDocCommands } from "../doc-command-runner.ts";
 import { copySources } from "./clean-checkout.ts";

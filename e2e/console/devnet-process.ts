@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { lockFilePath } from "../../cli/client/devnet-directory-layout.ts";
-import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 
 export interface DevnetProcess {
   /** The page's address. */

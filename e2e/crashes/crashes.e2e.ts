@@ -11,7 +11,7 @@ import { beforeAll } from "vitest";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { findUnsettled, type Load, startLoad } from "../../devnet/load/load-generator.ts";
-import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { isSteady, startQuickstart } from "../rollouts/harness.ts";
 import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 

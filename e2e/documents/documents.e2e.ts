@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { beforeAll } from "vitest";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { fetchChecked, loadContract } from "../../gateway/testing/openapi-client.ts";
-import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { startQuickstart } from "../rollouts/harness.ts";
 import { supportedMessages } from "../schemas/official-schemas.ts";
 import { createSeededRandom } from "../schemas/random.ts";

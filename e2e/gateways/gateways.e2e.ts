@@ -7,7 +7,7 @@ import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { beforeAll } from "vitest";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
-import { sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { sleepScaled, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { banks, type GatewayProcess, type Swarm, startSwarm } from "../attacks/mtls-swarm-fixture.ts";
 import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 import { openBank } from "./bank-client.ts";

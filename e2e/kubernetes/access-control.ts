@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { connect } from "node:tls";
-import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import {
   gatewayName,
   gatewaysLabel,

@@ -1,8 +1,8 @@
 /** Runs experiments of `chaos/` in a cluster with Chaos Mesh, as docs/operations/chaos.md says. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
 import { installChaosMesh } from "../cluster/chaos-mesh.ts";
 import { copyExperiments, findExceededBounds } from "../scale-chaos-time-limits.ts";
 import { namespace, swarm } from "./production-manifest-fixture.ts";

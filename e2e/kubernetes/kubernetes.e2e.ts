@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { afterAll, beforeAll, describe, test } from "vitest";
-import { scaleInterval, startStopwatch } from "../../lib/testing/scaled-clock.ts";
+import { scaleInterval, startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { scenario, useCleanup } from "../vitest-helpers.ts";
 import { applyDefaultDeny, testNetworkAccess, testSecretAccess } from "./access-control.ts";

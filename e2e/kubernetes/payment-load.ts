@@ -8,7 +8,7 @@ import { Agent, request } from "node:https";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Contract, parseContract } from "../../gateway/testing/openapi-client.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
-import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import type { IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { gatewayHost } from "./production-manifest-fixture.ts";
 

@@ -1,6 +1,6 @@
 /** Runs every query of every dashboard as Grafana does. */
 import { setTimeout as delay } from "node:timers/promises";
-import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { dashboards } from "../../tools/monitoring/generated-files.ts";
 import type { Panel } from "../../tools/monitoring/panel.ts";
 import type { Prometheus } from "./prometheus.ts";

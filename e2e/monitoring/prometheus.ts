@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { stringify } from "yaml";
 import { z } from "zod";
-import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 
 const startTimeoutMs = 20_000;
 

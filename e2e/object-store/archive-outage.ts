@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { originOf } from "../../cli/audit/trail-folders.ts";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import { scaledNow, sleepScaled } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow, sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import { createTrailCrossCheck } from "../../protocol/audit/trail-cross-check.ts";
 import { mergeTrails, readAll } from "../../protocol/audit/trail-record-reader.ts";
 import { verifyRecords } from "../../protocol/audit/trail-verification.ts";

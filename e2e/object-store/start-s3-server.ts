@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { CreateBucketCommand, S3Client } from "@aws-sdk/client-s3";
-import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { buildPrograms } from "../programs/build-third-party-binaries.ts";
 
 const region = "us-east-1";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parse, stringify } from "yaml";
 import { readPidFile } from "../../devnet/pid-files.ts";
-import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { type ApiClient, createApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { persistentVolumeClaims, pods, validatorSwarms } from "../../operator/kube/kinds.ts";

@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 import { afterAll, expect } from "vitest";
 import { lastVotes, votesAfter } from "../../chaos/runner/vote-log.ts";
 import { createRandom } from "../../lib/random.ts";
-import { scaledNow, scaleInterval, sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow, scaleInterval, sleepScaled, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { scenario, useFailureCheck, useLogDirectory } from "../vitest-helpers.ts";
 import {
   createDevnetHarness,

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
-import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/object-types-and-accessors.ts";

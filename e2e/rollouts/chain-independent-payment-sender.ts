@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { ConnectError } from "@connectrpc/connect";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { type Ed25519Signer, ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { scaledNow, sleepScaled } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow, sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import {
   buildMessage,
   creditTransfer,

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import type { Devnet } from "../../devnet/devnet.ts";
-import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { deployments, statefulSets } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";

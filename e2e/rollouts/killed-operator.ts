@@ -12,7 +12,7 @@ import type { Devnet } from "../../devnet/devnet.ts";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
-import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import {

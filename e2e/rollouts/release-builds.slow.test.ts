@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { afterAll, expect, test } from "vitest";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { createImageStore } from "../../devnet/kubelet/images.ts";
-import { patch } from "../../lib/testing/patch.ts";
+import { patch } from "../../lib/testing/source-text-patch.ts";
 import {
   brokenReleases,
   buildReleaseImage,

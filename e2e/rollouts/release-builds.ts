@@ -10,7 +10,7 @@ import type { Plugin } from "esbuild";
 import { hostEnvironment } from "../../devnet/kubelet/container-env-and-args.ts";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { digestOfBundle } from "../../devnet/kubelet/images.ts";
-import { type Edit, patch } from "../../lib/testing/patch.ts";
+import { type Edit, patch } from "../../lib/testing/source-text-patch.ts";
 import { bundleInto, root } from "../../tools/image/bundle.ts";
 
 const entry = "validator/main.ts";

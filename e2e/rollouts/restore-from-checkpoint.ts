@@ -13,12 +13,12 @@ import { DeleteObjectCommand, ListObjectVersionsCommand, S3Client } from "@aws-s
 import type { Devnet } from "../../devnet/devnet.ts";
 import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { scaledNow, sleepScaled } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow, sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import { checkpointStatus, type SwarmCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { configMaps, secrets, swarmCheckpoints } from "../../operator/kube/kinds.ts";
 import { pathOf, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { genesisName, institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
-import { trustGenesis, verifyOffline } from "../../operator/proof-verification.ts";
+import { trustGenesis, verifyOffline } from "../../operator/settlement-proof-verification.ts";
 import {
   chunkKey,
   chunksOf,

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { findUnsettled, startLoad } from "../../devnet/load/load-generator.ts";
-import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow, withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Transaction } from "../../operator/plan/governance-transaction-types.ts";
 import type { Report, Shadow } from "../../operator/plan/observed-state-types.ts";
 import { type ReportedFleet, startReportedFleet } from "../operator/testing/real-validators.ts";

@@ -7,9 +7,9 @@ import {
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "./participant-directory.ts";
-import { paymentsDigest, type UnsignedMessage } from "./payment-message-builder.ts";
 import { fetchMessage } from "./private-payload-fetcher.ts";
 import { quorumRead } from "./quorum-read.ts";
+import { paymentsDigest, type UnsignedMessage } from "./signed-message-builder.ts";
 import type { Validator } from "./validator-client.ts";
 
 /** The validators to query, and the institution whose messages are looked up. */

@@ -17,7 +17,7 @@ import {
 } from "../../protocol/codec/private-payload.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { runCooperatively } from "../runtime/scheduler.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { failoverOrder, markUnresponsive, type Validator } from "./validator-client.ts";
 
 /** A settled message with its private payload, checked against the hash that validators agreed on. */

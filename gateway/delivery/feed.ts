@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
-import { encodeChunks, runCooperatively } from "../runtime/scheduler.ts";
+import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Journal, linesFrom, openJournal, SEGMENT_BYTES } from "../store/journal.ts";
 
 const headSchema = z.object({

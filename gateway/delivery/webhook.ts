@@ -4,7 +4,7 @@ import { unescape as unescaped } from "node:querystring";
 import { sleep } from "../../lib/async/sleep.ts";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
-import { runCooperatively } from "../runtime/scheduler.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { extractMessage, type Feed, type FeedItem } from "./feed.ts";
 
 export interface WebhookOptions {

@@ -1,7 +1,7 @@
 /** The chain's directory as banks read it: the participants, and the agents that are paid through each. */
 import type { Directory } from "../chain/participant-directory.ts";
+import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
-import { encodeChunks, runCooperatively } from "../runtime/scheduler.ts";
 
 export async function getInstitutionsResponse(directory: Directory | undefined): Promise<HttpResponse> {
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");

@@ -8,6 +8,7 @@ import { type FastifyError, type FastifyInstance, type FastifyReply, fastify } f
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from "fastify-type-provider-zod";
 import type { Logger } from "pino";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
+import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
   NOT_FOUND,
@@ -18,7 +19,6 @@ import {
   sendResponse,
   wantsXml,
 } from "../runtime/http-responses.ts";
-import { runAsInstitution } from "../runtime/scheduler.ts";
 import { getAccountsResponse } from "./account-balances-handler.ts";
 import { authenticateCaller, certificateSubject } from "./authentication.ts";
 import { serveFeed } from "./feed-handler.ts";

@@ -9,6 +9,7 @@ import { readFromAny, type Validator } from "../chain/validator-client.ts";
 import { lastCursorOfBlock } from "../delivery/feed.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { normalizeUuid, uuidToBytes } from "../iso20022/uetr.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
   jsonReport,
@@ -17,7 +18,6 @@ import {
   retryLater,
   xmlReport,
 } from "../runtime/http-responses.ts";
-import { runCooperatively } from "../runtime/scheduler.ts";
 import type { FileState } from "../store/file-states.ts";
 import type { FileRecord } from "../store/journal-record-types.ts";
 import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";

@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import { type CreditTransferParser, createCreditTransferParser } from "../iso20022/pacs008-parser.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
   onResponseClosed,
@@ -13,8 +14,7 @@ import {
   reportResponse,
   retryLater,
 } from "../runtime/http-responses.ts";
-import { runCooperatively } from "../runtime/scheduler.ts";
-import type { FileResult } from "../submission/file-results.ts";
+import type { FileResult } from "../submission/submission-results.ts";
 import type { Caller } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
 import { handleStatusRequest } from "./pacs028-handler.ts";

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type MessageReject, writeMessageReject } from "../iso20022/admi002-reject-writer.ts";
 import { type StatusReport, writeStatusReport } from "../iso20022/pacs002-status-writer.ts";
-import { encodeChunks, runCooperatively, stringifyChunks } from "./scheduler.ts";
+import { encodeChunks, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
 export interface HttpResponse {
   readonly status: number;

@@ -1,7 +1,7 @@
 /** Reloads files that were evicted from memory, from their lines in the store's journal. */
 
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
-import { runCooperatively } from "../runtime/scheduler.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { FileStates, keyOf } from "./file-states.ts";
 import type { Journal } from "./journal.ts";
 import type { JournalIndex } from "./journal-index.ts";

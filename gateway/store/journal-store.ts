@@ -4,7 +4,7 @@ import type { LRUCache } from "lru-cache";
 import { createCache } from "../../lib/cache.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
-import { encodeChunks, runCooperatively } from "../runtime/scheduler.ts";
+import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { createReloader, type Reloader } from "./evicted-file-loader.ts";
 import {
   type FilePart,

@@ -7,7 +7,7 @@ import { type FileHandle, open, readdir, readFile, rm, unlink, writeFile } from 
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
-import { yieldToEventLoop } from "../runtime/scheduler.ts";
+import { yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 
 /** JSON without line breaks: a string, or pieces of UTF-8 when it is long. */
 type Line = string | readonly Buffer[];

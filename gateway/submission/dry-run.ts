@@ -4,11 +4,10 @@ import { currencyOf } from "../../protocol/ledger/currencies.ts";
 import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { findPriorSubmission } from "../chain/message-lookup.ts";
-import type { UnsignedMessage } from "../chain/payment-message-builder.ts";
-import { runCooperatively, yieldToEventLoop } from "../runtime/scheduler.ts";
+import type { UnsignedMessage } from "../chain/signed-message-builder.ts";
+import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { MessageState } from "../store/message-state.ts";
 import { findDuplicates } from "./duplicate-detection.ts";
-import { type FileResult, rejectAtomicFile, rejectDuplicate, toFileResult } from "./file-results.ts";
 import {
   buildFileRecord,
   buildUnsignedMessages,
@@ -18,6 +17,7 @@ import {
   signingKeysOf,
 } from "./pre-signing-checks.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
+import { type FileResult, rejectAtomicFile, rejectDuplicate, toFileResult } from "./submission-results.ts";
 
 export async function runDryRun(attempt: SubmissionAttempt): Promise<FileResult> {
   const { options, messageId, transfer, file } = attempt;

@@ -1,13 +1,13 @@
 /** Checks a file against schemas and rules alone, without a chain. */
 
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
-import { fitsPrivateContent } from "../chain/payment-message-builder.ts";
+import { fitsPrivateContent } from "../chain/signed-message-builder.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { parseCreditTransfer } from "../iso20022/pacs008-parser.ts";
 import { type Participants, validateTransfer } from "../iso20022/pacs008-validation.ts";
-import { type FileResult, rejectAllPayments, rejectFile, toFileResult } from "./file-results.ts";
 import { buildFileRecord, extractPaymentOrder } from "./pre-signing-checks.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
+import { type FileResult, rejectAllPayments, rejectFile, toFileResult } from "./submission-results.ts";
 
 /** Admits every institution in every currency: only the chain knows the participants and their routing. */
 const anyParticipant: Participants = { institution: () => 0, agent: () => 0, account: () => 0 };

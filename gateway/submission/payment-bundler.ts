@@ -20,7 +20,7 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import type { Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { maxPrivateBytes, type UnsignedMessage } from "../chain/payment-message-builder.ts";
+import { maxPrivateBytes, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
 import type { SentMessage } from "../store/outbox.ts";
 import { type Batcher, createBatcher } from "./batcher.ts";

@@ -3,19 +3,23 @@ import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts"
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import { isFileSettled, type LookupScope } from "../chain/message-lookup.ts";
 import { type Directory, missingZoneError } from "../chain/participant-directory.ts";
-import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/payment-message-builder.ts";
+import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import type { CreditTransfer } from "../iso20022/pacs008-types.ts";
 import { type ValidationResult, validateIncrementally } from "../iso20022/pacs008-validation.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { runCooperatively } from "../runtime/scheduler.ts";
 import type { FileState } from "../store/file-states.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import type { FilePayment, FileRecord } from "../store/journal-record-types.ts";
 import { isDone } from "../store/message-state.ts";
 import { markLateDuplicates, OutcomePendingError } from "./duplicate-detection.ts";
+import type { Bundles } from "./payment-bundler.ts";
+import { reconcileAbandoned } from "./reconciliation.ts";
+import type { Resubmitter } from "./resubmission.ts";
+import { buildStatusReport } from "./status-report-builder.ts";
 import {
   COPY_REASON,
   declineFile,
@@ -26,11 +30,7 @@ import {
   rejectFile,
   toFileResult,
   unsupportedReason,
-} from "./file-results.ts";
-import type { Bundles } from "./payment-bundler.ts";
-import { reconcileAbandoned } from "./reconciliation.ts";
-import type { Resubmitter } from "./resubmission.ts";
-import { buildStatusReport } from "./status-report-builder.ts";
+} from "./submission-results.ts";
 
 /** A file as received. */
 export interface ReceivedFile {

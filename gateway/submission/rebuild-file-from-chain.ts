@@ -5,8 +5,8 @@ import { isMessageKnown, type LookupScope, readMessageOutcome } from "../chain/m
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
-import { runCooperatively } from "../runtime/scheduler.ts";
 import type { FilePayment, FileRecord } from "../store/journal-record-types.ts";
 import type { MessageState } from "../store/message-state.ts";
 

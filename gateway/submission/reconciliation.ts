@@ -8,12 +8,12 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readSettledByDeadline, type SettledOutcome } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { paymentsDigest } from "../chain/payment-message-builder.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { quorumRead } from "../chain/quorum-read.ts";
+import { paymentsDigest } from "../chain/signed-message-builder.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
-import { runCooperatively } from "../runtime/scheduler.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FilePart, FileState } from "../store/file-states.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import { sliceRecord } from "./rebuild-file-from-chain.ts";

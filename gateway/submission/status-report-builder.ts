@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
-import { encodeChunks } from "../runtime/scheduler.ts";
+import { encodeChunks } from "../runtime/fair-cpu-scheduler.ts";
 import type { FileState } from "../store/file-states.ts";
 import type { FileRecord } from "../store/journal-record-types.ts";
 import type { MessageState } from "../store/message-state.ts";

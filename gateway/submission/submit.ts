@@ -27,16 +27,15 @@ import {
   signMessage,
   type UnsignedMessage,
   zoneIndex,
-} from "../chain/payment-message-builder.ts";
+} from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult, Validator } from "../chain/validator-client.ts";
 import { isReasonCode } from "../iso20022/reason-codes.ts";
-import { runCooperatively, yieldToEventLoop } from "../runtime/scheduler.ts";
+import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { withSpan } from "../runtime/telemetry.ts";
 import { keyOf } from "../store/file-states.ts";
 import type { FileRecord, Refusal } from "../store/journal-record-types.ts";
 import type { SentMessage } from "../store/outbox.ts";
 import { runDryRun } from "./dry-run.ts";
-import { type FileResult, recordFileMetrics, rejectAtomicFile, rejectDuplicate, toFileResult } from "./file-results.ts";
 import type { PendingEntry } from "./payment-bundler.ts";
 import {
   beginAttempt,
@@ -57,6 +56,13 @@ import {
 import { reconcileMessage } from "./reconciliation.ts";
 import type { TrackedMessage } from "./resubmission.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
+import {
+  type FileResult,
+  recordFileMetrics,
+  rejectAtomicFile,
+  rejectDuplicate,
+  toFileResult,
+} from "./submission-results.ts";
 
 /** Submits the files of this gateway's institutions. */
 export interface FileSubmitter {

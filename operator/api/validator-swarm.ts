@@ -18,7 +18,7 @@ import { spec } from "./spec/spec.ts";
 import type { ValidatorSwarmStatus } from "./status.ts";
 import { issueToProblems, type Problem } from "./validation-errors.ts";
 
-export { faultBudget } from "./rules/voting-power.ts";
+export { faultBudget } from "./rules/voting-power-formulas.ts";
 export type { ValidatorSwarmSpec } from "./spec/spec.ts";
 export type { ValidatorSwarmStatus } from "./status.ts";
 

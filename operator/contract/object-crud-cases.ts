@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { configMaps, deployments, leases, secrets, validatorSwarms } from "../kube/kinds.ts";
 import { numberAt, textAt } from "../kube/object-types-and-accessors.ts";
 import { bodyOf, failureOf, recordAt, type Session, uidOf, versionOf } from "./api-server-fixture.ts";
-import { quickstart } from "./quickstart.ts";
+import { quickstart } from "./quickstart-fixture.ts";
 
 export function testObjects(session: () => Session): void {
   test("a creation is stored with a uid and a version, and a second one finds the name taken", async () => {

@@ -4,7 +4,7 @@ import { configMaps, pods, validatorSwarms } from "../kube/kinds.ts";
 import { arrayAt, textAt } from "../kube/object-types-and-accessors.ts";
 import { classifyFailure } from "../kube/writer.ts";
 import { bodyOf, failureOf, recordAt, type Session, versionOf } from "./api-server-fixture.ts";
-import { quickstart } from "./quickstart.ts";
+import { quickstart } from "./quickstart-fixture.ts";
 
 const { metadata: _, ...swarm } = quickstart;
 

@@ -6,7 +6,7 @@ import type { ApiResponse } from "../kube/api-client.ts";
 import { swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
 import { isRecord, type JsonRecord, numberAt } from "../kube/object-types-and-accessors.ts";
 import { bodyOf, failureOf, recordAt, type Session, uidOf, versionOf } from "./api-server-fixture.ts";
-import { quickstart } from "./quickstart.ts";
+import { quickstart } from "./quickstart-fixture.ts";
 
 const strict = { fieldValidation: "Strict" };
 const strictDryRun = { ...strict, dryRun: "All" };

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
-import { cacheScrape } from "../../lib/net/endpoint-time-budget.ts";
+import { cacheScrape } from "../../lib/net/endpoint-cpu-throttle.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
 import type { Metrics } from "./metrics.ts";
 

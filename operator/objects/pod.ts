@@ -1,6 +1,6 @@
 /** Builds the pod of an identity, and reads it for the planner. */
 import type { V1PodSpec, V1PreferredSchedulingTerm } from "@kubernetes/client-node";
-import { announcedAddresses } from "../api/rules/seat-names.ts";
+import { announcedAddresses } from "../api/rules/seat-name-format.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import {
   arrayAt,

@@ -1,6 +1,6 @@
 /**
  * Commands that users give the operator through API objects, and their authors. Where the admission policy is in force
- * (`operator/cluster/attribution-policy.ts`), the API server writes the user's name into an annotation. A field
+ * (`operator/cluster/record-author-admission-policy.ts`), the API server writes the user's name into an annotation. A field
  * manager's name proves nothing, because every client chooses its own.
  */
 import { sha256 } from "@noble/hashes/sha2.js";

@@ -6,7 +6,7 @@
 import { tryParseJson } from "../../lib/json.ts";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { parseStored } from "../api/common.ts";
-import { announcedAddresses } from "../api/rules/seat-names.ts";
+import { announcedAddresses } from "../api/rules/seat-name-format.ts";
 import { region as regionSchema } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { isRecord, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";

@@ -1,9 +1,8 @@
 /** Translates between the API's types and the planner's: the spec, and the status in both directions. */
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
-import { seatPrefix } from "../api/rules/seat-names.ts";
+import { seatPrefix } from "../api/rules/seat-name-format.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
-import { serializeFindings } from "./analysis-status.ts";
 import {
   deserializeFailedRollout,
   deserializeRolloutState,
@@ -16,6 +15,7 @@ import type { CanaryStatus } from "./canary.ts";
 import type { Desired } from "./desired-state.ts";
 import type { CanaryTrial, DisruptionLock, PlannerState, Snapshot } from "./observed-state-types.ts";
 import { canaryOf, placingsOf, resourcesOf, revisionOf } from "./revision.ts";
+import { serializeFindings } from "./serialize-analysis-findings.ts";
 import type { SwarmStatus } from "./status.ts";
 import { formatTime, parseTime } from "./time.ts";
 

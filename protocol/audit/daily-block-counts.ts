@@ -4,7 +4,7 @@
  */
 import { decodeGossip } from "../codec/gossip.ts";
 import type { Block, Digest, Header } from "../consensus/types.ts";
-import { anchorHash } from "../ledger/genesis-anchor.ts";
+import { anchorHash } from "../ledger/genesis-parent-hash.ts";
 import type { Day } from "./daily-snapshot-schema.ts";
 import { type AuditRecord, isProposal } from "./record.ts";
 

@@ -1,6 +1,6 @@
 /** The index of batches: which are held here and may be proposed, and which a block still needs. */
 import { ancestry, batchesOf, batchHeightsOf, countPayments, maxBlockPayments } from "./block-tree.ts";
-import { interleaveRoundRobin } from "./round-robin.ts";
+import { interleaveRoundRobin } from "./fair-interleaving.ts";
 import { type Draft, ignoreInput, maxIndexedBatches, type PayloadEntry, roundOf, type State } from "./state.ts";
 import type { BatchReference, Block, Digest, Height, SeatIndex } from "./types.ts";
 import { powerOf } from "./voting-power.ts";

@@ -2,9 +2,10 @@
  * Governance transactions on their way into blocks: their order, and which of them may end an epoch. The
  * ledger decides whether one is permitted; this file decides what depends on the blocks before it.
  */
+
+import { interleaveRoundRobin } from "./fair-interleaving.ts";
 import { addToPool, kindOf, type PendingTransaction } from "./governance-pool.ts";
 import { sameBytes, sequenceOf } from "./governance-transaction-header.ts";
-import { interleaveRoundRobin } from "./round-robin.ts";
 import { type Draft, ignoreInput, newestExecuted, type State } from "./state.ts";
 import type { Block, Digest, GovernanceTransaction } from "./types.ts";
 

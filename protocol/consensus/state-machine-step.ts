@@ -24,7 +24,7 @@ import { initialPacemaker, observeRoundTrip } from "./pacemaker.ts";
 import { lateViews } from "./parameters.ts";
 import { proposeCurrent } from "./propose.ts";
 import { initialCoverage, pruneOtherModes } from "./region-coverage.ts";
-import { castRegionBallots, handleRegionInput } from "./region-vote.ts";
+import { castRegionBallots, handleRegionInput } from "./region-liveness-votes.ts";
 import {
   type Draft,
   earlyViews,

@@ -8,8 +8,8 @@ import { type ChainState, changeCoverage, initialChainState } from "./chain-stat
 import { currencyOf } from "./currencies.ts";
 import { receiptsRootKind } from "./executed-key-kinds.ts";
 import type { Genesis } from "./genesis.ts";
-import { anchorHash } from "./genesis-anchor.ts";
-import { buildAccountFields } from "./governance-actions.ts";
+import { anchorHash } from "./genesis-parent-hash.ts";
+import { buildAccountFields } from "./governance-action-handlers.ts";
 import { createGovernanceAdmission, type GovernanceAdmission } from "./governance-admission.ts";
 import { executeGovernance, type LedgerCrypto } from "./governance-execution.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";

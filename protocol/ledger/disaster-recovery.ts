@@ -12,7 +12,7 @@ import { domain } from "../codec/certificate.ts";
 import { type Digest, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { initialChainState } from "./chain-state.ts";
 import { canonicalJson, type Genesis, type Recovery } from "./genesis.ts";
-import { anchorHash } from "./genesis-anchor.ts";
+import { anchorHash } from "./genesis-parent-hash.ts";
 import type { Governance } from "./governance-transaction.ts";
 import type { SnapshotContent } from "./snapshot-codec.ts";
 

@@ -2,7 +2,7 @@ import { hash } from "@chainsafe/hashtree";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { sha256 } from "../crypto/hash.ts";
-import { anchorHash } from "./genesis-anchor.ts";
+import { anchorHash } from "./genesis-parent-hash.ts";
 import { buildTransaction } from "./governance-transaction.ts";
 import { receiptLeaves, receiptSource } from "./receipt-tree.ts";
 import { batchOf, message, testChain } from "./testing/chain.ts";

@@ -2,7 +2,7 @@
  * Governance transactions: canonical bytes, signatures, and the actions that they request. The governance set may
  * request anything with k of its n keys, an operator changes of validators, a seat's owner or delegate changes of the
  * seat's own processes, and an institution changes of its key and delegate. Whether an action is granted is decided
- * when it executes (`governance-actions.ts`).
+ * when it executes (`governance-action-handlers.ts`).
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";

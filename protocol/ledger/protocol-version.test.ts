@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { restoreLedger } from "./block-execution.ts";
-import { minActivationDelayBlocks } from "./governance-actions.ts";
+import { minActivationDelayBlocks } from "./governance-action-handlers.ts";
 import type { ActionDocument } from "./governance-transaction.ts";
 import { versionAt } from "./protocol-version.ts";
 import {

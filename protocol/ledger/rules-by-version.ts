@@ -3,7 +3,7 @@
  * the one before it with changes, `{ ...version1, govern: … }`, and is executed only once it is in force on the chain.
  */
 import { transferEntries } from "./bundle-execution.ts";
-import { applyGovernanceAction } from "./governance-actions.ts";
+import { applyGovernanceAction } from "./governance-action-handlers.ts";
 import type { Action } from "./governance-transaction.ts";
 import { transferAll, transferEach } from "./transfers.ts";
 

@@ -4,13 +4,13 @@
  */
 import { Document, isMap, isScalar, type Node, stringify, type YAMLMap } from "yaml";
 import { z } from "zod";
-import { attributionPolicySpec } from "../../operator/cluster/attribution-policy.ts";
 import {
   clusterPermissions,
   ownNamespacePermissions,
   swarmPermissions,
   toPolicyRules,
 } from "../../operator/cluster/rbac.ts";
+import { attributionPolicySpec } from "../../operator/cluster/record-author-admission-policy.ts";
 import { allowlistValidations, allowlistVariables } from "../../operator/cluster/spec-allowlist-admission-policy.ts";
 import packageJson from "../../package.json" with { type: "json" };
 
@@ -208,7 +208,7 @@ function renderRbacTemplate(): string {
 }
 
 const renderAttributionTemplate = () =>
-  `{{- /* Made by npm run generate from operator/cluster/attribution-policy.ts. */}}\n{{- define "validator-swarm.attribution" -}}\n${stringify(attributionPolicySpec, { lineWidth: 0 })}{{- end }}\n`;
+  `{{- /* Made by npm run generate from operator/cluster/record-author-admission-policy.ts. */}}\n{{- define "validator-swarm.attribution" -}}\n${stringify(attributionPolicySpec, { lineWidth: 0 })}{{- end }}\n`;
 
 function renderAllowlistTemplate(): string {
   const definitions = Object.entries({ variables: allowlistVariables, validations: allowlistValidations }).map(

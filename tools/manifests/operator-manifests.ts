@@ -2,7 +2,6 @@
  * Generates the operator's manifests, and the page that lists its permissions and options, from the tables in the code.
  */
 import { stringify } from "yaml";
-import { attributionPolicy } from "../../operator/cluster/attribution-policy.ts";
 import { operatorCommand } from "../../operator/cluster/command-line-options.ts";
 import {
   clusterPermissions,
@@ -11,6 +10,7 @@ import {
   swarmPermissions,
   toPolicyRules,
 } from "../../operator/cluster/rbac.ts";
+import { attributionPolicy } from "../../operator/cluster/record-author-admission-policy.ts";
 import { editorPolicy } from "../../operator/cluster/spec-allowlist-admission-policy.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import type { ObjectMeta } from "../../operator/kube/object-types-and-accessors.ts";

@@ -5,7 +5,7 @@ export interface Suite {
   /** Arguments for `npm`. */
   readonly npm: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Duration on the reference machine (lib/testing/scaled-clock.ts) without other load. */
+  /** Duration on the reference machine (lib/testing/cpu-speed-clock.ts) without other load. */
   readonly minutes: number;
   /** The suite only computes and measures no time: it runs beside the others, at the lowest priority. */
   readonly computes?: true;
@@ -60,7 +60,7 @@ export const allSuites: readonly Suite[] = [
   },
   {
     name: "large-files",
-    npm: ["test", "--", "gateway/runtime/scheduler"],
+    npm: ["test", "--", "gateway/runtime/fair-cpu-scheduler"],
     env: { LARGEST_FILE: "66000000" },
     minutes: 3,
     computes: true,

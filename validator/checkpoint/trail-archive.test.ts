@@ -14,9 +14,9 @@ import type { Disk } from "../storage/disk-interface.ts";
 import { createNodeDisk } from "../storage/file-system-disk.ts";
 import { openStore } from "../storage/store.ts";
 import type { Store } from "../storage/types.ts";
+import { dayKey } from "./auditor-signed-days.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 import { type ObjectStore, writeAndVerify } from "./object-store.ts";
-import { dayKey } from "./signed-daily-snapshots.ts";
 import { archiveTrails } from "./trail-archive.ts";
 import type { TrailSource } from "./validator-checkpoint-reader.ts";
 

@@ -8,8 +8,8 @@ import { z } from "zod";
 import { parseCheckpointSize } from "../../protocol/audit/signed-trail-checkpoint.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
+import { readSignedUntil } from "./auditor-signed-days.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency, writeAndVerify } from "./object-store.ts";
-import { readSignedUntil } from "./signed-daily-snapshots.ts";
 import type { SourceFile, TrailSource } from "./validator-checkpoint-reader.ts";
 
 export interface ArchiveCounts {

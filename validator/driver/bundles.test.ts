@@ -13,7 +13,7 @@ import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { bundle } from "../../protocol/ledger/testing/chain.ts";
 import type { SubmitResult } from "./service-interfaces.ts";
-import type { MessageOptions } from "./testing/messages.ts";
+import type { MessageOptions } from "./testing/payment-messages.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allMembers, allSettled, awaitResult } from "./testing/swarm-helpers.ts";
 

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
-import { indexFilling } from "../simulator/strategies/index-filling.ts";
+import { indexFilling } from "../simulator/strategies/nonexistent-batches.ts";
 import { regionErasing } from "../simulator/strategies/region-erasing.ts";
 import { createByzantineSwarm } from "./testing/byzantine.ts";
 import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseBatch } from "../../protocol/codec/batch.ts";
-import { minActivationDelayBlocks } from "../../protocol/ledger/governance-actions.ts";
+import { minActivationDelayBlocks } from "../../protocol/ledger/governance-action-handlers.ts";
 import { type RuleBook, ruleBook } from "../../protocol/ledger/rules-by-version.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
-import { cacheScrape, throttleByTime } from "../../lib/net/endpoint-time-budget.ts";
+import { cacheScrape, throttleByTime } from "../../lib/net/endpoint-cpu-throttle.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
 import { finalityDocument } from "../../protocol/ledger/finality-proof.ts";
 import { createFairSemaphore } from "./concurrency-limit.ts";

@@ -6,7 +6,7 @@
  */
 
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { minActivationDelayBlocks } from "../../protocol/ledger/governance-actions.ts";
+import { minActivationDelayBlocks } from "../../protocol/ledger/governance-action-handlers.ts";
 import { checkTrails } from "./audit-trail-check.ts";
 import { checkAll, checkSafety } from "./checkers/all.ts";
 import { healAll, injectFault, makeDiskFlaky } from "./fault-injection.ts";

@@ -3,7 +3,7 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, messageHash, messageHeaderLength } from "../../protocol/codec/payment-message.ts";
-import { defaultLifetimeMs, type MessageOptions } from "../driver/testing/messages.ts";
+import { defaultLifetimeMs, type MessageOptions } from "../driver/testing/payment-messages.ts";
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import type { Recorder } from "./run-history-recorder.ts";
 import type { SubmittedMessage } from "./run-history-types.ts";

@@ -4,7 +4,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
-import type { MessageOptions } from "../driver/testing/messages.ts";
+import type { MessageOptions } from "../driver/testing/payment-messages.ts";
 import { createSwarm, isDiskFailure, type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import { describeStatement } from "../signing/signing-record.ts";
 import { createByzantineNetwork } from "./byzantine-network.ts";

@@ -1,4 +1,4 @@
-{{- /* Made by npm run generate from operator/cluster/attribution-policy.ts. */}}
+{{- /* Made by npm run generate from operator/cluster/record-author-admission-policy.ts. */}}
 {{- define "validator-swarm.attribution" -}}
 failurePolicy: Fail
 reinvocationPolicy: IfNeeded

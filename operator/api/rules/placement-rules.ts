@@ -1,7 +1,7 @@
 /** Rules about seats, regions and voting power. */
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Rule } from "./rule.ts";
-import { cel, faultOf, minSeatPower, powerOf, regionNames, seatsOf } from "./voting-power.ts";
+import { cel, faultOf, minSeatPower, powerOf, regionNames, seatsOf } from "./voting-power-formulas.ts";
 
 type Spec = ValidatorSwarmSpec;
 

@@ -6,7 +6,7 @@ import type { Problem } from "../validation-errors.ts";
 import { placementRules } from "./placement-rules.ts";
 import { compareQuantities } from "./quantities.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
-import { isSeatName, seatPrefix } from "./seat-names.ts";
+import { isSeatName, seatPrefix } from "./seat-name-format.ts";
 import {
   findOrphanedAccounts,
   isCheckedAtAdmission,

@@ -10,7 +10,7 @@ import { assembleCertificate } from "../../../protocol/crypto/quorum-certificate
 import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/finality-proof.ts";
 import type { TrustAnchor } from "../../../protocol/ledger/settlement-proof.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
-import { trustGenesis } from "../../proof-verification.ts";
+import { trustGenesis } from "../../settlement-proof-verification.ts";
 
 const hashOf = (text: string) => sha256(new TextEncoder().encode(text));
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");

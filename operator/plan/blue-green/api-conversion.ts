@@ -1,6 +1,6 @@
 /** Converts rollouts between the API's status and the planner's state. */
 import type { ValidatorSwarmStatus } from "../../api/status.ts";
-import { serializeFindings } from "../analysis-status.ts";
+import { serializeFindings } from "../serialize-analysis-findings.ts";
 import { formatTime, parseTime } from "../time.ts";
 import type { FailedRollout, Failure, GreenRollout, StepTrial } from "./rollout-state.ts";
 import type { RolloutStatus } from "./status.ts";

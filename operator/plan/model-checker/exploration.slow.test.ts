@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { patch } from "../../../lib/testing/patch.ts";
+import { patch } from "../../../lib/testing/source-text-patch.ts";
 import { converge, diffFromSpec } from "./convergence-check.ts";
 import { explore } from "./explore.ts";
 import { mutants } from "./mutants/mutants.ts";

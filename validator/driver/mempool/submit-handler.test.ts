@@ -3,7 +3,7 @@ import { decodeGossip } from "../../../protocol/codec/gossip.ts";
 import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
 import type { PrivateResult, SubmitResult } from "../service-interfaces.ts";
 import { createBatchInjector } from "../testing/batch-injector.ts";
-import type { MessageOptions } from "../testing/messages.ts";
+import type { MessageOptions } from "../testing/payment-messages.ts";
 import { createSwarm, type Swarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, awaitResult } from "../testing/swarm-helpers.ts";
 

@@ -1,6 +1,6 @@
 /** A bank's useless messages are charged to its own quota, not to a validator's or another bank's. */
 import { expect, test } from "vitest";
-import type { MessageOptions } from "../testing/messages.ts";
+import type { MessageOptions } from "../testing/payment-messages.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
 
 /** `pushes`: how the first validator answered each batch that was pushed to it. */

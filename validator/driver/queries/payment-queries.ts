@@ -14,8 +14,8 @@ import type { BatchStore } from "../mempool/batch-store.ts";
 import type { MessageIndex } from "../mempool/pending-message-index.ts";
 import type { DriverContext } from "../options.ts";
 import type { MessageState, PaymentState, PrivateResult, ValidatorServices } from "../service-interfaces.ts";
+import { createRecentPayments, recordAt } from "./cached-payment-lookup.ts";
 import { createMessageReader } from "./message-reader.ts";
-import { createRecentPayments, recordAt } from "./recent-payments.ts";
 
 export interface QueriesOptions extends Pick<DriverContext, "clock" | "store" | "state"> {
   readonly batches: BatchStore;

@@ -13,7 +13,7 @@ import { createMemoryKeys } from "../../../protocol/ledger/in-memory-executed-ke
 import { alterProposal, type Strategy, sendVote } from "../../simulator/strategies/strategy.ts";
 import { ledgerFromGenesis } from "../execution/open-ledger.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
-import { seeded } from "../testing/messages.ts";
+import { seeded } from "../testing/payment-messages.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
 import { submitUntilAccepted } from "../testing/swarm-helpers.ts";
 import { createEquivocationDetector } from "./equivocation-detector.ts";

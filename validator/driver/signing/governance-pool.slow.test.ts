@@ -3,10 +3,10 @@ import { expect, test } from "vitest";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { buildInstitutionTransaction, buildSeatTransaction } from "../../../protocol/ledger/governance-transaction.ts";
-import { epochEnding } from "../../simulator/strategies/epoch-ending.ts";
+import { epochEnding } from "../../simulator/strategies/epoch-change-replay.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
 import { buildKeyRotation, evidenceAgainst, seatRotation } from "../testing/governance-transactions.ts";
-import { seeded } from "../testing/messages.ts";
+import { seeded } from "../testing/payment-messages.ts";
 import { type Swarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, submitUntilAccepted, submitUntilSettled } from "../testing/swarm-helpers.ts";
 

@@ -5,7 +5,7 @@ import { parseMessage, setSignature } from "../../../protocol/codec/payment-mess
 import { decodeFetchBatches, encodeBatches } from "../../../protocol/codec/peer-requests.ts";
 import { type Digest, seatIndex } from "../../../protocol/consensus/types.ts";
 import { referenceOf } from "../mempool/batch-store.ts";
-import type { MessageOptions } from "./messages.ts";
+import type { MessageOptions } from "./payment-messages.ts";
 import type { Swarm, SwarmOptions } from "./swarm.ts";
 
 /** Returns a value for `SwarmOptions.port`, with which the member answers requests for the batches that it gives. */

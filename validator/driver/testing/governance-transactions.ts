@@ -7,7 +7,7 @@ import type { BlsSigner } from "../../../protocol/crypto/bls.ts";
 import type { Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { buildEvidence } from "../../../protocol/ledger/equivocation-evidence.ts";
 import { type ActionDocument, buildInstitutionTransaction } from "../../../protocol/ledger/governance-transaction.ts";
-import { seeded } from "./messages.ts";
+import { seeded } from "./payment-messages.ts";
 import type { Swarm } from "./swarm.ts";
 
 /** Returns an institution's request for a new key. Different numbers give different requests. */

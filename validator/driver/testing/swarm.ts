@@ -30,7 +30,7 @@ import { type Chain, ledgerFromGenesis } from "../execution/open-ledger.ts";
 import type { Network } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverEvent, SettledBlock, SubmitResult, ValidatorStatus } from "../service-interfaces.ts";
-import { createMessages, type MessageOptions, seeded } from "./messages.ts";
+import { createMessages, type MessageOptions, seeded } from "./payment-messages.ts";
 import { trailOptions } from "./trail-options.ts";
 
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"] as const;

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { describe, expect, test } from "vitest";
-import { patch } from "../../../lib/testing/patch.ts";
+import { patch } from "../../../lib/testing/source-text-patch.ts";
 import { mutants } from "./mutants.ts";
 import { copiedPaths } from "./run.ts";
 import { scenarios } from "./scenarios/all.ts";

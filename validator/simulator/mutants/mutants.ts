@@ -1,6 +1,6 @@
 /** Ways to break the protocol that look like honest mistakes, each with the scenario that must detect it. */
 
-import type { Edit } from "../../../lib/testing/patch.ts";
+import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import { batchMutants } from "./batch-mutants.ts";
 import type { Mutant } from "./types.ts";
 

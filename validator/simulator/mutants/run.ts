@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { patch } from "../../../lib/testing/patch.ts";
+import { patch } from "../../../lib/testing/source-text-patch.ts";
 import { mutants } from "./mutants.ts";
 import type { ScenarioVerdict } from "./run-one-scenario.ts";
 import type { Mutant } from "./types.ts";

@@ -1,5 +1,5 @@
 /** A mutant: a patch that breaks one rule, with the scenario that must detect it. */
-import type { Edit } from "../../../lib/testing/patch.ts";
+import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import type { Property } from "./violation.ts";
 
 export interface Mutant {

@@ -1,5 +1,5 @@
 /** Ways to break the planner that look like an honest mistake, each with the scenario that reveals it. */
-import type { Edit } from "../../../../lib/testing/patch.ts";
+import type { Edit } from "../../../../lib/testing/source-text-patch.ts";
 
 export interface PlannerMutant {
   readonly name: string;
@@ -191,7 +191,9 @@ export const mutants: readonly PlannerMutant[] = [
   {
     name: "evictions beside the lock",
     breaks: "as many may be evicted while the operator takes a seat itself",
-    edits: [plan("evictions.ts", "const taken = lock?.power ?? 0;", "const taken = lock === undefined ? 0 : 0;")],
+    edits: [
+      plan("pod-disruption-budgets.ts", "const taken = lock?.power ?? 0;", "const taken = lock === undefined ? 0 : 0;"),
+    ],
     scenario: "rollout",
     faults: 1,
     changes: 1,

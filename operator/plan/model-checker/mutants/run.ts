@@ -5,7 +5,7 @@
 import { cpSync, mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { patch } from "../../../../lib/testing/patch.ts";
+import { patch } from "../../../../lib/testing/source-text-patch.ts";
 import { type ChildResult, runChild, runOnAllCores } from "../child-process.ts";
 import type { Part } from "../explore-one-scenario.ts";
 import { mutants, type PlannerMutant } from "./mutants.ts";

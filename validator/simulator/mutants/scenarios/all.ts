@@ -1,8 +1,8 @@
 /** The scenarios by name. */
 import type { Scenario } from "../violation.ts";
-import { allKilled } from "./all-killed.ts";
 import { announcementFlood } from "./announcement-flood.ts";
 import { clockCorrection } from "./clock-correction.ts";
+import { allKilled } from "./crash-after-accept.ts";
 import { cutLink } from "./cut-link.ts";
 import { distantRegion } from "./distant-region.ts";
 import { divergentReceipts } from "./divergent-receipts.ts";

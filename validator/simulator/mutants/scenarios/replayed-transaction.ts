@@ -1,6 +1,6 @@
 /** A faulty leader repeats a transaction that ended an epoch. Each repetition would end another one for nothing. */
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
-import { epochEnding } from "../../strategies/epoch-ending.ts";
+import { epochEnding } from "../../strategies/epoch-change-replay.ts";
 import { createHarness, type Harness, payInTurn } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 

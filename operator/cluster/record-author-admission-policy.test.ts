@@ -4,7 +4,7 @@ import { evaluate } from "../api/testing/offline-cel-evaluator.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
 import { orderedByAnnotation, restartAnnotation, rolloutAnnotation } from "../objects/names.ts";
 import { authorOf, readUserCommands } from "../objects/user-commands.ts";
-import { attributionVariables } from "./attribution-policy.ts";
+import { attributionVariables } from "./record-author-admission-policy.ts";
 
 interface Given {
   readonly replicas?: number;

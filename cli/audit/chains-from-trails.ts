@@ -1,6 +1,6 @@
 /** Chains reconstructed from audit trails, and the trail heads anchored in each. */
 import { basename, join } from "node:path";
-import type { TrustedGenesis } from "../../operator/proof-verification.ts";
+import type { TrustedGenesis } from "../../operator/settlement-proof-verification.ts";
 import {
   type AnchoredHead,
   type ChainReader,

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
+import { dayKey, findCheckpointOfDay, findNextToSign, readSignedUntil } from "./auditor-signed-days.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 import type { ObjectStore } from "./object-store.ts";
-import { dayKey, findCheckpointOfDay, findNextToSign, readSignedUntil } from "./signed-daily-snapshots.ts";
 
 const chainId = "ab".repeat(32);
 let root: string;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { cacheScrape, throttleByTime } from "./endpoint-time-budget.ts";
+import { cacheScrape, throttleByTime } from "./endpoint-cpu-throttle.ts";
 
 test("continuous metrics scraping takes at most a fiftieth of the time", async () => {
   let now = 0;

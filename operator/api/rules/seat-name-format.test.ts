@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { isSeatName, seatPrefix } from "./seat-names.ts";
+import { isSeatName, seatPrefix } from "./seat-name-format.ts";
 
 const word = fc.constantFrom("a", "bank", "eu", "west", "x1");
 const name = fc.array(word, { minLength: 1, maxLength: 3 }).map((words) => words.join("-"));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { scaledNow, withScaledTimeout } from "./scaled-clock.ts";
+import { scaledNow, withScaledTimeout } from "./cpu-speed-clock.ts";
 
 test("rejects a pending promise once the scaled timeout has elapsed", async () => {
   const began = [performance.now(), scaledNow()] as const;

@@ -14,7 +14,7 @@ import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { fetchChecked } from "../testing/openapi-client.ts";
 import { uetrAt } from "../testing/pacs008-fixtures.ts";
-import { runAsInstitution, runCooperatively, stringifyChunks } from "./scheduler.ts";
+import { runAsInstitution, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
 /** Longest allowed turn, ms of CPU time. */
 const LONGEST_TURN = 50;

@@ -10,7 +10,7 @@ import {
   podResource,
   swarmResource,
 } from "../testing/api-server-fixture.ts";
-import { markAsDevnet, pod, putQuickstart, regions, setPodPorts } from "../testing/quickstart.ts";
+import { markAsDevnet, pod, putQuickstart, regions, setPodPorts } from "../testing/swarm-status-fixture.ts";
 
 /** Port of the discard service, where nothing listens. */
 const nowhere = 9;

@@ -4,8 +4,8 @@ import type { StatusReport, TransactionStatus } from "../iso20022/pacs002-status
 import type { CreditTransfer } from "../iso20022/pacs008-types.ts";
 import type { RefusedPayment } from "../iso20022/pacs008-validation.ts";
 import type { Finding, ReasonCode } from "../iso20022/reason-codes.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { runCooperatively } from "../runtime/scheduler.ts";
 import { buildRejectionReport } from "./status-report-builder.ts";
 
 export type FileResult =

@@ -5,7 +5,7 @@ import type { TrailVerdict } from "../../protocol/audit/trail-verification.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
-import { createAuditChains } from "./reconstruct-chains.ts";
+import { createAuditChains } from "./chains-from-trails.ts";
 import { openTrailFolder } from "./trail-folders.ts";
 import {
   type AuditShowOptions,

@@ -3,7 +3,7 @@
 import { explanationName, formatExplanation, readExplanation } from "../../operator/api/plan-explanation-config-map.ts";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { arrayAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { bold, dim, yellow } from "../client/terminal.ts";
+import { bold, dim, yellow } from "../client/terminal-formatting.ts";
 import { getObject } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";

@@ -10,8 +10,8 @@ import type { Credentials } from "./credentials.ts";
 import { type Json, parseJson, toJson } from "./json.ts";
 import { protobufType, readProtobuf } from "./protobuf.ts";
 import type { Handler } from "./request-handler.ts";
+import type { HandlerResult } from "./request-types.ts";
 import { badRequest, type Reply, statusError, tooLarge } from "./responses.ts";
-import type { HandlerResult } from "./server-request.ts";
 
 export interface HttpServer {
   readonly port: number;

@@ -12,8 +12,8 @@ import type { Clock } from "../../operator/kube/clock.ts";
 import { readBoundedLines } from "../../operator/kube/response-reader.ts";
 import { parseJson } from "./json.ts";
 import type { Handler } from "./request-handler.ts";
+import type { HandlerResult, ServerRequest } from "./request-types.ts";
 import type { Reply } from "./responses.ts";
-import type { HandlerResult, ServerRequest } from "./server-request.ts";
 
 export interface InProcessOptions {
   readonly handler: Handler;

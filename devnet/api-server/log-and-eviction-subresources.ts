@@ -2,9 +2,9 @@
 
 import { checkPreconditions } from "./create-update-delete-logic.ts";
 import { isObject, type Json, objectAt, stringAt } from "./json.ts";
+import type { HandlerResult } from "./request-types.ts";
 import { objectRefOf } from "./resources.ts";
 import { badRequest, internalError, notFound, type Reply, statusError } from "./responses.ts";
-import type { HandlerResult } from "./server-request.ts";
 import type { Entry } from "./store.ts";
 
 export interface LogRequest {

@@ -13,6 +13,7 @@ import {
   type WriteDecision,
 } from "./create-update-delete-logic.ts";
 import { exceedsDepth, isObject, type JsonObject, mergePatch, objectAt, stringAt, without } from "./json.ts";
+import type { ServerRequest } from "./request-types.ts";
 import { objectRefOf } from "./resources.ts";
 import {
   badRequest,
@@ -25,7 +26,6 @@ import {
   tooLarge,
 } from "./responses.ts";
 import { scaleOf, scaleToPatch } from "./scale-subresource.ts";
-import type { ServerRequest } from "./server-request.ts";
 import type { Entry, Store } from "./store.ts";
 
 /** Deepest nesting allowed in a body. Pods have fewer than 20 levels, definitions of types a few more. */

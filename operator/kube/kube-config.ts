@@ -7,7 +7,7 @@ import { registerHooks } from "node:module";
 const hooks = registerHooks({
   resolve: (specifier, context, next) =>
     specifier === "./gen/index.js" && context.parentURL?.endsWith("/client-node/dist/config.js")
-      ? next(new URL("./kube-config-shim.ts", import.meta.url).href, context)
+      ? next(new URL("./client-node-reexports.ts", import.meta.url).href, context)
       : next(specifier, context),
 });
 const { KubeConfig } = await import("@kubernetes/client-node/dist/config.js");

@@ -62,7 +62,7 @@ const kubeConfig: Plugin = {
       resolveDir: root,
     }));
     onResolve({ filter: /^\.\/gen\/index\.js$/ }, ({ importer }) =>
-      importer.endsWith(config) ? { path: join(root, "operator/kube/kube-config-shim.ts") } : undefined,
+      importer.endsWith(config) ? { path: join(root, "operator/kube/client-node-reexports.ts") } : undefined,
     );
   },
 };

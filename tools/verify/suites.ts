@@ -34,7 +34,7 @@ export const allSuites: readonly Suite[] = [
   { name: "operator", npm: script("e2e:operator"), minutes: 3 },
   // Not part of the gate: a vulnerability that became known today is not the change's fault.
   { name: "audit", npm: script("audit"), minutes: 0.1 },
-  { name: "documents", npm: script("e2e:documents"), minutes: 3 },
+  { name: "xml-fuzz", npm: script("e2e:xml-fuzz"), minutes: 3 },
   { name: "keys", npm: script("e2e:keys"), minutes: 0.7 },
   { name: "audit-trail", npm: script("e2e:audit-trail"), minutes: 6 },
   { name: "gateways", npm: script("e2e:gateways"), minutes: 0.6 },

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { awaitPendingOutcomes } from "./drain-pending-outcomes.ts";
 import type { Gateway } from "./gateway.ts";
-import { awaitPendingOutcomes } from "./graceful-shutdown.ts";
 
 test("shutdown does not wait for outcomes without a quorum, or beyond the grace period", async () => {
   const waiting = { files: { hasOpen: () => true }, store: { height: 0, appliedHeight: 1 } } as unknown as Gateway;

@@ -69,6 +69,7 @@ describe("invalid and cross-site requests", () => {
     ["another method", "/", { method: "POST" }, 405],
     ["another path", "/../package.json", {}, 404],
     ["an encoded path", "/%2e%2e/package.json", {}, 404],
+    ["an invalid path", "/.//", {}, 400],
     ["no UETR", "/proof", {}, 400],
     ["half a UETR", "/proof.bin?uetr=846d3bc3", {}, 400],
     ["an unknown UETR", "/proof.bin?uetr=00000000-0000-4000-8000-000000000000", {}, 404],

@@ -43,7 +43,9 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
     if (refusal) return sendResponse(response, 403, "text/plain", `${refusal}\n`);
     if (request.method !== "GET" && request.method !== "HEAD")
       return sendResponse(response, 405, "text/plain", "Only GET and HEAD.\n");
-    const { pathname, searchParams } = new URL(request.url ?? "/", "http://localhost");
+    const url = URL.parse(request.url ?? "/", "http://localhost");
+    if (!url) return sendResponse(response, 400, "text/plain", "The path is not valid.\n");
+    const { pathname, searchParams } = url;
     const asset = assets.get(pathname);
     if (asset) return sendResponse(response, 200, asset.type, asset.content);
     if (pathname === "/events") return subscribe(request, response);

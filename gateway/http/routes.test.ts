@@ -55,8 +55,14 @@ test("a request with a foreign Host or Origin makes no payment", async () => {
 test("invalid parameters are named, and execute nothing", async () => {
   for (const query of ["limit=0", "limit=1.5", "wait=61", "wait=x", "follow=yes"]) {
     const answer = await it.get(`/institutions/QSWADEFFXXX/feed?${query}`);
-    expect(await answer.json()).toEqual({ status: 400, detail: expect.stringContaining(query.split("=")[0]!) });
+    expect(await answer.json()).toEqual({
+      status: 400,
+      detail: expect.stringMatching(`^\`${query.split("=")[0]}\`: `),
+    });
   }
+  expect(await (await it.post(writeFile(), asSender, "?dryrun")).json()).toMatchObject({
+    detail: "nothing was executed: the only parameter here is `dry-run`, alone or `true`",
+  });
   expect((await it.post(writeFile(), { ...asSender, "x-atomicity": "all" })).status).toBe(400);
   expect((await it.post(writeFile(), asSender, "?dry-run&dry-run")).status).toBe(400);
   expect((await it.post(writeFile(), { ...asSender, "content-type": "?" })).status).toBe(415);

@@ -4,7 +4,13 @@
  */
 import type { RequestListener } from "node:http";
 import swagger from "@fastify/swagger";
-import { type FastifyError, type FastifyInstance, type FastifyReply, fastify } from "fastify";
+import {
+  type FastifyError,
+  type FastifyInstance,
+  type FastifyReply,
+  type FastifySchemaValidationError,
+  fastify,
+} from "fastify";
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from "fastify-type-provider-zod";
 import type { Logger } from "pino";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
@@ -46,6 +52,7 @@ export async function createRouter(
     // The server's header limit bounds the path.
     routerOptions: { maxParamLength: Number.MAX_SAFE_INTEGER },
     frameworkErrors: (_error, _request, reply) => void send(reply, INVALID_PATH),
+    schemaErrorFormatter: (errors) => new Error(errors.map(describeInvalidParameter).join("; ")),
   });
   app.setValidatorCompiler(validatorCompiler).setSerializerCompiler(serializerCompiler);
   app.removeAllContentTypeParsers();
@@ -170,6 +177,11 @@ async function handleFeedRequest(
   } finally {
     quotas.waiting.release(institution.bic, 1);
   }
+}
+
+function describeInvalidParameter({ instancePath, message = "invalid" }: FastifySchemaValidationError): string {
+  const name = instancePath.slice(1);
+  return name === "" ? message : `\`${name}\`: ${message}`;
 }
 
 function send(reply: FastifyReply, response: HttpResponse): Promise<void> {

@@ -86,7 +86,7 @@ async function repeatOutages({ plan: { region }, cluster, view, live, progress, 
     const pidFiles = seats.map(({ identity }) => pidFilePath(run, `${cluster.namespace}.${identity}`));
     const revive = killAndHold(run, pidFiles);
     const before = totals.settled;
-    progress(yellow(`demo: ${region} is down for ${outageMs / 1_000} s`));
+    progress(yellow(`demo: ${region} is down for ${outageMs / 1_000} s: its validators are killed on purpose`));
     await sleep(outageMs, signal);
     revive();
     if (signal.aborted) return;

@@ -238,9 +238,11 @@ async function printDeliveries(view: SwarmView, results: readonly SampleResult[]
   progress(`delivered as pacs.008 to ${summaries.join(", ")}`);
 }
 
-function printResult({ file, institution, messageId, payments, status, finalityMs }: SampleResult): void {
+function printResult({ file, institution, messageId, payments, status, repeated, finalityMs }: SampleResult): void {
   console.log();
   progress(`${bold(file)} from ${institution}, message ${messageId}: pacs.002 ${bold(status.status)}`);
+  if (repeated)
+    console.log("           An earlier start sent this file: these are its results, and no money moves again.");
   for (const { code, message } of status.reasons) console.log(`           ${red(`${code} ${message}`)}`);
   for (const line of paymentTable(payments, status, finalityMs)) console.log(`  ${line}`);
 }

@@ -20,6 +20,8 @@ export interface SampleResult {
   readonly messageId: string;
   readonly payments: readonly FilePayment[];
   readonly status: FileStatus;
+  /** True if an earlier start has sent the file, so that no money moved now. */
+  readonly repeated: boolean;
   /** Time from sending until a validator reported the last block as settled, ms; `undefined` for a repeated file. */
   readonly finalityMs: number | undefined;
 }
@@ -71,6 +73,7 @@ async function sendSample(gateway: string, file: string, live: LiveStats): Promi
     messageId,
     payments,
     status,
+    repeated: submission.kind === "accepted" && submission.repeated,
     finalityMs: measureFinalityMs(status.heights, started, live),
   });
   switch (submission.kind) {

@@ -61,7 +61,7 @@ const plain = (line: string) => line.replace(/\u001b\[\d+m/g, "");
 
 test("non-terminal output is a single summary line", () => {
   expect(formatSummaryLine(stats)).toBe(
-    "view 12  height 10  settled 9  finality p50 8.4 ms p99 24 ms  1235 payments/s  voting 1/2  not waiting for us",
+    "view 12  height 10  settled up to 9  finality p50 8.4 ms p99 24 ms  1235 payments/s  voting 1/2  not waiting for us",
   );
   expect(formatSummaryLine({ ...stats, p50: undefined, degradedRegions: [] })).toContain("p50 – p99 24 ms");
 });
@@ -73,7 +73,7 @@ test("the dashboard shows each region's seat, and which are down and why", () =>
   const endpoints = { chainId: "", gateway: "", console: "http://127.0.0.1:7401", seats: [] };
   expect(renderDashboard({ state, endpoints }, stats).map(plain)).toEqual([
     "",
-    "views 12   height 10, settled 9   blocks/s 2.0   finality p50 8.4 ms, p99 24 ms   payments/s 1235",
+    "views 12   height 10, settled up to 9   blocks/s 2.0   finality p50 8.4 ms, p99 24 ms   payments/s 1235",
     "",
     "region  settlement  seat    power  state   view  height  state root",
     "eu      required    s-eu-0      1  voting    12      10  0123456789ab",

@@ -64,7 +64,7 @@ export function formatSummaryLine(stats: SwarmStats): string {
   return [
     `view ${view}`,
     `height ${height}`,
-    `settled ${settledHeight}`,
+    `settled up to ${settledHeight}`,
     `finality p50 ${formatMs(p50)} p99 ${formatMs(p99)}`,
     `${paymentsPerSecond.toFixed(0)} payments/s`,
     `voting ${votingPower}/${totalPower}`,
@@ -96,7 +96,7 @@ export function renderDashboard(
   });
   return [
     "",
-    `${bold("views")} ${view}   ${bold("height")} ${height}, settled ${settledHeight}   ${bold("blocks/s")} ${blocksPerSecond.toFixed(1)}   ` +
+    `${bold("views")} ${view}   ${bold("height")} ${height}, settled up to ${settledHeight}   ${bold("blocks/s")} ${blocksPerSecond.toFixed(1)}   ` +
       `${bold("finality")} p50 ${formatMs(p50)}, p99 ${formatMs(p99)}   ${bold("payments/s")} ${paymentsPerSecond.toFixed(0)}`,
     ...rollout,
     "",

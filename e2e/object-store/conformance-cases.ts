@@ -136,17 +136,16 @@ async function testUnresponsiveStore(fixture: StoreFixture): Promise<string> {
   for (const [name, text] of Object.entries(credentials)) writeFileSync(join(keys, name), text);
   const config = join(directory, "config.json");
   const s3 = { bucket, endpoint, region, credentials: keys };
-  writeFileSync(
-    config,
-    JSON.stringify({ chainId: "ab".repeat(32), destination: { s3 }, scratch: directory, timeout: 3_000 }),
-  );
+  writeFileSync(config, JSON.stringify({ chainId: "ab".repeat(32), destination: { s3 }, scratch: directory }));
   const list = () =>
     runProcess(process.execPath, [join(root, "validator/checkpoint/main.ts"), "list", "--config", config], {});
   signal("SIGSTOP");
   const began = performance.now();
   const stalled = await list().finally(() => signal("SIGCONT"));
   const took = Math.round(performance.now() - began);
-  assert(stalled.code === 1 && /did not answer/.test(stalled.stderr), `ended with ${stalled.code}: ${stalled.stderr}`);
+  // Five attempts of 30 s each.
+  assert(took < 200_000, `ended only after ${took} ms`);
+  assert(stalled.code === 1 && /does not answer/.test(stalled.stderr), `ended with ${stalled.code}: ${stalled.stderr}`);
   assert((await list()).code === 0, "it did not go on");
   return `ended after ${took} ms, and went on`;
 }

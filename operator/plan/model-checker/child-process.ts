@@ -4,18 +4,19 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import type { Part, PartResult } from "./explore-one-scenario.ts";
 
-/** Limit for one part, beyond which it has failed even on a busy machine, ms. */
-const timeoutMs = 3_600_000;
-
 export type ChildResult = PartResult | { readonly kind: "crashed"; readonly reason: string };
 
-/** Runs a part with the planner of the source tree at `root`. */
+/**
+ * Runs a part with the planner of the source tree at `root`. There is no timeout: in `npm run verify` a part gets only
+ * the processor time that other suites leave.
+ */
 export function runChild(root: string, part: Part): Promise<ChildResult> {
   const script = join(root, "operator/plan/model-checker/main.ts");
-  const child = spawn(process.execPath, [script, "--part", JSON.stringify(part)], {
+  // Every core has a part of its own, and nearly all objects die young.
+  const flags = ["--single-threaded-gc", "--min-semi-space-size=32"];
+  const child = spawn(process.execPath, [...flags, script, "--part", JSON.stringify(part)], {
     cwd: root,
     stdio: ["ignore", "pipe", "pipe"],
-    timeout: timeoutMs,
   });
   let [out, err] = ["", ""];
   child.stdout.setEncoding("utf8").on("data", (text: string) => {

@@ -39,23 +39,28 @@ export function performPrefix(
   next.memory = status.memory;
   let breach: string | undefined;
   let performed = 0;
+  const spec = scenario.specs[world.spec];
+  const isExcused = lenient || world.deleting || spec?.hibernate;
+  // Counting power takes a sixth of a search, so it is skipped where no loss is a breach.
+  const measure = () => (isExcused ? undefined : { power: votingPower(next, true), covered: coveredRegions(next) });
+  let after: ReturnType<typeof measure>;
   for (const action of actions.slice(0, count)) {
-    const before = votingPower(next, true);
-    const covered = coveredRegions(next);
+    const before = after ?? measure();
     const again = next.lock?.submittedAt !== undefined;
     const result = perform(next, action);
     breach ??= result.breach;
     if (!result.changed) break;
     performed += 1;
-    const after = votingPower(next, true);
-    const quorum = quorumOf(next, scenario);
-    const spec = scenario.specs[world.spec];
-    const isExcused = () => lenient || world.deleting || spec?.hibernate || isBlindFix(world, action, scenario);
-    if (after < before && after < quorum && !isExcused())
-      breach ??= `${action.kind} left ${after} of the ${quorum} power that a quorum needs`;
-    const uncovered = covered.filter((region) => !coveredRegions(next).includes(region));
-    if (uncovered.length > 0 && spec?.allowSettlementPause === false && !isExcused())
-      breach ??= `${action.kind} left required region ${uncovered[0]} without the power that settlement asks of it`;
+    after = measure();
+    if (before && after) {
+      const { power, covered } = after;
+      const quorum = quorumOf(next, scenario);
+      if (power < before.power && power < quorum && !isBlindFix(world, action, scenario))
+        breach ??= `${action.kind} left ${power} of the ${quorum} power that a quorum needs`;
+      const uncovered = before.covered.find((region) => !covered.includes(region));
+      if (uncovered !== undefined && spec?.allowSettlementPause === false && !isBlindFix(world, action, scenario))
+        breach ??= `${action.kind} left required region ${uncovered} without the power that settlement asks of it`;
+    }
     breach ??= checkCanaryBounds(next, action, scenario) ?? checkRotation(next, action, scenario);
     if (action.kind === "submit-governance" && !again)
       breach ??= checkNextQuorum(next, action.transaction.id, scenario, lenient);

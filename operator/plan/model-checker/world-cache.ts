@@ -1,5 +1,5 @@
 /** Computes a world's key and plan once each. A world must not change after that. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { Plan } from "../plan.ts";
 import { planFor } from "./operator.ts";
 import { canonicalKey, rolesOf, type Scenario, type World } from "./world.ts";
@@ -25,7 +25,7 @@ export function createWorldCache(scenario: Scenario): WorldCache {
   };
   return {
     scenario,
-    key: memoize((world) => createHash("sha1").update(canonicalKey(world, roles)).digest("base64")),
+    key: memoize((world) => hash("sha1", canonicalKey(world, roles), "base64")),
     plan: memoize((world) => planFor(world, scenario)),
   };
 }

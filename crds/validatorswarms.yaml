@@ -3040,6 +3040,12 @@ spec:
                           volumeSeen:
                             description: Whether the identity's volume was seen. If so, no volume of this name is created again.
                             type: boolean
+                          seatedGeneration:
+                            description: Highest generation that was in the validator set. A removed seat returns with a higher one.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - seat

@@ -297,6 +297,9 @@ const operatorState = z.strictObject({
       volumeSeen: z.boolean().meta({
         description: "Whether the identity's volume was seen. If so, no volume of this name is created again.",
       }),
+      seatedGeneration: count().optional().meta({
+        description: "Highest generation that was in the validator set. A removed seat returns with a higher one.",
+      }),
     }),
     ["seat"],
     200,

@@ -270,14 +270,18 @@ function describeSeat(
   // Identities of a rollout take a seat only through the rollout.
   const latest = identities.findLast((each) => !isGreen(memory, each) && !isBlue(memory, each));
   const good = latest !== undefined && latest !== holder && latest !== settled && latest.loss?.due !== true;
+  const remembered = memory.seats.find(({ seat }) => seat === id);
+  // The chain refuses keys that have left the set, so a seat that was removed returns with a new identity.
+  const isOutOfSet = chain?.state === "current" && nextKey === undefined;
+  const barredGeneration = isOutOfSet ? (remembered?.seatedGeneration ?? 0) : 0;
   return {
     id,
     plan,
     member,
     holder,
-    memory: memory.seats.find(({ seat }) => seat === id),
+    memory: remembered,
     identities,
-    candidate: needsIdentity && good ? latest : undefined,
+    candidate: needsIdentity && good && latest.generation > barredGeneration ? latest : undefined,
     orphaned,
     needsIdentity,
   };

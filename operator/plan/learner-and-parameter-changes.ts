@@ -124,7 +124,13 @@ export const heightOf = (report: Identity["report"]): number =>
   report?.height.kind === "verified" && Number.isSafeInteger(report.height.value) ? report.height.value : -1;
 
 /** Says why a learner cannot take a seat yet; undefined when it can. */
-export function waitForCatchUp(chain: Chain, { name, report, keys }: Identity): Decision | undefined {
+export function waitForCatchUp(chain: Chain, { name, pod, report, keys }: Identity): Decision | undefined {
+  if (pod?.state === "running" && !pod.started)
+    return wait(
+      "Membership",
+      "PodNotStarted",
+      `The pod of ${name} has not started yet. If that lasts, see its events: its image may not exist.`,
+    );
   // On a young chain even a learner that reaches no peer is only a few blocks behind, so it must also have seen its own
   // admission.
   const { sets } = report ?? {};

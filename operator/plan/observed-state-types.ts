@@ -304,6 +304,8 @@ export interface SeatMemory {
   readonly generation: number;
   /** Whether its volume was seen; a volume of this name is never created again. */
   readonly volumeSeen: boolean;
+  /** The highest generation that was seen in the validator set. */
+  readonly seatedGeneration?: number | undefined;
 }
 
 export interface LostIdentity {

@@ -22,7 +22,7 @@ function changed(world: World, change: (world: World) => void): World {
 const kinds = ({ actions }: Plan) =>
   actions.map((action) => ("identity" in action ? `${action.kind} ${action.identity}` : action.kind));
 const waits = ({ decisions }: Plan) => decisions.flatMap((each) => (each.kind === "wait" ? [each.reason] : []));
-const successorOf = (seat: string) => ({ seat, generation: 2, volumeSeen: false });
+const successorOf = (seat: string) => ({ seat, generation: 2, volumeSeen: false, seatedGeneration: 1 });
 const revised = { ...up, spec: 1 };
 
 describe("bootstrap", () => {

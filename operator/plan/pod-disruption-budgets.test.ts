@@ -67,3 +67,14 @@ describe("as many seats may be evicted as the protocol can lose", () => {
     expect(message).toContain("disruption.allowSettlementPause");
   });
 });
+
+test.each([
+  ["region", specOf([2, 2, 2, 2], 8, covered)],
+  ["zone", inZone(specOf([3, 3, 3, 3], 12, covered))],
+])("a ready seat that does not vote uses up what its %s can spare", (_, spec) => {
+  const scenario = scenarioOf(spec);
+  const world = copyWorld(runningWorld(scenario));
+  expect(reported(world, scenario)?.status).toBe("True");
+  editRegion(world, 0).volumes[0]!.verdict = "retired";
+  expect(reported(world, scenario)?.status).toBe("False");
+});

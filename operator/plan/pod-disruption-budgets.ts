@@ -44,7 +44,7 @@ export function evictionsOf(facts: Facts, chain: Chain): Evictions {
   const silent = current.members.filter((member) => voting.get(member.id) !== "yes" && !away.includes(member));
   const taken = lock?.power ?? 0;
   const left = fault - taken - powerOf(silent);
-  const regions = maxByCoverage(facts, chain, free) - (taken > 0 ? 1 : 0);
+  const regions = maxByCoverage(facts, chain, free, silent) - (taken > 0 ? 1 : 0);
   const maxUnavailable = trusted ? Math.max(0, Math.min(maxSeatsWithin(free, left), regions)) : 0;
   const now = Math.max(0, maxUnavailable - away.length);
   return {
@@ -81,26 +81,31 @@ function sparePowerOf({ desired }: Facts, { current }: Chain, region: string): n
   return regionPower(current.members, region) - required;
 }
 
-function maxByCoverage(facts: Facts, chain: Chain, free: readonly SetMember[]): number {
+function maxByCoverage(facts: Facts, chain: Chain, free: readonly SetMember[], silent: readonly SetMember[]): number {
   const bounds = [...Map.groupBy(free, ({ region }) => region)].flatMap(([region, members]) => {
     const spare = sparePowerOf(facts, chain, region);
-    return spare === undefined ? [] : [maxSeatsWithin(members, spare)];
+    return spare === undefined ? [] : [maxSeatsWithin(members, spare - regionPower(silent, region))];
   });
-  return Math.min(free.length, ...bounds, ...maxByZone(facts, chain, free));
+  return Math.min(free.length, ...bounds, ...maxByZone(facts, chain, free, silent));
 }
 
 /**
  * Number of seats that each residency zone can spare: settlement requires more than two thirds of its power. A zone
  * that can never spare one is left out, because its nodes could not be drained.
  */
-function maxByZone({ desired }: Facts, { current }: Chain, free: readonly SetMember[]): readonly number[] {
+function maxByZone(
+  { desired }: Facts,
+  { current }: Chain,
+  free: readonly SetMember[],
+  silent: readonly SetMember[],
+): readonly number[] {
   if (desired.allowSettlementPause) return [];
-  return [...byZone(current.members).values()]
-    .map((members) => {
-      const inside = free.filter((member) => members.includes(member));
-      return inside.length === 0 ? 0 : maxSeatsWithin(inside, Math.ceil(powerOf(members) / 3) - 1);
-    })
-    .filter((count) => count > 0);
+  return [...byZone(current.members).values()].flatMap((members) => {
+    const inside = free.filter((member) => members.includes(member));
+    const spare = Math.ceil(powerOf(members) / 3) - 1;
+    if (maxSeatsWithin(inside, spare) === 0) return [];
+    return [maxSeatsWithin(inside, spare - powerOf(silent.filter((member) => members.includes(member))))];
+  });
 }
 
 function whyHeld(facts: Facts, chain: Chain, { id, power, region }: SetMember): string {

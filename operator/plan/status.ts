@@ -123,6 +123,11 @@ function nextPlannerState(facts: Facts, decisions: readonly Decision[], greens: 
   const { memory, chain, identities } = facts;
   const seats = new Map([...memory.seats, ...greens].map((seat): [string, SeatMemory] => [seat.seat, seat]));
   for (const decision of decisions) if (decision.kind === "remember") seats.set(decision.seat.seat, decision.seat);
+  for (const { id, holder, memory: before } of facts.seats) {
+    const seat = seats.get(id);
+    const seatedGeneration = Math.max(holder?.generation ?? 0, before?.seatedGeneration ?? 0);
+    if (seat && seatedGeneration > 0) seats.set(id, { ...seat, seatedGeneration });
+  }
   return {
     seats: [...seats.values()].toSorted((a, b) => (a.seat < b.seat ? -1 : 1)),
     lost: identities.flatMap(({ name, loss }) =>

@@ -92,7 +92,9 @@ function classifyFinalState(
   const crowded = world.regions.some(({ pods }) => pods.some(({ state }) => state === "unscheduled"));
   if (crowded && waits.includes("NotScheduled")) return { kind: "lost", worlds };
   // A release that never starts also needs a person to correct the spec.
-  if (waits.includes("UpdatedPodNotVoting")) return { kind: "lost", worlds };
+  const neverStarts = scenario.releases?.[scenario.specs[world.spec]?.podRevision ?? ""] === "never starts";
+  if (waits.includes("UpdatedPodNotVoting") || (neverStarts && waits.includes("PodNotStarted")))
+    return { kind: "lost", worlds };
   // For hibernation and deletion every pod's end must be confirmed; on a node that does not answer, a person has to do
   // that.
   const unseen = world.regions.some((region) =>

@@ -54,6 +54,15 @@ test.each([
   ["blue-green that dies of a seat", 4, 160],
   // A rollout waited for the green of a seat that the spec no longer asks for.
   ["blue-green and scale", 5, 5015],
+  // A seat that was removed and wanted again at once asked for its former key forever.
+  ["weights and regions", 5, 5040],
+  ["weights and regions", 6, 6033],
+  ["weights and regions", 7, 7007],
+  ["scale", 6, 6021],
+  // A budget allowed the eviction of a region's last voter, because its other seat was ready but did not vote.
+  ["settlement kept", 7, 7003],
+  // The status called a successor whose image does not exist "catching up".
+  ["an image that does not exist", 5, 5041],
 ] as const)("regression: %s, %i seats, walk %i", (name, seats, seed) => {
   const scenario = findScenario(name, seats);
   expect(runRandomWalk(createWorldCache(scenario), runningWorld(scenario), seed, 120).finding).toBeUndefined();

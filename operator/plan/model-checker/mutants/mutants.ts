@@ -217,6 +217,8 @@ export const mutants: readonly PlannerMutant[] = [
         "if (of(members) >= minPower && of(rest) < minPower)",
         "if (of(members) >= minPower && of(rest) < minPower - 1_000)",
       ),
+      // The scenario's required region is in a residency zone, whose own rule would protect it.
+      plan("disruption-lock.ts", "!covers(confirmedPower(left, chain))", "false"),
     ],
     scenario: "settlement kept",
     faults: 1,

@@ -52,7 +52,8 @@ describe("members", () => {
 
   test("a message finds its way around a link that is down, still under its sender's name", async () => {
     const [a, b, c] = await connected(3, { banMs: 60_000 });
-    const cut = peerEvent(a, c.self, "disconnected");
+    // A relays only once it has B's list of links, which can arrive after the cut.
+    const cut = peerEvent(a, c.self, "relayed");
     for (let i = 0; i < 5; i += 1) c.penalize(a.self, "a test cuts the link");
     await cut;
     expect((await a.request(c.self, "batch", bytesOf("x"), 1_000)).kind).toBe("failed");
@@ -297,7 +298,7 @@ describe("non-members", () => {
     const [atB, atC] = [createInbox(b), createInbox(c)];
     a.broadcast(bytesOf("before"));
     await Promise.all([atB.next("before"), atC.next("before")]);
-    const cut = peerEvent(a, d.self, "disconnected");
+    const cut = peerEvent(a, d.self, "relayed");
     for (let i = 0; i < 5; i += 1) d.penalize(a.self, "a test cuts the link");
     await cut;
     const gone = Promise.all([peerEvent(c, a.self, "disconnected"), peerEvent(a, c.self, "disconnected")]);

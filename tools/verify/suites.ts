@@ -63,7 +63,6 @@ export const allSuites: readonly Suite[] = [
     npm: ["test", "--", "gateway/runtime/fair-cpu-scheduler"],
     env: { LARGEST_FILE: "66000000" },
     minutes: 3,
-    computes: true,
   },
   { name: "specs", npm: script("specs"), minutes: 8, computes: true },
   { name: "simulate-mutants", npm: script("simulate", "--mutants"), minutes: 1, computes: true },

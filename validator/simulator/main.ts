@@ -1,7 +1,7 @@
 /** `npm run simulate`: runs seeds of hostile worlds. Ends with `N passed, N failed`. */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { runMutants } from "./mutants/run.ts";
+import { runMutants, selectMutants } from "./mutants/run.ts";
 import { type RunOptions, runSeed, type SeedResult } from "./run-seed.ts";
 import { strategies } from "./strategies/all.ts";
 import { runInWorkers, serveSeeds } from "./workers.ts";
@@ -9,7 +9,7 @@ import { runInWorkers, serveSeeds } from "./workers.ts";
 const help = `npm run simulate -- [--seeds N] [--from K] [--workers N] [--strategy NAME]…
 npm run simulate -- --minutes M [--from K] [--workers N] [--strategy NAME]…
 npm run simulate -- --seed S [--everything] [--strategy NAME]…
-npm run simulate -- --mutants
+npm run simulate -- --mutants [--only TEXT]… [--workers N]
 
   --seeds N        how many seeds (default 100)
   --minutes M      start seeds for M minutes; the last lines name the seed to continue from
@@ -21,6 +21,7 @@ npm run simulate -- --mutants
                    ${strategies.map(({ name }) => name).join(", ")}
   --members N      with this many members, instead of 4, 5 or 7 as the seed draws
   --mutants        break the protocol on purpose in copies of the source: each mutant has to be caught
+  --only TEXT      with --mutants: those whose name, scenario or test file contains TEXT
 
 A failing seed prints the command that replays it. Exit code: 0 all passed, 1 some failed, 2 wrong arguments.
 `;
@@ -35,6 +36,7 @@ const { values } = parseArgs({
     strategy: { type: "string", multiple: true },
     members: { type: "string" },
     mutants: { type: "boolean", default: false },
+    only: { type: "string", multiple: true, default: [] },
     everything: { type: "boolean", default: false },
     worker: { type: "boolean", default: false },
     help: { type: "boolean", default: false },
@@ -140,7 +142,8 @@ if (values.help) {
 } else if (values.worker) {
   serveSeeds((seed) => runSeed(seed, options));
 } else if (values.mutants) {
-  process.exit((await runMutants()) ? 0 : 1);
+  for (const text of values.only) if (selectMutants([text]).length === 0) refuse(`no mutant matches ${text}`);
+  process.exit((await runMutants(selectMutants(values.only), parseInteger("workers", values.workers, 1))) ? 0 : 1);
 } else if (values.seed !== undefined) {
   await runOne(parseInteger("seed", values.seed, 0));
 } else {

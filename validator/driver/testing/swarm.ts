@@ -2,6 +2,7 @@
  * Runs whole validators in one process and virtual time: the shipped driver, storage, ledger and signatures over a
  * simulated clock, network and disk.
  */
+import { fail } from "node:assert";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type Ed25519Signer, ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import type { EpochConfig, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
@@ -321,7 +322,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
       const reached = await world.until(() => condition() || nodes.some((node) => node.failures.length > 0), limitMs);
       const failure = nodes.flatMap((node) => node.failures)[0];
       if (failure) throw failure;
-      if (!reached) throw new Error(`not reached in ${limitMs} ms of virtual time:\n${describeNodes(nodes)}`);
+      if (!reached) fail(`not reached in ${limitMs} ms of virtual time:\n${describeNodes(nodes)}`);
     },
     status: (index) => driver(index).services.status(),
     settled: (index) => swarm.status(index).settledPayments,

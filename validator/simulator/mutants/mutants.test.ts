@@ -1,17 +1,18 @@
 import { readFileSync } from "node:fs";
-import { dirname, join, normalize } from "node:path";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { patch } from "../../../lib/testing/source-text-patch.ts";
 import { mutants } from "./mutants.ts";
-import { copiedPaths } from "./run.ts";
+import { selectMutants } from "./run.ts";
 import { scenarios } from "./scenarios/all.ts";
 
 const read = (file: string) => readFileSync(join(import.meta.dirname, "../../..", file), "utf8");
 
 describe("mutants", () => {
-  test.each(mutants)("$name still fits the source, each edit exactly once", ({ edits, scenario }) => {
-    expect(patch(edits, read)).toMatchObject({ kind: "patched" });
-    expect(scenarios.map(({ name }) => name)).toContain(scenario);
+  test.each(mutants)("$name still fits the source, each edit exactly once", (mutant) => {
+    expect(patch(mutant.edits, read)).toMatchObject({ kind: "patched" });
+    if ("test" in mutant) expect(read(mutant.test.file)).toContain(mutant.test.title);
+    else expect(scenarios.map(({ name }) => name)).toContain(mutant.scenario);
   });
 
   test("the sections and rules that they name are in docs/internals/consensus.md", () => {
@@ -34,12 +35,9 @@ describe("mutants", () => {
     });
   });
 
-  test("a scenario imports nothing that is not copied with it", () => {
-    const files = new Set(["validator/simulator/mutants/run-one-scenario.ts"]);
-    for (const file of files)
-      for (const [, name = ""] of read(file).matchAll(/^(?:import|export)\s[^;]*?from\s+"(\.[^"]+)"/gm))
-        files.add(normalize(join(dirname(file), name)));
-    expect(files.size).toBeGreaterThan(200);
-    expect([...files].filter((file) => !copiedPaths.some((part) => file.startsWith(`${part}/`)))).toEqual([]);
+  test("a filter selects by name or by what catches the mutant", () => {
+    expect(selectMutants([])).toEqual(mutants);
+    expect(selectMutants(["quorum one"])).toMatchObject([{ name: "quorum one lower" }]);
+    expect(selectMutants(["even-partition"])).toMatchObject([{ name: "quorum one lower" }]);
   });
 });

@@ -2,7 +2,8 @@
 
 import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import { batchMutants } from "./batch-mutants.ts";
-import type { Mutant } from "./types.ts";
+import { peerMutants } from "./peer-mutants.ts";
+import type { Mutant, ScenarioMutant } from "./types.ts";
 
 /** Changes with which the core forgets a rule of what it may sign. */
 const coreMutations = {
@@ -63,7 +64,7 @@ function withAndWithoutGuard(
   name: string,
   core: keyof typeof coreMutations,
   without: Edit,
-  { scenario, violates }: Pick<Mutant, "scenario" | "violates">,
+  { scenario, violates }: Pick<ScenarioMutant, "scenario" | "violates">,
 ): readonly Mutant[] {
   const common = { breaks: core, scenario, seeds: 5 };
   const edits = coreMutations[core];
@@ -89,6 +90,7 @@ const guardMutant = (name: string, breaks: string, edit: Edit): Mutant => ({
 });
 
 export const mutants: readonly Mutant[] = [
+  ...peerMutants,
   ...withAndWithoutGuard(
     "second notarize",
     "rule 1: a leader's second block replaces the first, and is voted for too",

@@ -1,89 +1,110 @@
 /**
- * `npm run simulate -- --mutants`: patches each mutant into a copy of the source, where its scenario has to catch it.
- * The same scenarios must pass on an unmutated copy.
+ * `npm run simulate -- --mutants`: patches each mutant into a copy of the source, where its scenario or test has to
+ * catch it. The same scenarios and tests must pass on an unmutated copy.
  */
 import { spawn } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { patch } from "../../../lib/testing/source-text-patch.ts";
 import { mutants } from "./mutants.ts";
 import type { ScenarioVerdict } from "./run-one-scenario.ts";
-import type { Mutant } from "./types.ts";
+import { evaluateTestControl, evaluateTestMutant, runTests } from "./run-tests.ts";
+import type { Mutant, Row, ScenarioMutant } from "./types.ts";
 
 const root = join(import.meta.dirname, "../../..");
 /** Ends a child whose virtual time no longer advances, ms of real time. Other bounds are in virtual time. */
 const wallLimitMs = 600_000;
-const concurrency = 2;
 
 interface Job {
   readonly name: string;
-  readonly scenario: string;
-  readonly seeds: number;
-  /** Undefined for a control run. */
-  readonly mutant?: Mutant;
+  /** Empty for a control run. */
+  readonly edits: Mutant["edits"];
+  /** Runs in the patched copy at `folder`. */
+  run(folder: string): Promise<Row>;
 }
 
-interface Row {
-  readonly passed: boolean;
-  readonly text: string;
+/** Returns the mutants whose name, scenario or test file contains one of `filters`, or all if there is no filter. */
+export function selectMutants(filters: readonly string[]): readonly Mutant[] {
+  const matches = (mutant: Mutant, filter: string) =>
+    mutant.name.includes(filter) || ("test" in mutant ? mutant.test.file : mutant.scenario).includes(filter);
+  return mutants.filter((mutant) => filters.length === 0 || filters.some((filter) => matches(mutant, filter)));
 }
 
-/** Runs everything and prints the table. Returns true if every mutant was caught and every control passed. */
-export async function runMutants(): Promise<boolean> {
-  const folder = mkdtempSync(join(tmpdir(), "swarm-mutants-"));
-  try {
-    const base = join(folder, "control");
-    copySource(root, base);
-    const jobs = [...controls(), ...mutants.map(jobOf)];
-    const width = Math.max(...jobs.map(({ name }) => name.length));
-    let passed = 0;
-    const work = async () => {
+/** Runs the mutants and their controls, and prints the table. Returns true if all were caught and all controls passed. */
+export async function runMutants(selected: readonly Mutant[], workers: number): Promise<boolean> {
+  const jobs = [...scenarioControls(selected), ...testControls(selected), ...selected.map(jobOf)];
+  const total = jobs.length;
+  const width = Math.max(...jobs.map(({ name }) => name.length));
+  let passed = 0;
+  const work = async () => {
+    const folder = mkdtempSync(join(tmpdir(), "swarm-mutants-"));
+    try {
+      copySource(folder);
       for (let job = jobs.shift(); job; job = jobs.shift()) {
         const started = performance.now();
-        const row = await runJob(job, base, folder);
+        const row = await runJob(job, folder);
         const seconds = ((performance.now() - started) / 1000).toFixed(1);
         console.log(`${row.passed ? "ok  " : "FAIL"}  ${job.name.padEnd(width)}  ${row.text}, ${seconds} s`);
         if (row.passed) passed += 1;
       }
-    };
-    const total = jobs.length;
-    await Promise.all(Array.from({ length: concurrency }, work));
-    console.log(`${passed} passed, ${total - passed} failed`);
-    return passed === total;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(workers, total) }, work));
+  console.log(`${passed} passed, ${total - passed} failed`);
+  return passed === total;
 }
 
-const jobOf = (mutant: Mutant): Job => ({ ...mutant, mutant });
+const jobOf = (mutant: Mutant): Job => ({
+  ...mutant,
+  run: async (folder) =>
+    "test" in mutant
+      ? evaluateTestMutant(mutant, await runTests(folder, mutant.test.file, [mutant.test.title], wallLimitMs))
+      : evaluateMutant(mutant, await runScenario(folder, mutant.scenario, mutant.seeds)),
+});
 
 /** Returns every scenario in use, with as many seeds as its mutants get at most. */
-function controls(): readonly Job[] {
-  const seeds = new Map<string, number>();
-  for (const mutant of mutants) seeds.set(mutant.scenario, Math.max(mutant.seeds, seeds.get(mutant.scenario) ?? 0));
-  return [...seeds].map(([scenario, count]) => ({ name: `control ${scenario}`, scenario, seeds: count }));
+function scenarioControls(selected: readonly Mutant[]): readonly Job[] {
+  const most = new Map<string, number>();
+  for (const { scenario, seeds } of selected.filter((mutant) => "scenario" in mutant))
+    most.set(scenario, Math.max(seeds, most.get(scenario) ?? 0));
+  return [...most].map(([scenario, seeds]) => ({
+    name: `control ${scenario}`,
+    edits: [],
+    run: async (folder) => evaluateControl(await runScenario(folder, scenario, seeds)),
+  }));
 }
 
-/** What a scenario imports, and where mutants are. */
-export const copiedPaths = ["validator", "protocol", "lib", "package.json"];
+/** Returns one job for each test file in use. */
+function testControls(selected: readonly Mutant[]): readonly Job[] {
+  const files = new Map<string, string[]>();
+  for (const { test } of selected.filter((mutant) => "test" in mutant))
+    files.set(test.file, [...(files.get(test.file) ?? []), test.title]);
+  return [...files].map(([file, titles]) => ({
+    name: `control ${basename(file)}`,
+    edits: [],
+    run: async (folder) => evaluateTestControl(titles, await runTests(folder, file, titles, wallLimitMs)),
+  }));
+}
 
-function copySource(from: string, to: string): void {
-  for (const part of copiedPaths) cpSync(join(from, part), join(to, part), { recursive: true });
+function copySource(to: string): void {
+  for (const part of readdirSync(root).filter((name) => !/^(\..*|node_modules|dist)$/.test(name)))
+    cpSync(join(root, part), join(to, part), { recursive: true });
   symlinkSync(join(root, "node_modules"), join(to, "node_modules"));
 }
 
-async function runJob(job: Job, base: string, folder: string): Promise<Row> {
-  const { mutant } = job;
-  if (!mutant) return evaluateControl(await runScenario(base, job));
-  const patched = patch(mutant.edits, (file) => readFileSync(join(base, file), "utf8"));
+/** Patches the copy at `folder`, runs the job, and restores the copy for the next one. */
+async function runJob(job: Job, folder: string): Promise<Row> {
+  const read = (file: string) => readFileSync(join(folder, file), "utf8");
+  const originals = new Map(job.edits.map(({ file }) => [file, read(file)]));
+  const patched = patch(job.edits, read);
   if (patched.kind === "stale") return { passed: false, text: `the mutant no longer applies: ${patched.reason}` };
-  const copy = join(folder, mutant.name.replaceAll(" ", "-"));
-  copySource(base, copy);
-  for (const [file, text] of patched.files) writeFileSync(join(copy, file), text);
-  const verdict = await runScenario(copy, job);
-  rmSync(copy, { recursive: true });
-  return evaluateMutant(mutant, verdict);
+  for (const [file, text] of patched.files) writeFileSync(join(folder, file), text);
+  const row = await job.run(folder);
+  for (const [file, text] of originals) writeFileSync(join(folder, file), text);
+  return row;
 }
 
 function evaluateControl(verdict: ScenarioVerdict): Row {
@@ -91,7 +112,7 @@ function evaluateControl(verdict: ScenarioVerdict): Row {
   return { passed: false, text: describe(verdict) };
 }
 
-function evaluateMutant({ scenario, violates }: Mutant, verdict: ScenarioVerdict): Row {
+function evaluateMutant({ scenario, violates }: ScenarioMutant, verdict: ScenarioVerdict): Row {
   if (verdict.kind === "held") return { passed: false, text: `SURVIVED ${verdict.seeds} seeds of ${scenario}` };
   if (verdict.kind === "crashed") return { passed: false, text: describe(verdict) };
   const expected = violates.includes(verdict.property);
@@ -106,7 +127,7 @@ function describe(verdict: Exclude<ScenarioVerdict, { kind: "held" }>): string {
   return `seed ${verdict.seed}: ${what} (${verdict.detail})`;
 }
 
-function runScenario(folder: string, { scenario, seeds }: Job): Promise<ScenarioVerdict> {
+function runScenario(folder: string, scenario: string, seeds: number): Promise<ScenarioVerdict> {
   return new Promise((resolve) => {
     const script = join(folder, "validator/simulator/mutants/run-one-scenario.ts");
     const child = spawn(process.execPath, [...process.execArgv, script, scenario, String(seeds)], {

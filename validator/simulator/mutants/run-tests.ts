@@ -1,0 +1,80 @@
+/** Runs the Vitest tests that mutants name, and evaluates their results. */
+import { execFile } from "node:child_process";
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import type { Row, TestMutant } from "./types.ts";
+
+/** One test in the output of Vitest's JSON reporter. */
+export interface TestResult {
+  readonly fullName: string;
+  readonly status: string;
+  readonly failureMessages: readonly string[];
+}
+
+export interface TestRun {
+  /** The tests that ran. */
+  readonly results: readonly TestResult[];
+  /** Why the file did not load, or Vitest did not finish. Otherwise empty. */
+  readonly message: string;
+}
+
+/** Ends a test that awaits an event which the mutant prevents, ms. Such a test has not caught the mutant. */
+const testTimeoutMs = 120_000;
+
+/** Runs the tests of `file` whose names contain one of `titles`, in the copy of the source at `folder`. */
+export async function runTests(
+  folder: string,
+  file: string,
+  titles: readonly string[],
+  limitMs: number,
+): Promise<TestRun> {
+  const report = join(folder, "report.json");
+  rmSync(report, { force: true });
+  const pattern = titles.map((title) => title.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("|");
+  const flags = [
+    `--testNamePattern=${pattern}`,
+    `--testTimeout=${testTimeoutMs}`,
+    // Node loads the sources, so that its compile cache spares each mutant the files that it leaves unchanged.
+    "--experimental.viteModuleRunner=false",
+    "--experimental.nodeLoader=false",
+    "--reporter=json",
+    `--outputFile=${report}`,
+  ];
+  const errors = await new Promise<string>((resolve) =>
+    execFile(
+      process.execPath,
+      ["node_modules/vitest/vitest.mjs", "run", file, ...flags],
+      { cwd: folder, timeout: limitMs, env: { ...process.env, NODE_COMPILE_CACHE: join(folder, ".cache") } },
+      (error) => resolve(error?.message ?? ""),
+    ),
+  );
+  const files: { assertionResults: TestResult[]; message: string }[] = existsSync(report)
+    ? JSON.parse(readFileSync(report, "utf8")).testResults
+    : [];
+  const { assertionResults = [], message = errors } = files[0] ?? {};
+  return { results: assertionResults.filter(({ status }) => status === "passed" || status === "failed"), message };
+}
+
+const headlines = ({ results }: TestRun) =>
+  results.flatMap(({ failureMessages }) => failureMessages.map((text) => text.split("\n", 1).join("")));
+
+/** On the unchanged source, every title must name a test, and all of them must pass. */
+export function evaluateTestControl(titles: readonly string[], run: TestRun): Row {
+  const missing = titles.find((title) => !run.results.some(({ fullName }) => fullName.includes(title)));
+  if (missing !== undefined) return { passed: false, text: `no test "${missing}" ran ${run.message}` };
+  const failed = run.results.find(({ status }) => status === "failed");
+  if (failed) return { passed: false, text: `"${failed.fullName}" failed (${headlines(run)[0]})` };
+  return { passed: true, text: `${run.results.length} tests passed` };
+}
+
+export function evaluateTestMutant(
+  { test, failsWith = "AssertionError" }: Pick<TestMutant, "test" | "failsWith">,
+  run: TestRun,
+): Row {
+  if (run.results.length === 0) return { passed: false, text: `no test "${test.title}" ran ${run.message}` };
+  const failures = headlines(run);
+  if (failures.length === 0) return { passed: false, text: `SURVIVED "${test.title}"` };
+  const expected = failures.find((text) => text.includes(failsWith));
+  if (expected === undefined) return { passed: false, text: `CRASHED (${failures[0]}), expected ${failsWith}` };
+  return { passed: true, text: `caught by ${test.file} (${expected})` };
+}

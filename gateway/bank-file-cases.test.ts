@@ -41,6 +41,8 @@ const refused =
   (code: string, element: string) =>
   ({ settled, reasons }: Outcome): boolean =>
     settled === 0 && reasons[0]?.code === code && reasons[0].text.startsWith(`${element}:`);
+const deliversAgents = ({ settled, file, delivered }: Outcome): boolean =>
+  settled === 1 && file.match(/<(\w+Agt)>.*?<\/\1>/g)!.every((agent) => delivered.includes(agent));
 const payment = "CdtTrfTxInf[1]";
 
 const cases: readonly Case[] = [
@@ -226,6 +228,54 @@ const cases: readonly Case[] = [
     situation: "a bank heard nothing and sends the document again, its header marked as a duplicate",
     right: "the first answer again",
     isRight: (first, second) => settles(first) && second.answer === first.answer,
+  },
+  {
+    files: ["80-foreign-debtor-agent"],
+    situation: "the debtor's agent is abroad",
+    right: "settles between instructing and instructed agent, and is delivered with all agents",
+    isRight: deliversAgents,
+  },
+  {
+    files: ["81-foreign-creditor-agent"],
+    situation: "the creditor's agent is abroad, the others have US routing numbers",
+    right: "settles between instructing and instructed agent, and is delivered with all agents",
+    isRight: deliversAgents,
+  },
+  {
+    files: ["82-two-banks-one-account"],
+    situation: "a small bank pays its sponsor's customer",
+    right: "settles and is delivered",
+    isRight: deliversAgents,
+  },
+  {
+    files: ["83-fednow-ten-minutes-late"],
+    situation: "a FedNow payment, ten minutes old",
+    right: "refused after 20 s",
+    isRight: refused("TM01", "GrpHdr/CreDtTm"),
+  },
+  {
+    files: ["84-sct-inst-in-the-eighth-second"],
+    situation: "an instant payment of SEPA, 7.2 s old",
+    right: "refused after 7 s",
+    isRight: refused("TM01", `${payment}/AccptncDtTm`),
+  },
+  {
+    files: ["85-header-from-another-bank"],
+    situation: "the header is from another participant",
+    right: "refused with AGNT",
+    isRight: refused("AGNT", "AppHdr/Fr"),
+  },
+  {
+    files: ["86-blank-creditor-name"],
+    situation: "a SEPA creditor's name is a space",
+    right: "refused: nobody can screen it",
+    isRight: refused("CH21", `${payment}/Cdtr/Nm`),
+  },
+  {
+    files: ["87-name-of-139-characters"],
+    situation: "a SEPA creditor's name has 139 characters",
+    right: "refused: SEPA admits 70",
+    isRight: refused("CH16", `${payment}/Cdtr/Nm`),
   },
 ];
 

@@ -19,7 +19,7 @@ const EX_CONFIG = 78;
 const configReloadMs = 2_000;
 
 /**
- * Grace period for in-flight requests and for outcomes of accepted payments. Instant payments have theirs within 10 s
+ * Grace period for in-flight requests and for outcomes of accepted payments. Instant payments have theirs within 20 s
  * unless the chain stalls. Together with the pod's preceding sleep, it is below the pod's 30 s limit.
  */
 const graceMs = 20_000;

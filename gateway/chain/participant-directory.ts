@@ -2,8 +2,8 @@
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { GetDirectoryResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { Participants } from "../iso20022/agent-routing.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
-import type { Participants } from "../iso20022/pacs008-validation.ts";
 
 interface DirectoryInstitution {
   readonly index: number;
@@ -142,6 +142,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     restored: response.restored && { chainId: response.restored.chainId, height: Number(response.restored.height) },
     institution: (bic) => byBic.get(bic),
     agent: (name) => (name.includes("/") ? findMember(byParty, name) : findBank(byParty, name)),
+    clearingSystems: [...new Set(byParty.keys().flatMap((party) => party.match(/^[^/]+(?=\/)/) ?? []))],
     account: (institution, currency) => byOwner.get(`${institution}/${currency}`),
   };
 }

@@ -5,6 +5,7 @@ import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import type { MessageOutcome, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
+import { agentName } from "../iso20022/field-validation.ts";
 import { messageNameOf } from "../iso20022/pacs008-types.ts";
 import { type SettledPayment, writeDelivery } from "../iso20022/pacs008-writer.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
@@ -28,25 +29,17 @@ export function* buildDeliveryEntry(
 ): Generator<void, FeedEntry | undefined> {
   const payments = yield* paymentsTo(outcome, opened, creditor, directory);
   if (payments.length === 0) return undefined;
-  const bicOf = (institution: number): string => directory.institutions.get(institution)?.bic ?? "";
   const messageId = deliveryId(outcome.message, creditor);
   const version = payments[0]?.fields?.version ?? 8;
   const time = Number(location.block.time);
-  const xml = writeDelivery({
-    messageId,
-    time,
-    version,
-    instructingAgent: bicOf(outcome.institution),
-    instructedAgent: bicOf(creditor),
-    payments,
-  });
+  const xml = writeDelivery({ messageId, time, version, payments });
   return {
     kind: "pacs.008",
     height: Number(location.block.height),
     position: location.position,
     name: messageNameOf(version),
     messageId,
-    from: bicOf(outcome.institution),
+    from: bicOf(directory, outcome.institution),
     settled: new Date(time).toISOString(),
     uetrs: payments.map(({ uetr }) => uetr),
     xml,
@@ -66,15 +59,27 @@ function* paymentsTo(
     const record = readRecord(message.records, at);
     if (directory.accounts.get(record.creditor)?.institution !== creditor) continue;
     const item = items?.[at];
+    const fields = item && readPrivateFields(item.content);
     payments.push({
       uetr: uuidFromBytes(record.uetr),
       amount: BigInt(record.amount),
       currency: currencyByNumber(record.currency) ?? { code: "XXX", digits: 0 },
       valueDate: record.valueDate,
-      fields: item === undefined ? undefined : readPrivateFields(item.content),
+      instructingAgent: verifiedAgent(directory, outcome.institution, fields?.instructingAgent),
+      instructedAgent: verifiedAgent(directory, creditor, fields?.instructedAgent),
+      fields,
     });
   }
   return payments;
+}
+
+const bicOf = ({ institutions }: Directory, institution: number): string => institutions.get(institution)?.bic ?? "";
+
+/** Returns the agent that the sender named if it settles through the institution, else the institution's BIC. */
+function verifiedAgent(directory: Directory, institution: number, named: string | undefined): string {
+  return named !== undefined && directory.agent(named) === institution
+    ? agentName(named)
+    : bicOf(directory, institution);
 }
 
 /** Derives the delivery's MsgId: always the same for one message and institution. */

@@ -11,6 +11,12 @@ const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", 
 
 export const escapeCharacter = (character: string): string => ENTITIES[character] ?? `&#${character.charCodeAt(0)};`;
 
+const CHARACTERS = new Map([...'&<>"\r'].map((character) => [escapeCharacter(character), character]));
+
+/** Reverses `escapeXml`. */
+export const unescapeXml = (xml: string): string =>
+  xml.replace(/&[^;]+;/g, (entity) => CHARACTERS.get(entity) ?? entity);
+
 /** Writes an element with this text, or nothing without one. */
 export function optionalXml(name: string, value: string | undefined): string {
   return value === undefined ? "" : `<${name}>${escapeXml(value)}</${name}>`;

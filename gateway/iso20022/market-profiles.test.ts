@@ -53,25 +53,73 @@ test.each([
 
 const now = Date.UTC(2026, 10, 23, 9, 0, 5);
 
+const SCHEMES = {
+  "SCT Inst": {},
+  SCT: { "<LclInstrm><Cd>INST</Cd></LclInstrm>": "" },
+  INST: { "<SvcLvl><Cd>SEPA</Cd></SvcLvl>": "" },
+  FedNow: { "<SvcLvl><Cd>SEPA</Cd></SvcLvl>": "", "</SttlmMtd>": "</SttlmMtd><ClrSys><Cd>FDN</Cd></ClrSys>" },
+  "SCT Inst, named partly by the group": {
+    "<LclInstrm><Cd>INST</Cd></LclInstrm>": "",
+    "</SttlmInf>": "</SttlmInf><PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>",
+  },
+};
+
 test.each([
-  ["from its acceptance", "09:00:00.250Z", "09:00:04Z", "09:00:10.250Z"],
-  ["in whatever zone", "10:00:00+01:00", "09:00:04Z", "09:00:10.000Z"],
-  ["from its creation, where the acceptance is to come", "09:10:00Z", "09:00:04Z", "09:00:14.000Z"],
-  ["from now, where both are", "09:10:00Z", "09:10:00Z", "09:00:15.000Z"],
-  ["and has passed", "08:59:55Z", "09:00:04Z", undefined],
-])("an instant payment's deadline counts %s", (_, accepted, created, expected) => {
-  const times = { "<CreDtTm>2026-11-23T09:00:00Z": `<CreDtTm>2026-11-23T${created}` };
-  const file = instant({ ...times, "<AccptncDtTm>2026-11-23T09:00:00Z": `<AccptncDtTm>2026-11-23T${accepted}` });
-  // The rules apply with and without a named service level.
-  for (const xml of [file, file.replace("<SvcLvl><Cd>SEPA</Cd></SvcLvl>", "")]) {
-    const parsed = parseCreditTransfer(Buffer.from(xml.replaceAll(/(?<=<IntrBkSttlmDt>)[^<]+/g, "2026-11-23")));
+  ["SCT Inst", "09:00:00.250Z", "09:00:04Z", "09:00:07.250Z"],
+  ["SCT Inst", "10:00:00+01:00", "09:00:04Z", "09:00:07.000Z"],
+  ["SCT Inst", "08:59:58.001Z", "09:00:04Z", "09:00:05.001Z"],
+  ["SCT Inst", "08:59:58Z", "09:00:04Z", "TM01"],
+  ["SCT Inst", "09:00:06Z", "09:00:04Z", "09:00:13.000Z"],
+  ["SCT Inst", "09:00:06.001Z", "09:00:04Z", "DT04"],
+  ["SCT Inst", "10:00:00", "09:00:04Z", "DT04"],
+  ["SCT Inst, named partly by the group", "09:00:00Z", "09:00:04Z", "09:00:07.000Z"],
+  ["INST", "09:00:00Z", "09:00:04Z", "09:00:10.000Z"],
+  ["INST", undefined, "09:00:04Z", "09:00:14.000Z"],
+  ["INST", undefined, "09:10:00Z", "DT04"],
+  ["FedNow", undefined, "03:59:46-05:00", "09:00:06.000Z"],
+  ["FedNow", "09:00:04Z", "08:59:45Z", "TM01"],
+  ["FedNow", undefined, "09:10:00Z", "DT04"],
+  ["SCT", "08:00:00Z", "10:00:00", undefined],
+] as const)(
+  "at 09:00:05, the deadline of %s accepted at %s and created at %s: %s",
+  (scheme, accepted, created, expected) => {
+    const acceptance = accepted === undefined ? "" : `<AccptncDtTm>2026-11-23T${accepted}</AccptncDtTm>`;
+    const xml = instant(
+      { ...SCHEMES[scheme], "<AccptncDtTm>2026-11-23T09:00:00Z</AccptncDtTm>": acceptance },
+      { creationTime: `2026-11-23T${created}`, payments: [{ date: "2026-11-23" }] },
+    );
+    const parsed = parseCreditTransfer(Buffer.from(xml));
     if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
     const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", readDirectory(testDirectory()), () => true, now);
     if (checked.kind === "refused") throw new Error(JSON.stringify(checked));
-    const [payment] = checked.payments;
-    expect(payment?.expiry).toBe(expected && Date.parse(`2026-11-23T${expected}`));
-    expect(checked.refused.map(({ finding }) => finding.code)).toEqual(expected === undefined ? ["TM01"] : []);
-  }
+    const expiry = checked.payments[0]?.expiry;
+    expect(expiry ? new Date(expiry).toISOString().slice(11) : checked.refused[0]?.finding.code).toBe(expected);
+  },
+);
+
+const named = (name: string) => ({ [creditor]: `<Nm>${name}</Nm>` });
+const ultimate = (content: string) => ({ "</CdtrAcct>": `</CdtrAcct><UltmtCdtr>${content}</UltmtCdtr>` });
+
+test.each([
+  ["SCT Inst", "invisible characters", named(" \t&#13;\u00a0\u200b\u3164"), ["CH21 Cdtr/Nm"]],
+  ["SCT Inst", "a blank debtor", { "Erika Mustermann": " " }, ["CH21 Dbtr/Nm"]],
+  ["SCT Inst", "only a contact's name", { [creditor]: `<CtctDtls>${creditor}</CtctDtls>` }, ["CH21 Cdtr/Nm"]],
+  ["SCT Inst", "70 characters, however encoded", named("&amp;𠮷".repeat(35)), []],
+  ["SCT Inst", "71 characters", named("n".repeat(71)), ["CH16 Cdtr/Nm"]],
+  ["SCT Inst", "a long ultimate creditor", ultimate(`<Nm>${"n".repeat(71)}</Nm>`), ["CH16 UltmtCdtr/Nm"]],
+  ["SCT Inst", "an unnamed ultimate creditor", ultimate("<CtryOfRes>SE</CtryOfRes>"), []],
+  ["SCT", "71 characters", named("n".repeat(71)), ["CH16 Cdtr/Nm"]],
+  ["FedNow", "a space", named(" "), ["CH21 Cdtr/Nm"]],
+  ["FedNow", "140 characters", named("n".repeat(140)), []],
+  [
+    "FedNow",
+    "a tax record's party",
+    { "</Ustrd>": "</Ustrd><Strd><TaxRmt><Cdtr><TaxId>1</TaxId></Cdtr></TaxRmt></Strd>" },
+    [],
+  ],
+  ["INST", "a space", named(" "), []],
+] as const)("names in %s: %s", (scheme, _, changes, expected) => {
+  expect(refusals(instant({ ...SCHEMES[scheme], ...changes }))).toEqual(expected);
 });
 
 test("instant payments are limited to one per file", () => {

@@ -2,7 +2,8 @@
  * Rules and namespaces that markets add to ISO 20022, as data; docs/integration/gateway.md shows them. A payment is checked by the
  * rules of the scheme that it names; a payment that names none is checked by ISO 20022's rules alone.
  */
-import type { Transaction } from "./pacs008-types.ts";
+import { unescapeXml } from "./escape.ts";
+import type { GroupHeader, Transaction } from "./pacs008-types.ts";
 import type { Finding } from "./reason-codes.ts";
 
 /** One market's additions to ISO 20022. */
@@ -12,11 +13,23 @@ export interface Profile {
   readonly source: string;
   /** Namespace of the market's documents; its only group captures the ISO name of the message. */
   readonly namespace?: RegExp;
-  /** Codes that select a payment; without `serviceLevel`, any service level does. */
-  readonly payments?: { readonly serviceLevel?: string; readonly localInstrument: string };
-  /** Time from an instant payment's acceptance by which it has settled, or never will, ms. */
-  readonly timeLimit?: number;
+  /** Codes that select a payment, which must have all that are given. The first matching profile applies. */
+  readonly payments?: {
+    readonly clearingSystem?: string;
+    readonly serviceLevel?: string;
+    readonly localInstrument?: string;
+  };
+  readonly timeLimit?: TimeLimit;
+  /** Debtor and creditor must have names, and no party's name may be blank or have more characters than this. */
+  readonly names?: { readonly maxLength: number };
   readonly rules?: ProfileRules;
+}
+
+/** The time within which an instant payment settles, or never will. */
+export interface TimeLimit {
+  readonly ms: number;
+  /** `creation` is the group's `CreDtTm`, which also stands in for a missing `AccptncDtTm`. */
+  readonly from: "acceptance" | "creation";
 }
 
 /** Rules that each payment of the market must satisfy. */
@@ -37,9 +50,10 @@ export const PROFILES: readonly Profile[] = [
   {
     name: "SCT Inst",
     source:
-      "EPC004-16 and EPC122-16 of 2025; addresses by EPC153-22 v2.1, from 2026-11-15; time by Regulation (EU) 2024/886, from 2025-10-09",
+      "EPC004-16 and EPC122-16 of 2025, time limit and length of names from secondary sources; addresses by EPC153-22 v2.1, from 2026-11-15",
     payments: { serviceLevel: "SEPA", localInstrument: "INST" },
-    timeLimit: 10_000,
+    timeLimit: { ms: 7_000, from: "acceptance" },
+    names: { maxLength: 70 },
     rules: {
       maxPayments: 1,
       currency: "EUR",
@@ -47,9 +61,7 @@ export const PROFILES: readonly Profile[] = [
       required: {
         "PmtId/TxId": "transactionId",
         AccptncDtTm: "acceptanceTime",
-        "Dbtr/Nm": "debtorName",
         "DbtrAcct/Id/IBAN": "debtorIban",
-        "Cdtr/Nm": "creditorName",
         "CdtrAcct/Id/IBAN": "creditorIban",
       },
       countries:
@@ -59,10 +71,23 @@ export const PROFILES: readonly Profile[] = [
     },
   },
   {
+    name: "FedNow",
+    source: "FedNow Service Operating Procedures, from secondary sources of 2026",
+    payments: { clearingSystem: "FDN" },
+    timeLimit: { ms: 20_000, from: "creation" },
+    names: { maxLength: 140 },
+  },
+  {
     name: "other instant payments",
-    source: "the time of SCT Inst, for want of a scheme's own",
+    source: "the payer's time limit in Regulation (EU) 2024/886, for want of a scheme's own",
     payments: { localInstrument: "INST" },
-    timeLimit: 10_000,
+    timeLimit: { ms: 10_000, from: "acceptance" },
+  },
+  {
+    name: "SCT",
+    source: "EPC115-06 of 2025, from secondary sources",
+    payments: { serviceLevel: "SEPA" },
+    names: { maxLength: 70 },
   },
   {
     name: "SIC",
@@ -80,31 +105,34 @@ export function isoNamespaceOf(namespace: string): string {
   return namespace;
 }
 
-/** Returns the market whose payments have the codes in this XML of `PmtTpInf`. */
-export function profileOf(paymentType: string): Profile | undefined {
-  if (paymentType === "") return undefined;
-  return PROFILES.find(({ payments }) => {
-    if (payments === undefined) return false;
-    const { serviceLevel, localInstrument } = payments;
-    return (
-      paymentType.includes(`<LclInstrm><Cd>${localInstrument}</Cd></LclInstrm>`) &&
-      (serviceLevel === undefined || paymentType.includes(`<SvcLvl><Cd>${serviceLevel}</Cd></SvcLvl>`))
-    );
-  });
+/** Returns the market that a payment or its group names. */
+export function profileOf(group: GroupHeader, payment: Transaction): Profile | undefined {
+  const paymentType = payment.paymentType + group.paymentType;
+  const hasCode = (element: string, code: string | undefined) =>
+    code === undefined || paymentType.includes(`<${element}><Cd>${code}</Cd></${element}>`);
+  return PROFILES.find(
+    ({ payments }) =>
+      payments !== undefined &&
+      (payments.clearingSystem === undefined || payments.clearingSystem === group.clearingSystem) &&
+      hasCode("LclInstrm", payments.localInstrument) &&
+      hasCode("SvcLvl", payments.serviceLevel),
+  );
 }
 
 /** Returns the first rule of its market that a payment breaks; `count` is the number of payments in the file. */
 export function checkProfile(profile: Profile | undefined, payment: Transaction, count: number): Finding | undefined {
-  const { rules, payments } = profile ?? {};
-  if (rules === undefined || payments === undefined) return undefined;
-  const { localInstrument } = payments;
+  return profile && (checkRules(profile, payment, count) ?? checkNames(profile, payment));
+}
+
+function checkRules({ name, rules }: Profile, payment: Transaction, count: number): Finding | undefined {
+  if (rules === undefined) return undefined;
   const { maxPayments, currency, chargeBearer } = rules;
-  const of = `of a payment that is ${localInstrument}`;
+  const of = `of a payment in ${name}`;
   if (count > maxPayments)
     return {
       code: "AM18",
       element: "PmtTpInf/LclInstrm",
-      message: `a file has ${maxPayments} ${localInstrument} at most`,
+      message: `a file has ${maxPayments} ${name} at most`,
     };
   const missing = Object.entries(rules.required).find(([, field]) => payment[field] === undefined)?.[0];
   if (missing !== undefined) return { code: "CH21", element: missing, message: `the element ${of} is missing` };
@@ -117,16 +145,33 @@ export function checkProfile(profile: Profile | undefined, payment: Transaction,
     ["CdtrAcct/Id/IBAN", payment.creditorIban],
   ] as const)
     if (!rules.countries.includes(iban.slice(0, 2)))
-      return { code: "AG03", element, message: `the account's country has no payments that are ${localInstrument}` };
+      return { code: "AG03", element, message: `the account's country is outside ${name}` };
   return checkAddresses(rules, payment.parties);
 }
 
 const PARTIES = /<(UltmtDbtr|InitgPty|Dbtr|Cdtr|UltmtCdtr)>(.*?)<\/\1>/gs;
 
+/** Yields the element name and content of each party. Later elements, such as tax records, reuse those names. */
+const partiesIn = (xml: string) => (xml.split(/<(?:Tax|RmtInf|SplmtryData)>/, 1)[0] ?? "").matchAll(PARTIES);
+
+const VISIBLE = /[^\p{White_Space}\p{Cc}\p{Default_Ignorable_Code_Point}]/u;
+
+function checkNames({ name: market, names }: Profile, { parties }: Transaction): Finding | undefined {
+  if (names === undefined) return undefined;
+  for (const [, party = "", content = ""] of partiesIn(parties)) {
+    const element = `${party}/Nm`;
+    const escaped = /^<Nm>([^<]*)/.exec(content)?.[1];
+    if (escaped === undefined && party !== "Dbtr" && party !== "Cdtr") continue;
+    const name = unescapeXml(escaped ?? "");
+    if (!VISIBLE.test(name)) return { code: "CH21", element, message: `${market} needs a name that is not blank` };
+    if (name.length > names.maxLength && [...name].length > names.maxLength)
+      return { code: "CH16", element, message: `${market} limits names to ${names.maxLength} characters` };
+  }
+  return undefined;
+}
+
 function checkAddresses({ address }: ProfileRules, parties: string): Finding | undefined {
-  // Supplementary data is left out, because its elements may have the same names.
-  const [own = ""] = parties.split("<SplmtryData>", 1);
-  for (const [, party = "", content = ""] of own.matchAll(PARTIES)) {
+  for (const [, party = "", content = ""] of partiesIn(parties)) {
     const given = /<PstlAdr>(.*)<\/PstlAdr>/s.exec(content)?.[1];
     if (given === undefined) continue;
     const missing = address.required.find((name) => !given.includes(`<${name}>`));

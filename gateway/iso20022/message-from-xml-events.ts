@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { type SaxesAttributeNS, SaxesParser, type SaxesTagNS } from "saxes";
 import { ChildOrderChecker } from "./element-order-checker.ts";
 import { escapeXml } from "./escape.ts";
-import { normalizeBic } from "./field-validation.ts";
+import { agentName, normalizeBic } from "./field-validation.ts";
 import { type Binding, createForeignElement, type ForeignElement, XSI } from "./foreign-elements.ts";
 import { isIban } from "./iban.ts";
 import { isoNamespaceOf } from "./market-profiles.ts";
@@ -95,7 +95,7 @@ export class Reader {
   private encoding: string | undefined;
   private lengthSinceTag = 0;
   private finding: Finding | undefined;
-  private readonly header: Header = { messageDefinition: undefined, copy: undefined };
+  private readonly header: Header = { sender: undefined, messageDefinition: undefined, copy: undefined };
   private readonly group = emptyGroup();
   private readonly groupFindings: Finding[] = [];
   private transaction: Transaction | undefined;
@@ -324,12 +324,13 @@ export class Reader {
   }
 
   /** Names an agent by its number in a clearing system, e.g. `USABA/021000021`, unless it gave a BIC before. */
-  private storeClearingMember({ role, transactionField, groupField }: Element["use"], read: string): void {
+  private storeClearingMember({ role, transactionField, groupField, headerField }: Element["use"], read: string): void {
     const member = `${this.clearingSystem}/${read}`;
     this.clearingSystem = role === "clearing-system" ? read : "";
     if (role !== "clearing-member") return;
     if (transactionField !== undefined && this.transaction !== undefined) this.transaction[transactionField] ??= member;
     else if (groupField !== undefined) this.group[groupField] ??= member;
+    else if (headerField !== undefined) this.header[headerField] ??= member;
   }
 
   /** Checks at its end that an element has everything it must have. */
@@ -348,6 +349,8 @@ export class Reader {
     if (this.names[depth - 1] === "AppHdr" && this.scope === 0) {
       if (name === "MsgDefIdr") this.header.messageDefinition = collapse(this.text);
       if (name === "CpyDplct") this.header.copy = collapse(this.text);
+    } else if (name === "BICFI" && this.names[depth - 3] === "Fr" && this.names[depth - 4] === "AppHdr") {
+      this.header.sender = collapse(this.text);
     } else if (this.other !== undefined && REFERENCES.has(name) && this.text.length <= 36) {
       const first = this.references.get(name) ?? this.text;
       this.references.set(name, first === this.text || name === "MsgId" ? first : "");
@@ -368,7 +371,11 @@ export class Reader {
     this.flushPart();
     if (this.kept.isTooLong)
       this.addFinding("CH16", depth, `the payment's details are longer than ${MAX_DETAILS} characters`);
-    if (this.transaction !== undefined) this.identities += identityOf(this.transaction);
+    if (this.transaction !== undefined) {
+      this.transaction.instructingAgent ??= this.group.instructingAgent;
+      this.transaction.instructedAgent ??= this.group.instructedAgent;
+      this.identities += identityOf(this.transaction);
+    }
     if (this.identities.length > HASH_BATCH_LENGTH) {
       this.content.update(this.identities);
       this.identities = "";
@@ -450,7 +457,8 @@ function identityOf(transaction: Transaction): string {
   const { instructionId, endToEndId, transactionId, uetr, amount, currency, findings } = transaction;
   const { debtorIban, creditorAgent, creditorIban, creditorNumber, creditorProxy, creditorName } = transaction;
   const account = creditorIban ?? creditorNumber ?? creditorProxy;
-  return `${instructionId}\0${endToEndId}\0${transactionId}\0${uetr}\0${amount}\0${currency}\0${debtorIban}\0${creditorAgent}\0${account}\0${creditorName}\0${findings[0]?.element}\0`;
+  const payee = agentName(transaction.instructedAgent ?? creditorAgent ?? "");
+  return `${instructionId}\0${endToEndId}\0${transactionId}\0${uetr}\0${amount}\0${currency}\0${debtorIban}\0${payee}\0${creditorAgent}\0${account}\0${creditorName}\0${findings[0]?.element}\0`;
 }
 
 const NONE: readonly SaxesAttributeNS[] = [];

@@ -6,6 +6,8 @@ export type Version = number;
 
 /** The fields of a business application header that matter here. */
 export interface Header {
+  /** `Fr`, named like an agent; undefined if it has neither a BIC nor a number in a clearing system. */
+  sender: string | undefined;
   messageDefinition: string | undefined;
   /** `COPY`, `CODU` or `DUPL`. */
   copy: string | undefined;
@@ -22,6 +24,8 @@ export interface GroupHeader {
   totalCurrency: string | undefined;
   settlementDate: string | undefined;
   settlementMethod: string | undefined;
+  /** `ClrSys`, as a code or a proprietary name. */
+  clearingSystem: string | undefined;
   /** Agents are given as a BIC, or as a clearing system's code, `/` and the member's number there. */
   instructingAgent: string | undefined;
   instructedAgent: string | undefined;
@@ -47,6 +51,7 @@ export interface Transaction {
   expiry: string | undefined;
   instructedCurrency: string | undefined;
   chargeBearer: string | undefined;
+  /** These two are the group's, unless the payment names its own. */
   instructingAgent: string | undefined;
   instructedAgent: string | undefined;
   debtorName: string | undefined;
@@ -131,6 +136,7 @@ export function emptyGroup(): GroupHeader {
     totalCurrency: undefined,
     settlementDate: undefined,
     settlementMethod: undefined,
+    clearingSystem: undefined,
     instructingAgent: undefined,
     instructedAgent: undefined,
     paymentType: "",

@@ -78,7 +78,6 @@ const payments: readonly [string, TestPayment, string][] = [
   ["BIC", { creditorAgent: "QSWDSES" }, "RC01 CdtrAgt/FinInstnId/BICFI"],
   ["BIC in lower case", { creditorAgent: "qswdsessxxx" }, "RC01 CdtrAgt/FinInstnId/BICFI"],
   ["unknown bank", { creditorAgent: "DEUTDEFFXXX" }, "AGNT CdtrAgt/FinInstnId"],
-  ["another bank's debtor", { debtorAgent: "QSWBUS33XXX" }, "AGNT DbtrAgt/FinInstnId"],
   ["unknown currency", { currency: "EUX" }, "AM03 IntrBkSttlmAmt/@Ccy"],
   ["a withdrawn currency", { currency: "BGN" }, "AM03 IntrBkSttlmAmt/@Ccy"],
   ["no account in the currency", { currency: "JPY", amount: "100" }, "AM03 IntrBkSttlmAmt/@Ccy"],
@@ -139,20 +138,6 @@ test.each([
   const checked = check(file);
   if (checked.kind === "refused") throw new Error(JSON.stringify(checked.findings));
   expect(checked.payments[0]?.creditorAccount ?? checked.refused[0]?.finding.code).toBe(expected);
-});
-
-test("a bank pays only for its indirect participants", () => {
-  expect(summarizeFindings(writeFile({ payments: [{ debtorAgent: "KLNBDE33XXX" }] }))).toEqual([]);
-  const file = writeFile({ instructingAgent: "QSWBUS33XXX", payments: [{ debtorAgent: "KLNBDE33XXX" }] });
-  expect(summarizeFindings(file, "QSWBUS33XXX")).toEqual(["payment 1 AGNT DbtrAgt/FinInstnId"]);
-});
-
-test("an instructed agent that the file names is the one of every payment", () => {
-  const agent = "<InstdAgt><FinInstnId><BICFI>QSWDSESSXXX</BICFI></FinInstnId></InstdAgt>";
-  const file = writeFile({ payments: [{}, { creditorAgent: "QSWBUS33XXX" }] });
-  expect(summarizeFindings(file.replace("</GrpHdr>", `${agent}</GrpHdr>`))).toEqual([
-    "payment 2 AGNT InstdAgt/FinInstnId",
-  ]);
 });
 
 const now = Date.UTC(2026, 10, 23, 13);

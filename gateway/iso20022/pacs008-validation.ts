@@ -4,25 +4,14 @@
  */
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { type Currency, currencyOf } from "../../protocol/ledger/currencies.ts";
+import { checkHeaderSender, type Participants, routePayment } from "./agent-routing.ts";
 import { checkCrossElementRules } from "./cross-element-rules.ts";
 import { daysOf, formatDate, parseDate, parseDateTime } from "./field-validation.ts";
-import { checkProfile, profileOf } from "./market-profiles.ts";
+import { checkProfile, profileOf, type TimeLimit } from "./market-profiles.ts";
 import { parseDecimal, type Scaled, toMinorUnits } from "./money.ts";
 import type { CreditTransfer, GroupHeader, Transaction } from "./pacs008-types.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
 import { deriveUetr, isUetr } from "./uetr.ts";
-
-/** The participants and their settlement accounts, from the chain's directory. */
-export interface Participants {
-  /** Returns an institution's index by its eleven-letter BIC. */
-  institution(bic: string): number | undefined;
-  /**
-   * Returns the index of the institution through which an agent pays and is paid: itself, or its direct participant.
-   */
-  agent(name: string): number | undefined;
-  /** Returns the index of an institution's settlement account in a currency. */
-  account(institution: number, currency: string): number | undefined;
-}
 
 /** A payment that may be signed. */
 export interface Payment {
@@ -120,7 +109,7 @@ interface Context {
   readonly uetrs: Set<string>;
   readonly dates: Map<string, number | undefined>;
   readonly now: number;
-  /** The latest time that an acceptance may name, ms: a later one comes from a wrong clock or a missing time zone. */
+  /** The latest time that a time stamp may name, ms: a later one comes from a wrong clock or a missing time zone. */
   readonly latest: number;
   /** The days on which a payment may settle, yyyymmdd. */
   readonly days: readonly [first: number, last: number];
@@ -129,13 +118,14 @@ interface Context {
   unreadableAmounts: number;
 }
 
-/** Allowed difference between a bank's clock and this one, ms. */
-const MAX_CLOCK_SKEW_MS = 5_000;
+/** How far a bank's clock may be ahead of this one, ms. An instant payment can gain that much time. */
+const MAX_CLOCK_SKEW_MS = 1_000;
 
 /** Checks what the schema cannot express about a group header; all its required elements are present. */
 function checkGroup(context: Context): Finding[] {
   const { group, transfer } = context;
-  const findings: Finding[] = [];
+  const wrongSender = checkHeaderSender(context.participants, context.sender, transfer.header.sender);
+  const findings = wrongSender === undefined ? [] : [wrongSender];
   const addFinding = (code: ReasonCode, element: string, message: string): void => {
     findings.push({ code, element: `GrpHdr/${element}`, message });
   };
@@ -181,7 +171,11 @@ type Amount = { readonly minor: bigint; readonly currency: Currency };
 function checkTransaction(context: Context, transaction: Transaction, index: number): Payment | RefusedPayment {
   const refuse = (code: ReasonCode, element: string, message: string): RefusedPayment => ({
     index,
-    finding: { code, element: `CdtTrfTxInf[${index + 1}]/${element}`, message },
+    finding: {
+      code,
+      element: element.startsWith("GrpHdr/") ? element : `CdtTrfTxInf[${index + 1}]/${element}`,
+      message,
+    },
   });
   const amount = readAmount(context, transaction, refuse);
   const [schemaFinding] = transaction.findings;
@@ -189,7 +183,7 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
 
   if ("finding" in amount) return amount;
   const { group, transfer } = context;
-  const profile = profileOf(transaction.paymentType || group.paymentType);
+  const profile = profileOf(group, transaction);
   const rule = checkCrossElementRules(transaction) ?? checkProfile(profile, transaction, transfer.transactions.length);
   if (rule !== undefined) return refuse(rule.code, rule.element, rule.message);
   if (!context.fits(transaction)) return refuse("CH16", "RmtInf", "the payment's details are too long");
@@ -214,11 +208,14 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
   const { earliestTime } = transaction;
   if (earliestTime !== undefined && timeOn(valueDate, earliestTime) > context.latest)
     return refuse("DT04", "SttlmTmReq/FrTm", "the time is in the future, and payments are not kept until then");
-  const deadline = deadlineOf(context, transaction, profile?.timeLimit, valueDate);
+  const timer = profile?.timeLimit && timerOf(profile.timeLimit, group, transaction);
+  if (timer !== undefined && timer.start > context.latest)
+    return refuse("DT04", timer.element, "the time stamp is in the future: check the clock and the time zone");
+  const deadline = deadlineOf(transaction, timer, valueDate);
   if (deadline !== undefined && deadline.time <= context.now)
     return { ...refuse("TM01", deadline.element, deadline.passed), deadline: deadline.time };
-  const accounts = readAccounts(context, transaction, amount.currency, refuse);
-  if ("finding" in accounts) return accounts;
+  const accounts = routePayment(context.participants, context.sender, transaction, amount.currency.code);
+  if ("code" in accounts) return refuse(accounts.code, accounts.element, accounts.message);
   return {
     index,
     uetr,
@@ -283,34 +280,29 @@ interface Deadline {
 const timeOn = (date: number, time: string): number => parseDateTime(`${formatDate(date)}T${time}`) ?? 0;
 
 /** Returns the earliest of the times after which a payment may not settle. */
-function deadlineOf(
-  context: Context,
-  transaction: Transaction,
-  limit: number | undefined,
-  valueDate: number,
-): Deadline | undefined {
+function deadlineOf(transaction: Transaction, timer: Timer | undefined, valueDate: number): Deadline | undefined {
   const { expiry, rejectionTime } = transaction;
   const deadlines: Deadline[] = [];
   const add = (element: string, time: number, passed = "the time has passed") =>
     void deadlines.push({ element, time, passed });
   if (expiry !== undefined) add("XpryDtTm", parseDateTime(expiry) ?? 0);
   if (rejectionTime !== undefined) add("SttlmTmReq/RjctTm", timeOn(valueDate, rejectionTime));
-  if (limit !== undefined)
+  if (timer !== undefined)
     add(
-      "AccptncDtTm",
-      acceptedAt(context, transaction) + limit,
-      `an instant payment must settle within ${limit / 1_000} s of this time, and that has passed`,
+      timer.element,
+      timer.start + timer.ms,
+      `an instant payment must settle within ${timer.ms / 1_000} s of this time, and that has passed`,
     );
   return deadlines.sort((one, other) => one.time - other.time)[0];
 }
 
-/** Returns when the debtor's agent accepted an instant payment; times in the future are skipped as mistakes. */
-function acceptedAt({ group, now, latest }: Context, { acceptanceTime }: Transaction): number {
-  for (const text of [acceptanceTime, group.creationTime]) {
-    const time = text === undefined ? undefined : parseDateTime(text);
-    if (time !== undefined && time <= latest) return time;
-  }
-  return now;
+/** An instant payment's time limit of `ms`, from `start` (ms since the Unix epoch), the time stamp in `element`. */
+type Timer = { readonly element: string; readonly start: number; readonly ms: number };
+
+function timerOf({ from, ms }: TimeLimit, { creationTime = "" }: GroupHeader, { acceptanceTime }: Transaction): Timer {
+  return from === "acceptance" && acceptanceTime !== undefined
+    ? { element: "AccptncDtTm", start: parseDateTime(acceptanceTime) ?? 0, ms }
+    : { element: "GrpHdr/CreDtTm", start: parseDateTime(creationTime) ?? 0, ms };
 }
 
 function dateOf(context: Context, text: string | undefined): number | undefined {
@@ -320,44 +312,4 @@ function dateOf(context: Context, text: string | undefined): number | undefined 
   const date = parseDate(text);
   if (dates.size < 1024) dates.set(text, date);
   return date;
-}
-
-type Accounts = { readonly debtor: number; readonly creditor: number };
-
-/** Returns the sender's settlement account, and that of the institution through which the creditor's agent is paid. */
-function readAccounts(
-  context: Context,
-  transaction: Transaction,
-  currency: Currency,
-  refuse: Refuse,
-): Accounts | RefusedPayment {
-  const { participants, sender, group } = context;
-  const { debtorAgent, creditorAgent, instructingAgent, instructedAgent = group.instructedAgent } = transaction;
-  if (debtorAgent === undefined) return refuse("CH21", "DbtrAgt/FinInstnId/BICFI", "the element is missing");
-  if (creditorAgent === undefined) return refuse("CH21", "CdtrAgt/FinInstnId/BICFI", "the element is missing");
-  if (sender === undefined) return refuse("AGNT", "DbtrAgt/FinInstnId", "the sender is not a participant");
-  if (instructingAgent !== undefined && participants.agent(instructingAgent) !== sender)
-    return refuse("AGNT", "InstgAgt/FinInstnId", "the instructing agent is not the institution that sent the file");
-  if (participants.agent(debtorAgent) !== sender)
-    return refuse(
-      "AGNT",
-      "DbtrAgt/FinInstnId",
-      "the debtor agent is neither the institution that sent the file nor a bank behind it",
-    );
-  const payee = participants.agent(creditorAgent);
-  if (payee === undefined)
-    return refuse("AGNT", "CdtrAgt/FinInstnId", "the creditor agent is neither a participant nor paid through one");
-  if (instructedAgent !== undefined && participants.agent(instructedAgent) !== payee)
-    return refuse(
-      "AGNT",
-      "InstdAgt/FinInstnId",
-      "the instructed agent is not the one that the creditor agent is paid through",
-    );
-  const debtor = participants.account(sender, currency.code);
-  const creditor = participants.account(payee, currency.code);
-  if (debtor === undefined)
-    return refuse("AM03", "IntrBkSttlmAmt/@Ccy", `the debtor agent has no settlement account in ${currency.code}`);
-  if (creditor === undefined)
-    return refuse("AM03", "IntrBkSttlmAmt/@Ccy", `the creditor agent has no settlement account in ${currency.code}`);
-  return { debtor, creditor };
 }

@@ -14,6 +14,9 @@ export interface SettledPayment {
   readonly currency: { readonly code: string; readonly digits: number };
   /** yyyymmdd. */
   readonly valueDate: number;
+  /** A BIC, or a clearing system's code, `/` and the member's number there. */
+  readonly instructingAgent: string;
+  readonly instructedAgent: string;
   /** Undefined when the message had no private payload. */
   readonly fields: PrivateFields | undefined;
 }
@@ -25,8 +28,6 @@ export interface Delivery {
   /** Block time of the settlement, ms. */
   readonly time: number;
   readonly version: Version;
-  readonly instructingAgent: string;
-  readonly instructedAgent: string;
   readonly payments: readonly SettledPayment[];
 }
 
@@ -35,17 +36,18 @@ export interface Delivery {
  * a settlement date given with the total, stand in the group header alone when all payments share them.
  */
 export function* writeDelivery(delivery: Delivery): Generator<string> {
-  const { version, payments, instructingAgent, instructedAgent } = delivery;
+  const { version, payments } = delivery;
+  const agents = sharedAgentsXml(delivery);
   const shared = sharedXml(payments);
   const head = [
     '<?xml version="1.0" encoding="UTF-8"?>\n',
     `<Document xmlns="${namespaceOf(version)}"><FIToFICstmrCdtTrf>`,
     `<GrpHdr><MsgId>${xmlText(delivery.messageId, 35)}</MsgId><CreDtTm>${new Date(delivery.time).toISOString()}</CreDtTm>`,
     `<NbOfTxs>${payments.length}</NbOfTxs>${shared}<SttlmInf><SttlmMtd>CLRG</SttlmMtd></SttlmInf>`,
-    `${agentXml("InstgAgt", version, instructingAgent)}${agentXml("InstdAgt", version, instructedAgent)}</GrpHdr>`,
+    `${agents}</GrpHdr>`,
   ];
   yield head.join("");
-  for (const payment of payments) yield paymentXml(delivery, payment, shared === "");
+  for (const payment of payments) yield paymentXml(version, payment, shared === "", agents === "");
   yield "</FIToFICstmrCdtTrf></Document>\n";
 }
 
@@ -63,14 +65,24 @@ function sharedXml(payments: readonly SettledPayment[]): string {
   return `<TtlIntrBkSttlmAmt Ccy="${currency.code}">${formatMinorUnits(total, currency.digits)}</TtlIntrBkSttlmAmt>${dateXml(valueDate)}`;
 }
 
+/** Writes the instructing and the instructed agent that all payments share; empty when they differ. */
+function sharedAgentsXml({ version, payments }: Delivery): string {
+  const [first] = payments;
+  if (first === undefined) return "";
+  const isShared = payments.every(
+    (one) => one.instructingAgent === first.instructingAgent && one.instructedAgent === first.instructedAgent,
+  );
+  return isShared ? agentsXml(version, first) : "";
+}
+
+const agentsXml = (version: Version, { instructingAgent, instructedAgent }: SettledPayment): string =>
+  agentXml("InstgAgt", version, instructingAgent) + agentXml("InstdAgt", version, instructedAgent);
+
 const dateXml = (date: number): string => `<IntrBkSttlmDt>${formatDate(date)}</IntrBkSttlmDt>`;
 
-function paymentXml(
-  { version, instructingAgent, instructedAgent }: Delivery,
-  payment: SettledPayment,
-  hasOwnDate: boolean,
-): string {
-  const { fields, currency } = payment;
+function paymentXml(version: Version, payment: SettledPayment, hasOwnDate: boolean, hasOwnAgents: boolean): string {
+  const { fields, currency, instructingAgent, instructedAgent } = payment;
+  const agents = hasOwnAgents ? agentsXml(version, payment) : "";
   // Schemas admit version 4 UUIDs only, so derived references travel beside the XML.
   const uetr = version >= FIRST_VERSION_WITH_UETR && isUetr(payment.uetr) ? `<UETR>${payment.uetr}</UETR>` : "";
   const amount = `<IntrBkSttlmAmt Ccy="${currency.code}">${formatMinorUnits(payment.amount, currency.digits)}</IntrBkSttlmAmt>${hasOwnDate ? dateXml(payment.valueDate) : ""}`;
@@ -78,14 +90,19 @@ function paymentXml(
     const debtor = agentXml("DbtrAgt", version, instructingAgent);
     const creditor = agentXml("CdtrAgt", version, instructedAgent);
     const transactionId = version < FIRST_VERSION_WITH_UETR ? "<TxId>NOTPROVIDED</TxId>" : "";
-    return `<CdtTrfTxInf><PmtId><EndToEndId>NOTPROVIDED</EndToEndId>${transactionId}${uetr}</PmtId>${amount}<ChrgBr>SHAR</ChrgBr><Dbtr/>${debtor}${creditor}<Cdtr/></CdtTrfTxInf>`;
+    return `<CdtTrfTxInf><PmtId><EndToEndId>NOTPROVIDED</EndToEndId>${transactionId}${uetr}</PmtId>${amount}<ChrgBr>SHAR</ChrgBr>${agents}<Dbtr/>${debtor}${creditor}<Cdtr/></CdtTrfTxInf>`;
   }
   const ids = `<PmtId>${optionalXml("InstrId", fields.instructionId)}<EndToEndId>${escapeXml(fields.endToEndId)}</EndToEndId>${optionalXml("TxId", fields.transactionId)}${uetr}${optionalXml("ClrSysRef", fields.clearingSystemReference)}</PmtId>`;
-  return `<CdtTrfTxInf>${ids}${fields.paymentType}${amount}${fields.terms}${fields.parties}</CdtTrfTxInf>`;
+  return `<CdtTrfTxInf>${ids}${fields.paymentType}${amount}${fields.terms}${agents}${fields.parties}</CdtTrfTxInf>`;
 }
 
 /** The element for a BIC is called `BICFI` since version 03. */
-function agentXml(name: string, version: Version, bic: string): string {
+function agentXml(name: string, version: Version, agent: string): string {
   const tag = version >= 3 ? "BICFI" : "BIC";
-  return `<${name}><FinInstnId><${tag}>${escapeXml(bic)}</${tag}></FinInstnId></${name}>`;
+  const slash = agent.indexOf("/");
+  const id =
+    slash < 0
+      ? `<${tag}>${escapeXml(agent)}</${tag}>`
+      : `<ClrSysMmbId><ClrSysId><Cd>${escapeXml(agent.slice(0, slash))}</Cd></ClrSysId><MmbId>${xmlText(agent.slice(slash + 1), 35)}</MmbId></ClrSysMmbId>`;
+  return `<${name}><FinInstnId>${id}</FinInstnId></${name}>`;
 }

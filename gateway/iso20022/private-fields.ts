@@ -15,6 +15,9 @@ const schema = z.object({
   endToEndId: z.string().max(140),
   transactionId: z.string().max(140).optional(),
   clearingSystemReference: z.string().max(140).optional(),
+  /** Named as in `Transaction`. Only the sender vouches for them. */
+  instructingAgent: z.string().max(140).optional(),
+  instructedAgent: z.string().max(140).optional(),
   paymentType: z.string(),
   terms: z.string(),
   parties: z.string(),
@@ -36,6 +39,8 @@ export function writePrivateFields(
     endToEndId: transaction.endToEndId,
     transactionId: transaction.transactionId,
     clearingSystemReference: transaction.clearingSystemReference,
+    instructingAgent: transaction.instructingAgent,
+    instructedAgent: transaction.instructedAgent,
     paymentType: transaction.paymentType === "" ? groupPaymentType : transaction.paymentType,
     terms: transaction.terms,
     parties: transaction.parties,

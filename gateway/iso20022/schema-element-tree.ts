@@ -97,7 +97,12 @@ const CREDIT_TRANSFER: FieldMapping = {
         CtrlSum: group("controlSum"),
         TtlIntrBkSttlmAmt: group("totalAmount", { groupCurrency: "totalCurrency" }),
         IntrBkSttlmDt: group("settlementDate"),
-        SttlmInf: { children: { SttlmMtd: group("settlementMethod") } },
+        SttlmInf: {
+          children: {
+            SttlmMtd: group("settlementMethod"),
+            ClrSys: { children: { Cd: group("clearingSystem"), Prtry: group("clearingSystem") } },
+          },
+        },
         PmtTpInf: { role: "group-payment-type" },
         InstgAgt: agent(group("instructingAgent")),
         InstdAgt: agent(group("instructedAgent")),
@@ -141,8 +146,15 @@ const CREDIT_TRANSFER: FieldMapping = {
   },
 };
 
+const sender: FieldMapping = { headerField: "sender" };
+const organisation: FieldMapping = { children: { Id: { children: { OrgId: { children: { AnyBIC: sender } } } } } };
+
 const HEADER: FieldMapping = {
-  children: { MsgDefIdr: { headerField: "messageDefinition" }, CpyDplct: { headerField: "copy" } },
+  children: {
+    Fr: { children: { FIId: agent(sender), OrgId: organisation } },
+    MsgDefIdr: { headerField: "messageDefinition" },
+    CpyDplct: { headerField: "copy" },
+  },
 };
 
 const trees = new Map<string, Element | undefined>();

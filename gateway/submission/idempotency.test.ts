@@ -48,7 +48,8 @@ test.each<[string, TestPayment, TestPayment]>([
   ["date", { date: "2026-01-02" }, { date: "2026-01-03" }],
   ["debtor's agent", { debtorAgent: "QSWBUS33XXX" }, { debtorAgent: "QSWCSGSGXXX" }],
 ])("a file in which a payment's wrong %s was corrected does not get the old refusal again", async (_, wrong, other) => {
-  const send = async (payment: TestPayment) => (await it.post(writeFile({ payments: [{}, payment] }))).text();
+  const send = async (payment: TestPayment) =>
+    (await it.post(writeFile({ payments: [{}, payment] }).replace(/<InstgAgt>.*<\/InstgAgt>/, ""))).text();
   const first = await send(wrong);
   expect(first).toContain("<GrpSts>PART</GrpSts>");
   expect(await send({})).toContain("<Cd>DU01</Cd>");

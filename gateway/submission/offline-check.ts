@@ -2,15 +2,16 @@
 
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { fitsPrivateContent } from "../chain/signed-message-builder.ts";
+import type { Participants } from "../iso20022/agent-routing.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { parseCreditTransfer } from "../iso20022/pacs008-parser.ts";
-import { type Participants, validateTransfer } from "../iso20022/pacs008-validation.ts";
+import { validateTransfer } from "../iso20022/pacs008-validation.ts";
 import { buildFileRecord, extractPaymentOrder } from "./pre-signing-checks.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
 import { type FileResult, rejectAllPayments, rejectFile, toFileResult } from "./submission-results.ts";
 
 /** Admits every institution in every currency: only the chain knows the participants and their routing. */
-const anyParticipant: Participants = { institution: () => 0, agent: () => 0, account: () => 0 };
+const anyParticipant: Participants = { institution: () => 0, agent: () => 0, clearingSystems: [], account: () => 0 };
 
 /** Validates a file as if the institution with this BIC (default: the instructing agent) sent it at `time`, in ms. */
 export async function checkOffline(content: Uint8Array, sender: string | undefined, time: number): Promise<FileResult> {

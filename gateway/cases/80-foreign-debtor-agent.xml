@@ -1,0 +1,5 @@
+<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.008.001.08"><FIToFICstmrCdtTrf>
+<GrpHdr><MsgId>C80</MsgId><CreDtTm>2026-12-21T00:10:00Z</CreDtTm><NbOfTxs>1</NbOfTxs><SttlmInf><SttlmMtd>CLRG</SttlmMtd><ClrSys><Cd>TGT</Cd></ClrSys></SttlmInf></GrpHdr>
+<CdtTrfTxInf><PmtId><EndToEndId>E-80</EndToEndId><TxId>T-80</TxId><UETR>27ae4b24-a134-4917-a9f0-f6daea21c180</UETR></PmtId><IntrBkSttlmAmt Ccy="EUR">250.00</IntrBkSttlmAmt><IntrBkSttlmDt>2026-12-21</IntrBkSttlmDt><ChrgBr>SHAR</ChrgBr><InstgAgt><FinInstnId><BICFI>QSWADEFFXXX</BICFI></FinInstnId></InstgAgt><InstdAgt><FinInstnId><BICFI>QSWDSESSXXX</BICFI></FinInstnId></InstdAgt>
+<Dbtr><Nm>Example Joinery</Nm></Dbtr><DbtrAcct><Id><IBAN>DE89370400440532013000</IBAN></Id></DbtrAcct><DbtrAgt><FinInstnId><BICFI>FARAJPJTXXX</BICFI></FinInstnId></DbtrAgt><CdtrAgt><FinInstnId><BICFI>QSWDSESSXXX</BICFI></FinInstnId></CdtrAgt><Cdtr><Nm>Example Timber</Nm></Cdtr><CdtrAcct><Id><IBAN>SE4550000000058398257466</IBAN></Id></CdtrAcct></CdtTrfTxInf>
+</FIToFICstmrCdtTrf></Document>

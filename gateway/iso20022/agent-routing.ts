@@ -1,0 +1,71 @@
+/**
+ * Decides between which settlement accounts a payment moves: from the instructing to the instructed agent. The debtor's
+ * and the creditor's agent may be anywhere (docs/decisions/gateway-agent-routing.md).
+ */
+import type { Transaction } from "./pacs008-types.ts";
+import type { Finding } from "./reason-codes.ts";
+
+/** The participants and their settlement accounts, from the chain's directory. */
+export interface Participants {
+  /** Returns an institution's index by its eleven-letter BIC. */
+  institution(bic: string): number | undefined;
+  /**
+   * Returns the index of the institution through which an agent pays and is paid: itself, or its direct participant.
+   */
+  agent(name: string): number | undefined;
+  /** Codes of the clearing systems in which agents have numbers, such as `USABA`. */
+  readonly clearingSystems: readonly string[];
+  /** Returns the index of an institution's settlement account in a currency. */
+  account(institution: number, currency: string): number | undefined;
+}
+
+const wrongAgent = (agent: string, message: string): Finding => ({
+  code: "AGNT",
+  element: `${agent}/FinInstnId`,
+  message,
+});
+
+/**
+ * Returns the indexes of the accounts to debit and to credit, or the payment's fault. They are the same account if both
+ * agents are behind one institution. `sender` is the authenticated institution, `currency` an alphabetic code.
+ */
+export function routePayment(
+  participants: Participants,
+  sender: number | undefined,
+  { instructingAgent, instructedAgent, debtorAgent, creditorAgent }: Transaction,
+  currency: string,
+): { readonly debtor: number; readonly creditor: number } | Finding {
+  const institutionOf = (agent: string | undefined) => (agent === undefined ? undefined : participants.agent(agent));
+  const isOtherParticipant = (agent: string | undefined) => (institutionOf(agent) ?? sender) !== sender;
+  if (sender === undefined) return wrongAgent("InstgAgt", "the sender is not a participant");
+  if (instructingAgent !== undefined && institutionOf(instructingAgent) !== sender)
+    return wrongAgent("InstgAgt", "the instructing agent is not the institution that sent the file");
+  // Most likely the other participant's file, sent with the wrong certificate.
+  if (instructingAgent === undefined && isOtherParticipant(debtorAgent))
+    return wrongAgent("DbtrAgt", "to pay for another participant, name yourself as InstgAgt");
+
+  const payee = institutionOf(instructedAgent) ?? institutionOf(creditorAgent);
+  if (payee === undefined)
+    return wrongAgent("CdtrAgt", "neither this agent nor InstdAgt is a participant or paid through one");
+  // It would move no money and use up the references that the sender needs to pass the payment on.
+  if (payee === sender && isOtherParticipant(creditorAgent))
+    return wrongAgent("InstdAgt", "the sender instructs itself to pay another participant");
+
+  const [debtor, creditor] = [participants.account(sender, currency), participants.account(payee, currency)];
+  if (debtor !== undefined && creditor !== undefined) return { debtor, creditor };
+  const message = `the ${debtor === undefined ? "sender" : "receiver"} has no settlement account in ${currency}`;
+  return { code: "AM03", element: "IntrBkSttlmAmt/@Ccy", message };
+}
+
+/** Returns a fault unless `name`, the `Fr` of a business application header, is the sender or an agent behind it. */
+export function checkHeaderSender(
+  participants: Participants,
+  sender: number | undefined,
+  name: string | undefined,
+): Finding | undefined {
+  if (name === undefined) return undefined;
+  // FedNow's headers give a routing number without its clearing system.
+  const systems = name.startsWith("/") ? participants.clearingSystems : [];
+  if (["", ...systems].some((system) => participants.agent(system + name) === sender)) return undefined;
+  return { code: "AGNT", element: "AppHdr/Fr", message: "the header is not from the institution that sent the file" };
+}

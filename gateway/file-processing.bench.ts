@@ -81,6 +81,7 @@ export function benchmarkDirectory(): ReturnType<typeof readDirectory> {
     ),
     zones: [],
     expiryWindow: 86_400_000n,
+    duplicateWindow: 432_000_000n,
     members: [],
     faultPower: 0n,
   });

@@ -110,10 +110,11 @@ test("of a retained chain is compared with a later spec", () => {
     "institution QSWADEFFXXX",
   ]);
   const governance = { threshold: 2, keys: [ed25519(1), ed25519(2)] };
-  expect(differing({ governance, expiryWindowSeconds: 60 }, { faultModel: "Crash" })).toEqual([
+  expect(differing({ governance, expiryWindowSeconds: 60, duplicateWindowDays: 7 }, { faultModel: "Crash" })).toEqual([
     "faultModel",
     "governance",
     "expiryWindowSeconds",
+    "duplicateWindowDays",
   ]);
 });
 

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { verifyPossession } from "../protocol/crypto/bls.ts";
 import { currencyOf } from "../protocol/ledger/currencies.ts";
+import { dayMs } from "../protocol/ledger/duplicate-window.ts";
 import { canonicalJson, type GenesisDocument, parseGenesis, type Recovery } from "../protocol/ledger/genesis.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
@@ -93,6 +94,7 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
           accounts: accounts.flatMap((account) => (account.kind === "ok" ? [account.account] : [])),
         }),
     expiryWindow: genesis.expiryWindowSeconds * 1_000,
+    duplicateWindow: genesis.duplicateWindowDays * dayMs,
   };
   const parsed = parseGenesis(document);
   if (parsed.kind === "refused") return invalid(parsed.reasons.join(" "));
@@ -143,6 +145,7 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     ...(isDelegate(genesis.delegate, original) ? [] : ["delegate"]),
     ...(threshold === original.governance.threshold && governs ? [] : ["governance"]),
     ...(genesis.expiryWindowSeconds * 1_000 === original.expiryWindow ? [] : ["expiryWindowSeconds"]),
+    ...(genesis.duplicateWindowDays * dayMs === original.duplicateWindow ? [] : ["duplicateWindowDays"]),
   ];
 }
 

@@ -21,6 +21,7 @@ import {
 import { digest } from "../protocol/consensus/types.ts";
 import { sha256 } from "../protocol/crypto/hash.ts";
 import { verifyChallenge } from "../protocol/crypto/peer-key-challenge.ts";
+import { dateAt } from "../protocol/ledger/duplicate-window.ts";
 import { canonicalJson } from "../protocol/ledger/genesis.ts";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { bundleInto } from "../tools/image/bundle.ts";
@@ -167,7 +168,7 @@ function signedMessage(chainId: string, id: string, payments: number): Uint8Arra
       amount: 1,
       currency: 978,
       purpose: 0,
-      valueDate: 20_260_101,
+      valueDate: dateAt(Date.now()),
       commitment: new Uint8Array(24),
     });
   const fields = {

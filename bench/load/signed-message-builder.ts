@@ -12,6 +12,7 @@ import {
   recordOffset,
 } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
+import { dateAt } from "../../protocol/ledger/duplicate-window.ts";
 import { SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { SwarmTarget } from "./generator-ipc-messages.ts";
 
@@ -61,9 +62,10 @@ export function createMessageMaker(target: SwarmTarget): (payments: number) => P
   const chainId = digest(target.chainId);
   const draw = createXorshift(0x9e3779b9);
   const random = createRandomBytes();
+  const today = dateAt(Date.now());
   let made = 0;
 
-  /** Turns random bytes into a record. Those of the UETR stay. */
+  /** Turns random bytes into a record. Those of the UETR and the second reference stay. */
   function writePayment(view: DataView, start: number, { debtors }: Sender): void {
     const debtor = debtors[draw() % debtors.length];
     const creditor = debtor?.creditors[draw() % debtor.creditors.length];
@@ -73,8 +75,8 @@ export function createMessageMaker(target: SwarmTarget): (payments: number) => P
     writeU64(view, start + recordOffset.amount, 1);
     view.setUint16(start + recordOffset.currency, debtor.code, true);
     view.setUint16(start + recordOffset.purpose, 0, true);
-    view.setUint32(start + recordOffset.valueDate, 20_260_101, true);
-    for (let at = recordOffset.commitment; at < recordLength; at += 4) view.setUint32(start + at, 0);
+    view.setUint32(start + recordOffset.valueDate, today, true);
+    for (let at = recordOffset.commitment; at < recordOffset.reference; at += 4) view.setUint32(start + at, 0);
   }
 
   function createEntry(sender: Sender, number: number): PreparedMessage {

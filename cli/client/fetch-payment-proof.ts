@@ -35,7 +35,7 @@ export async function fetchProof(
 }
 
 async function fetchProofFrom(validator: Client<typeof SettlementService>, uetr: Uint8Array): Promise<FetchedProof> {
-  const { institutions, expiryWindow } = await validator.getDirectory({}, { timeoutMs: callTimeoutMs });
+  const { institutions } = await validator.getDirectory({}, { timeoutMs: callTimeoutMs });
   const payments = await Promise.all(
     institutions.map(({ index: institution }) =>
       validator.getPayment({ institution, uetr }, { timeoutMs: callTimeoutMs }).catch((error: unknown) => {
@@ -54,8 +54,9 @@ async function fetchProofFrom(validator: Client<typeof SettlementService>, uetr:
     return { kind: "none", reason: "the ledger rejected this payment, and what is rejected is not settled." };
   if (payments.some((payment) => payment?.state === State.PENDING || payment?.state === State.ORDERED))
     return { kind: "none", reason: "this payment is not settled yet." };
-  const minutes = Math.floor(Number(expiryWindow) / 60_000);
-  const window = minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h`;
-  const reason = `no payment has this UETR, unless it settled more than ${window} ago: validators forget it then.`;
+  const forgottenUntil = Math.max(0, ...payments.map((payment) => Number(payment?.horizon?.forgottenUntil ?? 0)));
+  if (forgottenUntil === 0) return { kind: "none", reason: "no payment has this UETR." };
+  const since = new Date(forgottenUntil).toISOString();
+  const reason = `no payment with this UETR settled after ${since}; whether one did before is no longer known.`;
   return { kind: "none", reason };
 }

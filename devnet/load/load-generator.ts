@@ -12,6 +12,7 @@ import {
   writeRecord,
 } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
+import { dateAt } from "../../protocol/ledger/duplicate-window.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
@@ -56,12 +57,13 @@ export async function startLoad(target: LoadTarget, intervalMs: number, payments
       const creditor = creditors[(n + i) % creditors.length]?.index ?? 0;
       writeRecord(records, i, {
         uetr: randomBytes(16),
+        reference: randomBytes(16),
         debtor: debtor?.index ?? 0,
         creditor,
         amount: 1,
         currency: eur,
         purpose: 0,
-        valueDate: 20_260_101,
+        valueDate: dateAt(Date.now()),
         commitment: new Uint8Array(24),
       });
     }

@@ -16,6 +16,7 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
+import { dateAt } from "../../protocol/ledger/duplicate-window.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 export const paymentsPerMessage = 400;
@@ -49,12 +50,13 @@ export async function openPayer(devnet: Devnet, seed: string): Promise<Payer> {
     for (let i = 0; i < paymentsPerMessage; i++)
       writeRecord(records, i, {
         uetr: uetr(n, i),
+        reference: hashOf(`reference ${n} ${i}`).subarray(0, 16),
         debtor: debtor.index,
         creditor: creditors[(n + i) % creditors.length]?.index ?? 0,
         amount: 1,
         currency: eur,
         purpose: 0,
-        valueDate: 20_260_101,
+        valueDate: dateAt(Date.now()),
         commitment: new Uint8Array(24),
       });
     const fields = {

@@ -15,7 +15,7 @@ export interface AgreedPayment {
   readonly sender: number;
   readonly height: number;
   readonly reason: number;
-  /** 64 bytes; empty, and the message key zeros, if validators only remember that the payment settled. */
+  /** 80 bytes; empty, and the message key zeros, if validators only remember that the payment settled. */
   readonly record: Uint8Array;
   readonly messageKey: Uint8Array;
 }

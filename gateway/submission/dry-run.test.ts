@@ -66,7 +66,7 @@ test("payments that the ledger would reject now are reported with their reasons"
   const all = await postDryRun({ payments }, { ...inJson, "x-atomicity": "message" });
   expect(all.status).toBe(422);
   expect(await all.json()).toMatchObject({
-    payments: ["ED05", "AM14", "ED05", "ED05", "ED05"].map((code) => ({ reason: { code } })),
+    payments: ["ED05", "AM14", "ED05", "AM04", "AM04"].map((code) => ({ reason: { code } })),
   });
 });
 

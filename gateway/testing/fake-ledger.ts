@@ -2,7 +2,13 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { entryToMessage } from "../../protocol/codec/payment-bundle.ts";
-import { entryLength, type PaymentMessage, parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
+import {
+  entryLength,
+  type PaymentMessage,
+  parseMessage,
+  readRecord,
+  recordLength,
+} from "../../protocol/codec/payment-message.ts";
 import {
   type GetPaymentResponseSchema,
   type SettledBlock,
@@ -65,7 +71,7 @@ export function findPayment(
       for (let at = 0; at < header.count; at++) {
         const { uetr: own, creditor } = readRecord(records, at);
         if (toHex(own) !== toHex(uetr) || !matches({ sender, receiver: receiverOf(creditor) })) continue;
-        const record = records.slice(64 * at, 64 * at + 64);
+        const record = records.slice(recordLength * at, recordLength * (at + 1));
         const found = { state: State.SETTLED, height, reason: reasons[at] ?? 0, messageKey, record, sender };
         if (found.reason === 0) return found;
         rejected = found;

@@ -18,8 +18,8 @@ import {
 } from "./payment-message.ts";
 
 export const batchHeaderLength = 16;
-export const maxBatchBytes = 512 * 1024;
-/** Equal to the maximum for one message: 8,000 records alone take 512,000 bytes. */
+export const maxBatchBytes = 640 * 1024;
+/** Equal to the maximum for one message: 8,000 records alone take 640,000 bytes. */
 export const maxBatchPayments = maxMessagePayments;
 /** Maximum size of a batch's private payloads. With the batch they fit one network frame (`network/limits.ts`). */
 export const maxBatchPrivateBytes = 7 * 1024 * 1024;

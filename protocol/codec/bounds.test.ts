@@ -152,8 +152,8 @@ describe("payment messages", () => {
     ["4001 entries", patched(bundle, 88, 0xa1, 0x0f), "too-large: message: count of payments out of bounds"],
     ["an entry more than there is", patched(bundle, 88, 4), "malformed: message: length does not match the count"],
     ["a changed entry", patched(bundle, 300, 0x99), "malformed: message: recordsRoot does not match the records"],
-    ["bytes behind an entry's institution", rewritten(228), "not-canonical: message: reserved bits set in an entry"],
-    ["bytes at an entry's end", rewritten(383), "not-canonical: message: reserved bits set in an entry"],
+    ["bytes behind an entry's institution", rewritten(244), "not-canonical: message: reserved bits set in an entry"],
+    ["bytes before an entry's expiry", rewritten(375), "not-canonical: message: reserved bits set in an entry"],
   ])("a bundle with %s", (_, damaged, reason) => expect(reasonOf(checkMessage(damaged))).toBe(reason));
 
   test("records read back as they were written", () => {

@@ -122,6 +122,10 @@ test("hashes and signed bytes match docs/reference/formats.md, computed with an 
     sha256(ascii("validator-swarm/v1/payment-message"), bytes.subarray(0, 160)),
   );
 
+  const leaves = [224, 304, 384].map((at) =>
+    sha256(sha256(bytes.subarray(at, at + 64)), bytes.subarray(at + 64, at + 80), new Uint8Array(16)),
+  );
+  expect(samplePayments.header.recordsRoot).toEqual(mixedRoot(treeRoot(buildMerkleTree(Buffer.concat(leaves))), 3));
   const names = [0, 1, 2].map((i) => sha256(sha256(entryAt(i).subarray(0, 64)), sha256(entryAt(i).subarray(64))));
   expect([0, 1, 2].map((i) => hashEntry(entryAt(i)))).toEqual(names);
   const three = Buffer.alloc(32);

@@ -104,13 +104,13 @@ test("a bundle entry", () => {
   const bytes = Buffer.from(sampleBundle.records.subarray(128, 256));
   const row = readEntry(sampleBundle.records, 1);
   const fields: Readonly<Record<string, string>> = {
-    record: Buffer.from(sampleBundle.records).toString("hex", 128, 192),
+    record: Buffer.from(sampleBundle.records).toString("hex", 128, 208),
     messageKey: Buffer.from(row.messageKey).toString("hex"),
     institution: "01000000",
     zero: "",
     expiry: u64(row.expiry),
   };
-  expect(rows.map(({ field }) => field)).toEqual(["record", "messageKey", "institution", "zero", "expiry", "zero"]);
+  expect(rows.map(({ field }) => field)).toEqual(["record", "messageKey", "institution", "zero", "expiry"]);
   for (const { offset, size, field } of rows)
     expect(bytes.toString("hex", offset, offset + size), field).toBe(fields[field] || "00".repeat(size));
 });

@@ -87,7 +87,7 @@ export function chunksRoot(chunks: Uint8Array): Uint8Array {
 }
 
 /**
- * Returns the hashes of concatenated 64-byte chunks, which are the leaves of records. They are written to the beginning
+ * Returns the hashes of concatenated 64-byte chunks. They are written to the beginning
  * of `into` if it is given, which must not overlap the chunks.
  */
 export function hashChunks(chunks: Uint8Array, into?: Uint8Array): Uint8Array {

@@ -4,7 +4,7 @@
  */
 import type { Digest } from "../consensus/types.ts";
 import { readU64, viewOf, writeU64 } from "./binary-reader-writer.ts";
-import { hashChunks, hashEntries, merkleRoot } from "./merkle.ts";
+import { hashEntries, merkleRoot } from "./merkle.ts";
 import {
   buildMessage,
   buildUnsigned,
@@ -16,6 +16,7 @@ import {
   type PaymentMessage,
   type PaymentRecord,
   readRecord,
+  recordLeaves,
   recordLength,
   writeRecord,
 } from "./payment-message.ts";
@@ -31,7 +32,7 @@ export interface BundleEntry {
 }
 
 /** Offsets in an entry of the fields after the record. */
-export const entryOffset = { messageKey: 64, institution: 96, expiry: 104 } as const;
+export const entryOffset = { messageKey: 80, institution: 112, expiry: 120 } as const;
 
 export function writeEntry(entry: BundleEntry): Uint8Array {
   const bytes = new Uint8Array(entryLength);
@@ -87,7 +88,14 @@ export function entryToMessage(entry: Uint8Array): PaymentMessage {
     signature: new Uint8Array(64),
   };
   const records = entry.subarray(0, recordLength);
-  const header = { ...common, institution, messageKey, expiry, count: 1, recordsRoot: merkleRoot(hashChunks(records)) };
+  const header = {
+    ...common,
+    institution,
+    messageKey,
+    expiry,
+    count: 1,
+    recordsRoot: merkleRoot(recordLeaves(creditTransfer, records)),
+  };
   return { bytes: entry, header, records };
 }
 

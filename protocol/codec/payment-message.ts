@@ -5,13 +5,13 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Digest } from "../consensus/types.ts";
-import { asUint8Array, bytesEqual, concat, readU64, viewOf, writeU64 } from "./binary-reader-writer.ts";
+import { asUint8Array, bytesEqual, concat, copyWords, readU64, viewOf, writeU64 } from "./binary-reader-writer.ts";
 import { domain } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { chunksRoot, hashChunks, hashEntries, merkleRoot } from "./merkle.ts";
 
 export const messageHeaderLength = 224;
-export const recordLength = 64;
+export const recordLength = 80;
 export const maxMessagePayments = 8_000;
 /** Customer credit transfers (pacs.008) of one institution, which signed them. */
 export const creditTransfer = 1;
@@ -19,7 +19,7 @@ export const creditTransfer = 1;
 export const creditBundle = 2;
 /** Length of a bundle entry in bytes: the payment's record and the other fields of its message. */
 export const entryLength = 128;
-/** Maximum entries of a bundle, which is then as large as the longest message. */
+/** Maximum entries of a bundle, which then takes half a megabyte. */
 export const maxBundleEntries = 4_000;
 /** Value in a bundle's header in place of an institution. */
 export const multipleInstitutions = 0xffff_ffff;
@@ -53,7 +53,7 @@ export interface MessageHeader {
 export interface PaymentMessage {
   readonly bytes: Uint8Array;
   readonly header: MessageHeader;
-  /** The records, 64 bytes each, or a bundle's entries, 128 bytes each, as a view into the message. */
+  /** The records, 80 bytes each, or a bundle's entries, 128 bytes each, as a view into the message. */
   readonly records: Uint8Array;
   /** Hashes of a bundle's entries, 32 bytes each, if checking the message has computed them (`entryHashesOf`). */
   readonly entryHashes?: Uint8Array;
@@ -71,7 +71,29 @@ export const strideOf = (kind: number): number => (kind === creditBundle ? entry
 
 /** Returns a leaf for each payment: the hash of its record or bundle entry. */
 export function recordLeaves(kind: number, records: Uint8Array): Uint8Array {
-  return kind === creditBundle ? hashEntries(records) : hashChunks(records);
+  return kind === creditBundle ? hashEntries(records) : hashChunks(recordChunks(records));
+}
+
+/** Memory for `recordChunks`: a chunk and a hash for each payment of the longest message. */
+const scratch = new Uint8Array(96 * maxMessagePayments);
+
+/**
+ * Returns for each record the 64 bytes whose hash is its leaf: sha256 of its first 64 bytes, its reference, 16 zeros.
+ * The hashing library takes only chunks of that size. The next call uses the same memory.
+ */
+function recordChunks(records: Uint8Array): Uint8Array {
+  const count = records.length / recordLength;
+  const memory = count <= maxMessagePayments ? scratch : new Uint8Array(96 * count);
+  const chunks = memory.subarray(0, 64 * count);
+  const [from, to] = [viewOf(records), viewOf(chunks)];
+  for (let i = 0; i < count; i++) copyWords(from, recordLength * i, to, 64 * i, 16);
+  const heads = viewOf(hashChunks(chunks, memory.subarray(chunks.length)));
+  chunks.fill(0);
+  for (let i = 0; i < count; i++) {
+    copyWords(heads, 32 * i, to, 64 * i, 8);
+    copyWords(from, recordLength * i + recordOffset.reference, to, 64 * i + 32, 4);
+  }
+  return chunks;
 }
 
 /** Returns the hashes of a bundle's entries, 32 bytes each. */
@@ -89,10 +111,12 @@ export interface PaymentRecord {
   /** ISO 4217 numeric code. */
   readonly currency: number;
   readonly purpose: number;
-  /** Date as yyyymmdd. */
+  /** Settlement date as yyyymmdd. */
   readonly valueDate: number;
   /** 24 bytes. */
   readonly commitment: Uint8Array;
+  /** The scheme's second reference, 16 bytes, which makes a duplicate as the UETR does. Absent, or zeros: none. */
+  readonly reference?: Uint8Array | undefined;
 }
 
 /** Offsets inside a record. */
@@ -105,7 +129,16 @@ export const recordOffset = {
   purpose: 34,
   valueDate: 36,
   commitment: 40,
+  reference: 64,
 } as const;
+
+/** Returns whether the record that begins at byte `start` has a second reference. */
+export function hasReference(records: DataView, start: number): boolean {
+  const at = start + recordOffset.reference;
+  return (records.getInt32(at) | records.getInt32(at + 4) | records.getInt32(at + 8) | records.getInt32(at + 12)) !== 0;
+}
+
+const noReference = new Uint8Array(16);
 
 export function writeRecord(target: Uint8Array, index: number, record: PaymentRecord): void {
   const start = index * recordLength;
@@ -118,6 +151,7 @@ export function writeRecord(target: Uint8Array, index: number, record: PaymentRe
   view.setUint16(start + recordOffset.purpose, record.purpose, true);
   view.setUint32(start + recordOffset.valueDate, record.valueDate, true);
   target.set(record.commitment.subarray(0, 24), start + recordOffset.commitment);
+  target.set(record.reference ?? noReference, start + recordOffset.reference);
 }
 
 export function readRecord(records: Uint8Array, index: number): PaymentRecord {
@@ -131,7 +165,10 @@ export function readRecord(records: Uint8Array, index: number): PaymentRecord {
     currency: view.getUint16(start + recordOffset.currency, true),
     purpose: view.getUint16(start + recordOffset.purpose, true),
     valueDate: view.getUint32(start + recordOffset.valueDate, true),
-    commitment: records.slice(start + recordOffset.commitment, start + recordLength),
+    commitment: records.slice(start + recordOffset.commitment, start + recordOffset.reference),
+    ...(hasReference(view, start) && {
+      reference: records.slice(start + recordOffset.reference, start + recordLength),
+    }),
   };
 }
 
@@ -208,7 +245,7 @@ export function checkMessage(bytes: Uint8Array): Decoded<PaymentMessage> {
   if (parsed.kind === "refused") return parsed;
   const { header, records } = parsed.value;
   const entryHashes = header.kind === creditBundle ? recordLeaves(creditBundle, records) : undefined;
-  const root = entryHashes ? merkleRoot(entryHashes) : chunksRoot(records);
+  const root = entryHashes ? merkleRoot(entryHashes) : chunksRoot(recordChunks(records));
   if (!bytesEqual(root, header.recordsRoot)) return refused("message: recordsRoot does not match the records");
   if (!entryHashes) return parsed;
   return hasReservedBits(records)
@@ -216,11 +253,10 @@ export function checkMessage(bytes: Uint8Array): Decoded<PaymentMessage> {
     : decoded({ ...parsed.value, entryHashes });
 }
 
-/** Returns whether any reserved byte of an entry is set: 100 to 103, and from 112 on. */
+/** Returns whether any reserved byte of an entry is set: 116 to 119. */
 function hasReservedBits(entries: Uint8Array): boolean {
   const view = viewOf(entries);
-  for (let at = 0; at < entries.length; at += entryLength)
-    for (const word of [100, 112, 116, 120, 124]) if (view.getUint32(at + word, true) !== 0) return true;
+  for (let at = 0; at < entries.length; at += entryLength) if (view.getUint32(at + 116, true) !== 0) return true;
   return false;
 }
 

@@ -6,7 +6,7 @@
 
 import { randomFillSync } from "node:crypto";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
-import { type Batch, buildBatch } from "../codec/batch.ts";
+import { type Batch, buildBatch, maxBatchBytes } from "../codec/batch.ts";
 import { sealBlock } from "../codec/block.ts";
 import { buildMessage, checkMessage, creditTransfer, messageKey, recordLength } from "../codec/payment-message.ts";
 import { unwrap } from "../codec/testing/unwrap.ts";
@@ -18,8 +18,8 @@ import { acceptingCrypto, testGenesis } from "./testing/chain.ts";
 const blocks = Number(process.argv[2] ?? 60);
 const batchesPerBlock = Number(process.argv[3] ?? 4);
 const payments = Number(process.argv[4] ?? 1_000);
-/** Number of messages that fit a batch of 512 KiB. */
-const messagesPerBatch = Math.floor(Math.min(8_000 / payments, (512 * 1024 - 16) / (224 + 64 * payments)));
+/** Number of messages that fit a batch. */
+const messagesPerBatch = Math.floor(Math.min(8_000 / payments, (maxBatchBytes - 16) / (224 + recordLength * payments)));
 const institutions = 50;
 const accountsEach = 20;
 const currencies = "AED AUD BGN BHD BRL CAD CHF CNY CZK DKK EUR GBP HKD HUF INR ISK JPY KRW KWD MXN".split(" ");
@@ -38,7 +38,7 @@ const { genesis, chainId } = testGenesis({
     perDayLimit: 1_000_000_000_000,
   })),
 });
-const keys = createMemoryKeys(1 << 22);
+const keys = createMemoryKeys(1 << 23);
 const ledger = createLedger({ genesis, chainId, keys, crypto: acceptingCrypto });
 const numeric = Array.from(ledger.accounts.columns.currency);
 
@@ -50,14 +50,16 @@ function batch(): Batch {
     randomFillSync(records);
     const fields = new DataView(records.buffer);
     for (let i = 0; i < payments; i++) {
-      const row = fields.getUint32(64 * i + 16, true) % accountsEach;
+      const row = fields.getUint32(recordLength * i + 16, true) % accountsEach;
       const debtor = row * institutions + institution;
-      const other = (institution + 1 + (fields.getUint32(64 * i + 20, true) % (institutions - 1))) % institutions;
-      fields.setUint32(64 * i + 16, debtor, true);
-      fields.setUint32(64 * i + 20, row * institutions + other, true);
-      fields.setUint32(64 * i + 24, 1 + (made % 7), true);
-      fields.setUint32(64 * i + 28, 0, true);
-      fields.setUint16(64 * i + 32, numeric[debtor] ?? 0, true);
+      const other =
+        (institution + 1 + (fields.getUint32(recordLength * i + 20, true) % (institutions - 1))) % institutions;
+      fields.setUint32(recordLength * i + 16, debtor, true);
+      fields.setUint32(recordLength * i + 20, row * institutions + other, true);
+      fields.setUint32(recordLength * i + 24, 1 + (made % 7), true);
+      fields.setUint32(recordLength * i + 28, 0, true);
+      fields.setUint16(recordLength * i + 32, numeric[debtor] ?? 0, true);
+      fields.setUint32(recordLength * i + 36, 20_260_101, true);
     }
     const header = {
       kind: creditTransfer,

@@ -35,7 +35,8 @@ describe("a payment", () => {
     ["unknown-debtor", { id: 1, debtor: 800 }],
     ["unknown-creditor", { id: 1, creditor: 800 }],
     ["not-the-owner", { id: 1, debtor: 2, creditor: 0 }],
-    ["same-account", { id: 1, creditor: 0 }],
+    ["forgotten-date", { id: 1, valueDate: 20_251_227 }],
+    ["future-date", { id: 1, valueDate: 20_260_102 }],
     ["wrong-currency", { id: 1, currency: 840 }],
     ["wrong-currency", { id: 1, creditor: 3 }],
     ["zero-amount", { id: 1, amount: 0 }],
@@ -89,25 +90,6 @@ describe("exactly once", () => {
     chain.execute([batchOf(message(chain, "m1", [{ id: 1 }]))]);
     const other = message(chain, "m1", [{ id: 1, debtor: 2, creditor: 0 }], { institution: 1 });
     expect(codesOf(chain.execute([batchOf(other)]).messages[0]?.codes)).toEqual([0]);
-  });
-
-  test("keys are forgotten once every message that could carry them has expired", () => {
-    let forgotten = 0;
-    const keys = {
-      ...createMemoryKeys(),
-      forget(height: number) {
-        forgotten = height;
-      },
-    };
-    const chain = testChain({}, { keys });
-    for (let i = 0; i < 4_300; i++) chain.execute([], {}, { minutes: 0.05 });
-    expect(forgotten).toBe(0);
-    // Times are recorded every 1/256 of the window, and keys are forgotten by whole eras of the history.
-    chain.execute([], {}, { minutes: 24 * 60 + 1 });
-    chain.execute([]);
-    chain.execute([]);
-    expect(forgotten).toBe(4_096);
-    expect(chain.ledger.forgotten).toBe(4_096);
   });
 });
 

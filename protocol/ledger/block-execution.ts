@@ -6,6 +6,7 @@ import { type Accounts, createAccounts } from "./accounts.ts";
 import type { CertifiedComponents } from "./chain-report-verification.ts";
 import { type ChainState, changeCoverage, initialChainState } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
+import { advanceRetention, nothingForgotten } from "./duplicate-window.ts";
 import { receiptsRootKind } from "./executed-key-kinds.ts";
 import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
@@ -16,7 +17,7 @@ import { checkCounts, checkInvariants } from "./invariants.ts";
 import { advanceBeacon, mixReveal } from "./leader-election-beacon.ts";
 import { openPayments, type Payments } from "./payment-message-execution.ts";
 import { versionAt } from "./protocol-version.ts";
-import { createHistory, eraBlocks, type History, historyLeaf } from "./receipt-history-tree.ts";
+import { createHistory, type History, historyLeaf } from "./receipt-history-tree.ts";
 import { keysDigest, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
 import { createRecentStates } from "./recent-states.ts";
 import { type RuleBook, type Rules, ruleBook } from "./rules-by-version.ts";
@@ -44,10 +45,9 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission {
   readonly unknownRules: { readonly version: number; readonly height: number } | undefined;
   /** Keys of blocks up to this height may be forgotten. A multiple of `eraBlocks`. */
   readonly forgotten: number;
+  /** Time of the block at `forgotten`, ms; 0 if nothing is forgotten. */
+  readonly forgottenUntil: number;
 }
-
-/** Number of (height, time) pairs recorded in one window, from which `forget` gets its height. */
-const timeSamplesPerWindow = 256;
 
 export interface LedgerOptions {
   readonly genesis: Genesis;
@@ -67,7 +67,8 @@ export function createLedger(options: LedgerOptions): SettlementLedger {
   });
   const { time } = genesis;
   const anchor = { hash: anchorHash(chainId), height: toHeight(0), time, rootHeight: toHeight(0), root: zeroDigest };
-  return openLedger(options, { state, accounts, history: createHistory(), height: 0, time, times: [], anchor });
+  const times = nothingForgotten;
+  return openLedger(options, { state, accounts, history: createHistory(), height: 0, time, times, anchor });
 }
 
 /**
@@ -124,11 +125,10 @@ export function openLedger(
       throw new Error(`block ${next.header.height} does not follow ${executed.height}`);
     const { header } = next;
     const rules = activateRules(header.height);
-    // Only an executing ledger prunes keys, and does so again after a restart. Others are opened to check a peer's
-    // state.
-    const forgotten = computePruneHeight(times, time, state.expiryWindow);
-    if (forgotten > 0) keys.forget(forgotten);
-    current = { block: next, rules, payments: openPayments({ header, rules, state, accounts, keys }) };
+    // Only an executing ledger prunes keys, again after a restart. Others are opened to check a peer's state.
+    const [forgotten] = times;
+    if (forgotten.height > 0) keys.forget(forgotten.height);
+    current = { block: next, rules, payments: openPayments({ header, rules, state, accounts, keys, forgotten }) };
   }
 
   /** Returns the rules in force at the height. Throws if this release lacks them: the root would be wrong. */
@@ -159,14 +159,12 @@ export function openLedger(
       const next = pruneFormerKeys(slashAndTrackRotations(state.set, set, header.height));
       state = { ...state, beacon, set: { ...next, epoch: set.epoch + 1 } };
     }
-    const settled = outcomes.reduce((sum, outcome) => sum + outcome.settled, 0);
-    state = { ...state, settledPayments: state.settledPayments + settled };
+    state = { ...state, settledPayments: outcomes.reduce((sum, { settled }) => sum + settled, state.settledPayments) };
     const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
     history.append(historyLeaf(receipts, keysDigest(sources)));
-    if (sources.length + governance.length > 0)
-      for (const half of [0, 1]) keys.add(receiptsRootKind, 0, receipts, 16 * half, header.height, half);
+    if (sources.length + governance.length > 0) addReceiptsRoot(keys, receipts, header.height);
     ({ height, time } = header);
-    times = recordBlockTime(times, { height, time }, state.expiryWindow);
+    times = advanceRetention(times, header, state);
     checkInvariants(state, accounts);
     checkCounts(body.batches, sources, outcomes);
     if (header.closing) anchor = { hash, height: header.height, time, rootHeight: header.height, root: zeroDigest };
@@ -195,7 +193,10 @@ export function openLedger(
       return [{ version, height: 0 }, ...(next ? [next] : [])].find((each) => !book.has(each.version));
     },
     get forgotten() {
-      return computePruneHeight(times, time, state.expiryWindow);
+      return times[0].height;
+    },
+    get forgottenUntil() {
+      return times[0].time;
     },
     accounts,
     history,
@@ -218,27 +219,8 @@ export function openLedger(
   };
 }
 
-/** Adds the time of this height, and drops entries that the window has left behind. */
-function recordBlockTime(
-  times: SnapshotContent["times"],
-  { height, time }: SnapshotContent["times"][number],
-  window: number,
-): SnapshotContent["times"] {
-  const last = times.at(-1);
-  const noted = !last || time >= last.time + window / timeSamplesPerWindow ? [...times, { height, time }] : times;
-  const from = noted.findIndex((note) => note.time >= time - window);
-  // The newest entry outside the window stays, because the state itself must say what may be forgotten.
-  return from > 1 ? noted.slice(from - 1) : noted;
-}
-
-/**
- * Returns the height up to which keys may be forgotten: all messages with such keys have expired. Whole eras of the
- * history are forgotten together, so that the remaining keys can always be checked against the eras' roots.
- */
-function computePruneHeight(times: SnapshotContent["times"], time: number, window: number): number {
-  const [oldest] = times;
-  if (!oldest || oldest.time >= time - window) return 0;
-  return Math.floor(oldest.height / eraBlocks) * eraBlocks;
+function addReceiptsRoot(keys: ExecutedKeys, root: Uint8Array, height: number): void {
+  for (const half of [0, 1]) keys.add(receiptsRootKind, 0, root, 16 * half, height, half);
 }
 
 /** Largest set in which checking a quorum's ed25519 signatures one by one costs less than one sum of BLS signatures. */

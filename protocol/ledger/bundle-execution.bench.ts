@@ -29,7 +29,7 @@ const chain = testChain({
 let made = 0;
 
 function single(): PaymentMessage {
-  const { bytes } = message(chain, `m${made}`, [{ id: made++, amount: 1 }]);
+  const { bytes } = message(chain, `m${made}`, [{ id: made++, reference: made, amount: 1 }]);
   setSignature(bytes, sign(messageSignedBytes(bytes)));
   return unwrap(checkMessage(bytes));
 }

@@ -46,7 +46,7 @@ test("payments of many institutions settle under one signature, and outcomes nam
   for (const i of [0, 1, 2]) {
     const entry = made.records.subarray(128 * i, 128 * i + 128);
     expect(entryOutcomes.toString("hex", 72 * i + 8, 72 * i + 72)).toBe(
-      toHex(entry.subarray(64, 96)) + toHex(hashEntry(entry)),
+      toHex(entry.subarray(80, 112)) + toHex(hashEntry(entry)),
     );
   }
   const { height, root, receiptsRoot, messages } = executed;

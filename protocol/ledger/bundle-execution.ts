@@ -17,6 +17,7 @@ import type { InstitutionState } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import { messageHashKind, messageKeyKind } from "./executed-key-kinds.ts";
 import { openKeyColumn } from "./executed-key-lookup.ts";
+import { openPaymentColumns, type PaymentColumns } from "./payment-keys.ts";
 import { consumesNoKey, receiptCode } from "./receipt-codes.ts";
 import {
   amountAt,
@@ -36,7 +37,6 @@ const settled = receiptCode("settled");
 const unknownInstitution = receiptCode("unknown-institution");
 const repeatedMessage = receiptCode("repeated-message");
 const badSignature = receiptCode("bad-signature");
-const suspended = receiptCode("suspended");
 const expired = receiptCode("expired");
 const delegateLimit = receiptCode("delegate-limit");
 const duplicatePayment = receiptCode("duplicate-payment");
@@ -91,20 +91,22 @@ export function* transferEntries(
   const entry = recordWords(message);
   const rules = toValidationInputs(context);
   const signed = { by: toHex(message.header.messageKey), at: message.header.expiry };
-  const known = keysOf(keys, message.records, entry, entryHashes);
+  const known = keysOf(keys, message, entry, entryHashes);
   const transferEntry = (i: number) => {
     const at = i * words;
     const isKnown = (entry[at + institutionWord] as number) < context.delegations.length;
     let code =
       isKnown && wasEntryExecuted(known, i) ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
-    // A payment's key comes last, because only an executed payment may consume it.
-    if (code === settled && !known.payments.add(i, height, position + i)) code = duplicatePayment;
+    // A payment that has settled is a duplicate before anything else, but only its institution is told so.
+    if ((code === settled || code === expired || !consumesNoKey(code)) && known.payments.isUsed(i))
+      code = duplicatePayment;
     if (code === settled) {
+      known.payments.use(i, height, position + i);
       applyTransfer(rules, context, entry, at);
       const debtor = entry[at + debtorWord] as number;
       rules.columns.dayDelegated[debtor] = (rules.columns.dayDelegated[debtor] as number) + amountAt(entry, at);
-      known.ids.add(i, height, position + i);
-    } else if (!consumesNoKey(code)) known.rejections.add(i, height, position + i);
+      known.ids.insert(i, height, position + i, 0);
+    } else if (!consumesNoKey(code)) known.rejections.insert(i, height, position + i, 0);
     codes[i] = code;
   };
   for (let i = 0; i < codes.length; i++) {
@@ -114,19 +116,19 @@ export function* transferEntries(
 }
 
 interface EntryKeys {
-  readonly payments: ColumnKeys;
+  readonly payments: PaymentColumns;
   readonly ids: ColumnKeys;
   /** Hashes of rejected entries. */
   readonly rejections: ColumnKeys;
 }
 
-function keysOf(keys: ExecutedKeys, entries: Uint8Array, entry: Uint32Array, entryHashes: Uint8Array): EntryKeys {
+function keysOf(keys: ExecutedKeys, message: PaymentMessage, entry: Uint32Array, entryHashes: Uint8Array): EntryKeys {
   const institutions = new Uint32Array(entry.length / words);
   for (let i = 0; i < institutions.length; i++) institutions[i] = entry[i * words + institutionWord] as number;
-  const inEntries = { institutions, source: entries, stride: entryLength };
+  const inEntries = { institutions, source: message.records, stride: entryLength };
   const inHashes = { institutions, source: entryHashes, stride: 32 };
   return {
-    payments: openKeyColumn(keys, { kind: creditTransfer, ...inEntries, offset: 0 }),
+    payments: openPaymentColumns(keys, message, institutions),
     ids: openKeyColumn(keys, { kind: creditTransfer | messageKeyKind, ...inEntries, offset: entryOffset.messageKey }),
     rejections: openKeyColumn(keys, { kind: creditTransfer | messageHashKind, ...inHashes, offset: 0 }),
   };
@@ -139,7 +141,7 @@ const wasEntryExecuted = ({ ids, rejections }: EntryKeys, i: number): boolean =>
 /** Returns whether every entry is in a block up to the keys' height, or has expired at this time. */
 export function areEntriesExecutedOrExpired(keys: ExecutedKeys, message: PaymentMessage, time: number): boolean {
   const { header, records } = message;
-  const known = keysOf(keys, records, recordWords(message), entryHashesOf(message));
+  const known = keysOf(keys, message, recordWords(message), entryHashesOf(message));
   for (let i = 0; i < header.count; i++)
     if (readEntry(records, i).expiry > time && !wasEntryExecuted(known, i)) return false;
   return true;
@@ -159,7 +161,6 @@ function validateEntry(
   if (delegation?.key !== signed.by || signed.at < delegation.since) return badSignature;
   const expiry = (entry[at + expiryWord + 1] as number) * 0x1_0000_0000 + (entry[at + expiryWord] as number);
   if (expiry <= time || expiry > time + expiryWindow) return expired;
-  if (context.suspended[institution] === 1) return suspended;
   const code = validatePayment(rules, institution, entry, at);
   return code === settled && isAboveLimits(delegation, rules, entry, at) ? delegateLimit : code;
 }
@@ -235,7 +236,7 @@ export const isInconclusiveCode = (code: number): boolean => consumesNoKey(code)
  * bad signature, and the institution's own may follow.
  */
 export const isUndecided = ({ entries, codes }: Pick<MessageOutcome, "entries" | "codes">): boolean =>
-  !entries && consumesNoKey(codes[0] as number);
+  !entries && codes.every(consumesNoKey);
 
 /** Returns the outcomes of the messages that a block's message decides: itself, or those that its entries stand for. */
 export function outcomesOf(message: MessageOutcome): readonly MessageOutcome[] {

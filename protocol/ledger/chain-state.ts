@@ -70,6 +70,7 @@ export interface ChainState {
   readonly chainId: Digest;
   readonly zones: readonly string[];
   readonly expiryWindow: number;
+  readonly duplicateWindow: number;
   readonly institutions: readonly InstitutionState[];
   readonly set: ValidatorSet;
   readonly governance: Governance;
@@ -109,6 +110,7 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
     chainId,
     zones: genesis.zones,
     expiryWindow: genesis.expiryWindow,
+    duplicateWindow: genesis.duplicateWindow,
     institutions: genesis.institutions.map((institution) => ({ ...institution, suspended: false })),
     set: {
       members,

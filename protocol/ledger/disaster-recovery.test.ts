@@ -42,10 +42,9 @@ test("a restored chain remembers executed payments for a whole window after its 
   };
   // The two blocks show the outage to the ledger, which forgets only what an earlier block's time proves to be old.
   execute(began + 1_000);
-  execute(began + 23 * hour);
+  execute(began + 119 * hour);
   expect([forgotten, ledger.forgotten]).toEqual([0, 0]);
-  execute(began + 25 * hour);
-  execute(began + 49 * hour);
-  execute(began + 50 * hour);
+  execute(began + 121 * hour);
+  execute(began + 122 * hour);
   expect(forgotten).toBe(4_096);
 });

@@ -65,10 +65,21 @@ export function restoredState(content: SnapshotContent, genesis: Genesis, chainI
   // A key that was ever in a set may be lost or stolen, so it must not be used again.
   const reused = first.set.usedKeys.find((key) => state.set.usedKeys.includes(key));
   if (reused !== undefined) return { kind: "refused", reason: "a member's key was used on the chain that is restored" };
-  const { zones, expiryWindow, institutions, governance, issued, settledPayments } = state;
+  const { zones, expiryWindow, duplicateWindow, institutions, governance, issued, settledPayments } = state;
   const set = { ...first.set, usedKeys: [...state.set.usedKeys, ...first.set.usedKeys] };
-  const restored = { ...first, set, zones, expiryWindow, institutions, governance, issued, settledPayments };
-  const times = content.times.map((sample) => ({ ...sample, time: sample.time + outage }));
+  const restored = {
+    ...first,
+    set,
+    zones,
+    expiryWindow,
+    duplicateWindow,
+    institutions,
+    governance,
+    issued,
+    settledPayments,
+  };
+  const [forgotten, ...pending] = content.times;
+  const times = [forgotten, ...pending.map((mark) => ({ ...mark, time: mark.time + outage }))] as const;
   const anchor = { hash: anchorHash(chainId), height, time, rootHeight: height, root: zeroDigest };
   return { kind: "restored", content: { ...content, time, times, state: restored, anchor } };
 }

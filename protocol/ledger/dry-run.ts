@@ -2,8 +2,8 @@
 import type { PaymentMessage } from "../codec/payment-message.ts";
 import { recordLength } from "../codec/payment-message.ts";
 import { type AccountFields, createAccounts } from "./accounts.ts";
+import { dayMs, duplicateWindowDays, openDates } from "./duplicate-window.ts";
 import { createMemoryKeys } from "./in-memory-executed-keys.ts";
-import { receiptCode } from "./receipt-codes.ts";
 import { dayOf, recordWords, transferAll, transferEach } from "./transfers.ts";
 
 export { dayOf };
@@ -11,19 +11,25 @@ export { dayOf };
 export interface DryRun {
   /**
    * Returns a receipt code for each payment of the next message, which runs on the accounts as earlier messages left
-   * them. `isExecuted` returns whether the payment at a position was executed before, by its UETR.
+   * them. `isExecuted` returns whether the payment at a position was executed before, by either of its keys.
    */
   execute(message: PaymentMessage, isExecuted: (payment: number) => boolean): Uint8Array;
 }
 
 /** `accounts`: by index. `suspended`: 1 for each suspended institution, by index. `time`: the next block's, ms. */
-export function createDryRun(accounts: readonly AccountFields[], suspended: Uint8Array, time: number): DryRun {
+export function createDryRun(
+  accounts: readonly AccountFields[],
+  suspended: Uint8Array,
+  time: number,
+  dates = openDates(time, duplicateWindowDays.default * dayMs, 0),
+): DryRun {
   const keys = createMemoryKeys();
   const context = {
     accounts: createAccounts(accounts),
     keys,
     suspended,
     day: dayOf(time),
+    dates,
     height: 0,
     credited: new Uint8Array(suspended.length),
   };
@@ -31,7 +37,6 @@ export function createDryRun(accounts: readonly AccountFields[], suspended: Uint
     execute(message, isExecuted) {
       const { kind, institution, count, atomic } = message.header;
       const codes = new Uint8Array(count);
-      if (suspended[institution] === 1) return codes.fill(receiptCode("suspended"));
       for (let at = 0; at < count; at++)
         if (isExecuted(at)) keys.add(kind, institution, message.records, at * recordLength, 0, 0);
       const transfer = atomic ? transferAll : transferEach;

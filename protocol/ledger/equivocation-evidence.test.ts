@@ -166,7 +166,7 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const { bytes } = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
     expect(bytesToHex(sha256(bytes))).toMatchInlineSnapshot(
-      `"1512c08fc0c58946cf3b025b0153dc47a0b040c7fef9a5addd9a489fee0ac7de"`,
+      `"d28340b1d7a5ecd7010fb24ff791df9b748da7edf11ef9ac5b8eea1c87d11974"`,
     );
   });
 });

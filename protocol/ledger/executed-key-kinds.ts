@@ -1,5 +1,7 @@
 /** Kinds of executed keys other than payments' UETRs, which have the kind of their message. */
 
+/** Bit in a message's kind that marks the second reference of one of its payments. */
+export const referenceKind = 0x10;
 /** Bit in a message's kind that marks the message's own key, stored beside those of its payments. */
 export const messageKeyKind = 0x80;
 /** Bit that marks the hash of a message whose payments were all rejected. These exact bytes never execute again. */

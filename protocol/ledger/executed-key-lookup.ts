@@ -6,7 +6,8 @@ export function openKeyColumn(keys: ExecutedKeys, column: KeyColumn): ColumnKeys
   const institution = (i: number) => institutions[i] as number;
   return (
     keys.column?.(column) ?? {
-      add: (i, height, position) => keys.add(kind, institution(i), source, offset + stride * i, height, position),
+      insert: (i, height, position, detail) =>
+        keys.add(kind, institution(i), source, offset + stride * i, height, position, detail),
       find: (i) => keys.find(kind, institution(i), source, offset + stride * i),
     }
   );

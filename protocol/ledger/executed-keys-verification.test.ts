@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { placeOf, tagOf } from "./executed-key-layout.ts";
 import { checkKeys, exportedKeyBytes } from "./executed-keys-verification.ts";
 import { createMemoryKeys } from "./in-memory-executed-keys.ts";
 import { eraBlocks } from "./receipt-history-tree.ts";
@@ -11,15 +12,15 @@ function createRecordingChain() {
   const inner = createMemoryKeys();
   const keys: ExecutedKeys = {
     ...inner,
-    add(kind, institution, source, offset, height, position) {
+    add(kind, institution, source, offset, height, position, detail = 0) {
       const added = inner.add(kind, institution, source, offset, height, position);
       if (!added) return false;
       const key = new Uint8Array(exportedKeyBytes);
       const view = new DataView(key.buffer);
       key.set(source.subarray(offset, offset + 16));
-      view.setUint32(16, (kind << 24) | institution, true);
+      view.setUint32(16, tagOf(kind, institution, detail), true);
       view.setUint32(20, height, true);
-      view.setUint32(24, position, true);
+      view.setUint32(24, placeOf(position, detail), true);
       exported.push(key);
       return true;
     },
@@ -31,7 +32,7 @@ function createRecordingChain() {
 function runSampleChain() {
   const { chain, exported } = createRecordingChain();
   const amount = 900_000_000;
-  chain.execute([batchOf(message(chain, "a", [{ id: 1 }, { id: 2, amount }, { id: 3 }]))]);
+  chain.execute([batchOf(message(chain, "a", [{ id: 1 }, { id: 2, amount }, { id: 3, reference: 3 }]))]);
   chain.execute([]);
   const other = message(chain, "a", [{ id: 1, debtor: 2, creditor: 0 }], { institution: 1 });
   chain.execute([batchOf(message(chain, "poor", [{ id: 4, amount }])), batchOf(other)]);
@@ -40,7 +41,7 @@ function runSampleChain() {
     { id: 5 },
     { id: 6, amount },
     { id: 7, institution: 1, debtor: 2, creditor: 0 },
-    { id: 8 },
+    { id: 8, reference: 1 },
   ];
   const five = bundle(
     chain,
@@ -79,8 +80,7 @@ describe("executed keys of a peer", () => {
       const others = exported.toSpliced(i, 1);
       await expectWrong(others, `without ${i}`);
       await expectWrong([...exported, key], `twice ${i}`);
-      // Only bytes up to the height are flipped, because a position only gives the order.
-      for (let byte = i % 3; byte < 24; byte += 3) {
+      for (let byte = i % 3; byte < exportedKeyBytes; byte += 3) {
         const flipped = key.slice();
         flipped[byte] = (flipped[byte] ?? 0) ^ (1 << (i % 8));
         await expectWrong([...others, flipped], `byte ${byte} of ${i}`);

@@ -3,19 +3,15 @@
  * and the digest of its keys. Both are recomputed from the keys alone, which include the receipts roots, and whole eras
  * of leaves are compared with the history.
  */
-import { viewOf } from "../codec/binary-reader-writer.ts";
-import { recordLength } from "../codec/payment-message.ts";
-import { messageHashKind, messageKeyKind, receiptsRootKind } from "./executed-key-kinds.ts";
-import { receiptCode } from "./receipt-codes.ts";
+import { concat, viewOf } from "../codec/binary-reader-writer.ts";
+import { receiptsRootKind } from "./executed-key-kinds.ts";
+import { fullHeight, heightWord, placeWord, positionIn, tagOf, tagWord } from "./executed-key-layout.ts";
 import { eraBlocks, type History, historyLeaf } from "./receipt-history-tree.ts";
-import { keysDigest, type ReceiptSource, receiptsRoot } from "./receipt-tree.ts";
+import { keyListRoot, listKey, openKeyList, receiptsRoot } from "./receipt-tree.ts";
 
-/** Length of an exported key: 16 bytes, institution u24 with kind u8 above, height u32, position u32. */
+/** Length of an exported key (`executed-key-layout.ts`). */
 export const exportedKeyBytes = 28;
 const words = exportedKeyBytes / 4;
-const tagWord = 4;
-const heightWord = 5;
-const positionWord = 6;
 const maxKeys = 2 ** 22;
 
 export type KeysCheck = { readonly kind: "certified" } | { readonly kind: "wrong"; readonly reason: string };
@@ -72,6 +68,7 @@ function concatLeaves(leaves: readonly Uint8Array[]): Uint8Array {
 interface Range {
   readonly from: number;
   readonly to: number;
+  /** Their heights count from `from`. */
   readonly keys: Uint32Array;
   /** Start of each block's keys in `order`, for block `from + i`. One more entry ends the last block. */
   readonly starts: Uint32Array;
@@ -95,13 +92,13 @@ async function collectKeys(
   for await (const part of parts) {
     const view = viewOf(part);
     for (let at = 0; at < part.length; at += exportedKeyBytes) {
-      const height = view.getUint32(at + 4 * heightWord, true);
-      if (height >= end) return undefined;
+      const height = fullHeight(view.getUint32(at + 4 * heightWord, true), end - 1);
+      if (height < 0) return undefined;
       if (height < from || height >= to) continue;
       if (count === capacity) {
-        to = medianHeight(keys, count, from);
+        to = from + medianHeight(keys, count);
         if (to <= from) return undefined;
-        count = keepBelow(keys, count, to);
+        count = keepBelow(keys, count, to - from);
         if (height >= to) continue;
       }
       if ((count + 1) * words > keys.length) {
@@ -110,11 +107,12 @@ async function collectKeys(
         keys = grown;
       }
       for (let word = 0; word < words; word++) keys[count * words + word] = view.getUint32(at + 4 * word, true);
+      keys[count * words + heightWord] = height - from;
       count += 1;
     }
   }
   const starts = new Uint32Array(to - from + 1);
-  const blockOf = (key: number) => (keys[key * words + heightWord] as number) - from;
+  const blockOf = (key: number) => keys[key * words + heightWord] as number;
   for (let key = 0; key < count; key++) starts[blockOf(key) + 1] = (starts[blockOf(key) + 1] as number) + 1;
   for (let block = 0; block < to - from; block++)
     starts[block + 1] = (starts[block + 1] as number) + (starts[block] as number);
@@ -129,14 +127,14 @@ async function collectKeys(
   return { from, to, keys, starts, order };
 }
 
-/** Returns a height with about half of the keys below it; `from` if all keys are of one block. */
-function medianHeight(keys: Uint32Array, count: number, from: number): number {
+/** Returns a height with about half of the keys below it; 0 if all keys are of the first block. */
+function medianHeight(keys: Uint32Array, count: number): number {
   const heights = new Uint32Array(count);
   for (let key = 0; key < count; key++) heights[key] = keys[key * words + heightWord] as number;
   heights.sort();
   const middle = heights[count >> 1] as number;
-  if (middle > from) return middle;
-  return (heights.at(-1) as number) > from ? from + 1 : from;
+  if (middle > 0) return middle;
+  return (heights.at(-1) as number) > 0 ? 1 : 0;
 }
 
 function keepBelow(keys: Uint32Array, count: number, to: number): number {
@@ -152,66 +150,24 @@ function keepBelow(keys: Uint32Array, count: number, to: number): number {
 /** Returns the history leaf of a block with these keys; undefined if no block can have them. */
 function leafOf({ from, keys, starts, order }: Range, height: number): Uint8Array | undefined {
   const slots = order.subarray(starts[height - from], starts[height - from + 1]);
-  // The order is by position. At equal positions a message's own key precedes its first payment's.
   const sorted = new Float64Array(slots.length);
   for (const [i, slot] of slots.entries()) {
-    const own = ((keys[slot + tagWord] as number) >>> 24) & (messageKeyKind | messageHashKind);
-    const position = keys[slot + positionWord] as number;
-    if (position >= 2 ** 30) return undefined;
-    sorted[i] = (2 * position + (own ? 0 : 1)) * maxKeys + i;
+    const kind = (keys[slot + tagWord] as number) >>> 24;
+    // Such a key could pass for the padding of the list.
+    if (kind === 0) return undefined;
+    sorted[i] = (256 * positionIn(keys[slot + placeWord] as number) + 255 - kind) * maxKeys + i;
   }
-  sorted.sort();
-  const halves: (Uint8Array | undefined)[] = [undefined, undefined];
-  const messages: { readonly tag: number; readonly key: Uint8Array; readonly uetrs: Uint8Array[] }[] = [];
-  let last = -1;
-  for (const rank of sorted) {
+  const view = new DataView(keys.buffer);
+  const list = openKeyList(slots.length);
+  const halves: Uint8Array[] = [];
+  for (const rank of sorted.sort()) {
     const slot = slots[rank % maxKeys] as number;
     const tag = keys[slot + tagWord] as number;
-    const position = keys[slot + positionWord] as number;
-    const kind = tag >>> 24;
-    const key = new Uint8Array(16);
-    for (let word = 0; word < 4; word++) viewOf(key).setUint32(4 * word, keys[slot + word] as number, true);
-    const flags = kind & (messageKeyKind | messageHashKind | receiptsRootKind);
-    if ((flags & (flags - 1)) !== 0) return undefined;
-    if (kind === receiptsRootKind) {
-      if ((tag & 0xff_ffff) !== 0 || position > 1 || halves[position]) return undefined;
-      halves[position] = key;
-    } else if (flags) messages.push({ tag, key, uetrs: [] });
-    else {
-      const message = messages.at(-1);
-      // Each position has one key, of the message's kind and institution.
-      if (!message || position === last || tag !== (message.tag & 0x3fff_ffff)) return undefined;
-      last = position;
-      message.uetrs.push(key);
-    }
+    const place = keys[slot + placeWord] as number;
+    if (tag !== tagOf(receiptsRootKind, 0)) listKey(list, view, 4 * slot, tag, place);
+    else if (place === halves.length) halves.push(new Uint8Array(keys.buffer, 4 * slot, 16));
+    else return undefined;
   }
-  const sources: ReceiptSource[] = [];
-  for (const { tag, key, uetrs } of messages) {
-    const byId = (tag >>> 24) & messageKeyKind;
-    // A message id is used up only if payments settled, message bytes only if none did.
-    if (byId ? uetrs.length === 0 : uetrs.length > 0) return undefined;
-    sources.push(sourceOf(tag, key, uetrs));
-  }
-  const [low, high] = halves;
-  if ((low === undefined) !== (high === undefined) || (!low && messages.length > 0)) return undefined;
-  const receipts = low && high ? Uint8Array.from([...low, ...high]) : receiptsRoot(new Uint8Array(0));
-  return historyLeaf(receipts, keysDigest(sources));
-}
-
-const none = new Uint8Array(0);
-
-/** Builds the part of a message that `keysDigest` reads. */
-function sourceOf(tag: number, key: Uint8Array, uetrs: readonly Uint8Array[]): ReceiptSource {
-  const records = new Uint8Array(recordLength * uetrs.length);
-  for (const [i, uetr] of uetrs.entries()) records.set(uetr, recordLength * i);
-  return {
-    kind: (tag >>> 24) & 0x3f,
-    institution: tag & 0xff_ffff,
-    zone: 0,
-    messageKey: key,
-    messageHash: key,
-    recordsRoot: none,
-    records,
-    codes: uetrs.length > 0 ? new Uint8Array(uetrs.length) : Uint8Array.of(receiptCode("insufficient-funds")),
-  };
+  if (slots.length > 0 && halves.length !== 2) return undefined;
+  return historyLeaf(slots.length > 0 ? concat(...halves) : receiptsRoot(new Uint8Array(0)), keyListRoot(list));
 }

@@ -91,7 +91,7 @@ describe("hostile frames", () => {
 
   test("with signature checks stubbed out, only the genuine proof verifies", () => {
     const good = proof(0);
-    const uetr = paid.records.subarray(2 * 64, 2 * 64 + 16);
+    const uetr = paid.records.subarray(2 * 80, 2 * 80 + 16);
     // The certificate's signature is the only part that hashes do not protect.
     const stubVerifier = { verifyCertificate: ({ signature }: Certificate) => signature.every((byte) => byte === 1) };
     const anchor = genesisAnchor(chain.genesis, chain.chainId, stubVerifier);

@@ -7,6 +7,7 @@ import { defaultParameters, parameterTable } from "../consensus/parameters.ts";
 import { type Digest, digest, type Parameters, power } from "../consensus/types.ts";
 import { isRotatable } from "../consensus/voting-power.ts";
 import { currencyOf } from "./currencies.ts";
+import { dayMs, duplicateWindowDays } from "./duplicate-window.ts";
 import { protocolSchema } from "./protocol-version.ts";
 
 const hex = (bytes: number) =>
@@ -177,8 +178,14 @@ export const genesisSchema = z
       .min(60_000)
       .max(7 * 86_400_000)
       .default(86_400_000),
+    /** How long a settled payment's keys make a duplicate, milliseconds of block time (`duplicate-window.ts`). */
+    duplicateWindow: z
+      .int()
+      .min(duplicateWindowDays.min * dayMs)
+      .max(duplicateWindowDays.max * dayMs)
+      .default(duplicateWindowDays.default * dayMs),
     /**
-     * Present if the chain continues a restored state. Institutions, accounts, zones, governance and the expiry window
+     * Present if the chain continues a restored state. Institutions, accounts, zones, governance and both windows
      * then come from that state.
      */
     restored: recoverySchema.optional(),

@@ -42,23 +42,23 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
     beacon: chain.ledger.epochConfig.beacon,
   }).toMatchInlineSnapshot(`
     {
-      "anchor": "829633184affa979a068814377fa5375cb8171d67aeb904f554bdbfef380205c",
-      "beacon": "fb1ccab81ae42b1a0707e4baed06c572eec0d73f953e0432ea26885bf86d4d1a",
-      "chainId": "dbb8bdf7b3925ffec4628bd12f80d19db1377c8c0187d021a7d3df628fd7da17",
-      "leaf": "52c746092bdd5f3b6c8b7f914a9ab6070e6597fcad87f4d502ffd9d1d62d6058",
+      "anchor": "de9374850e906f4f4ec47bdfd6e6af8b589b82ce6581181e074efa255fa2daa2",
+      "beacon": "c7528e8c3adf15aa19b8f78aa5b03a00e1cde6299f2aeee4675979bb218e65d4",
+      "chainId": "e0dda44dccd35958a7126329c32f740beb1f08d73829a34dfcb25b1d20f98b15",
+      "leaf": "9129d64be884a597f4ed012a1fb4f8b9c64620bc7b33afc1e90c07193d431e45",
       "receipts": [
-        "7efaf8c0a920bb5bbad12844ccea72696e12b65a6190a8da235d0a24187bdeb6",
-        "2fb464a1649713f30817ba680ff67015d1a684c01ac65fbc3cd3165c19fea560",
+        "5e5bd921d6b7ec08ac4c60a391e80bf53a84a94f9da4df4872a0b125cb3b5a0d",
+        "6bdd18d5d11107a42c91f0b9d7c1aab773058ad505c97ba87c42b0aeea142efb",
       ],
       "roots": [
-        "56893e47287eecd784129dfb714ab47ed81cfa5ae554bf9cadb98fe264b256e8",
-        "926b0f9b0c482367d9e157ae65d69242ceba4ecb221a09d30a7282005d1bbf8b",
-        "33697c64d12c4b28e269f480a15ec75ef2f9666a7ae01cac031013771754a0c7",
+        "6146da4f6b911225f1d8f7c13bf274bc4db54614ddf43a69d90d929289b3b1f9",
+        "9c3977fcd4fa1555eaa5614dd61b7bfba9f2b0952564ba9e4a39a74e9f628754",
+        "8f0a789498beee599b6582051f8e9453c47cfd4a34b4560a21c16b35f8e75bc8",
       ],
       "snapshot": [
-        "feda830bbff46efaf2f30210d449de74f57842363495d8b99884ed02e09267e8",
+        "cb931b8735b73670a7639a304545f42ced2fc1e9b5c0da8d075e9731fb8452d4",
       ],
-      "transaction": "eff862d8ca4f6dd5be68b0a96bfecb0c479ac9661f1348de8ce6dfe819595421",
+      "transaction": "9a7698a5119f87e3ee7c8d094400ada9a3e14187cc3eda4d292d27bc6fc99111",
     }
   `);
 });

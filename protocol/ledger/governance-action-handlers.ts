@@ -2,6 +2,7 @@
 import { type Accounts, maxBalance } from "./accounts.ts";
 import type { ChainState, InstitutionState, ValidatorSet } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
+import { dayMs } from "./duplicate-window.ts";
 import {
   type Genesis,
   maxAccounts,
@@ -116,17 +117,10 @@ export function applyGovernanceAction(
       accounts.touch(index);
       return grant(next);
     }
-    case "relimit": {
-      const index = findAccount(state, accounts, action.institution, action.currency);
-      if (index < 0) return refuse(`${action.institution} has no account in ${action.currency}`);
-      if (action.debitCap !== undefined && (accounts.columns.balance[index] ?? 0) < -action.debitCap)
-        return refuse("the balance is already below the new debit cap");
-      if (action.debitCap !== undefined) accounts.columns.debitCap[index] = action.debitCap;
-      if (action.perPaymentLimit !== undefined) accounts.columns.perPaymentLimit[index] = action.perPaymentLimit;
-      if (action.perDayLimit !== undefined) accounts.columns.perDayLimit[index] = action.perDayLimit;
-      accounts.touch(index);
-      return grant(state);
-    }
+    case "relimit":
+      return relimit(state, accounts, action);
+    case "set-duplicate-window":
+      return grant({ ...state, duplicateWindow: action.days * dayMs });
     case "set-members":
       return setMembers(state, action, before, possesses);
     case "rotate-seat":
@@ -185,6 +179,22 @@ function routeParties(
   if (count > maxReachableParties) return refuse("the chain's table of reachable parties is full");
   const reachableParties = [...(institution.reachableParties ?? []), ...moved];
   return grant({ ...state, institutions: others.with(index, { ...institution, reachableParties }) });
+}
+
+function relimit(
+  state: ChainState,
+  accounts: Accounts,
+  action: Extract<Action, { readonly kind: "relimit" }>,
+): ActionResult {
+  const index = findAccount(state, accounts, action.institution, action.currency);
+  if (index < 0) return refuse(`${action.institution} has no account in ${action.currency}`);
+  if (action.debitCap !== undefined && (accounts.columns.balance[index] ?? 0) < -action.debitCap)
+    return refuse("the balance is already below the new debit cap");
+  if (action.debitCap !== undefined) accounts.columns.debitCap[index] = action.debitCap;
+  if (action.perPaymentLimit !== undefined) accounts.columns.perPaymentLimit[index] = action.perPaymentLimit;
+  if (action.perDayLimit !== undefined) accounts.columns.perDayLimit[index] = action.perDayLimit;
+  accounts.touch(index);
+  return grant(state);
 }
 
 /** Returns the institutions with these parties removed from all of them. */

@@ -67,6 +67,7 @@ describe("an operator", () => {
     const money: readonly ActionDocument[] = [
       { kind: "fund", institution: bic, currency: "EUR", amount: 1 },
       { kind: "withdraw", institution: bic, currency: "EUR", amount: 1 },
+      { kind: "set-duplicate-window", days: 3 },
       { kind: "relimit", institution: bic, currency: "EUR", debitCap: 1 },
       { kind: "open-account", account: { institution: bic, currency: "USD" } },
       { kind: "add-institution", institution: { bic: "QSWBUS33XXX", key: keyOf(12) } },

@@ -13,6 +13,7 @@ import { type Decoded, decoded, memoizeParser, refused } from "../codec/decode-r
 import { authorities, governanceMagic } from "../consensus/governance-transaction-header.ts";
 import { parameterTable } from "../consensus/parameters.ts";
 import type { Digest, GovernanceTransaction } from "../consensus/types.ts";
+import { duplicateWindowDays } from "./duplicate-window.ts";
 import {
   accountSchema,
   canonicalJson,
@@ -83,6 +84,11 @@ export const actionSchema = z.discriminatedUnion("kind", [
     debitCap: amount.optional(),
     perPaymentLimit: amount.optional(),
     perDayLimit: amount.optional(),
+  }),
+  /** Sets how long payments' keys are kept. A longer window does not bring back what is forgotten. */
+  z.strictObject({
+    kind: z.literal("set-duplicate-window"),
+    days: z.int().min(duplicateWindowDays.min).max(duplicateWindowDays.max),
   }),
   z.strictObject({
     kind: z.literal("set-members"),

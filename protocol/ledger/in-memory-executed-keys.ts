@@ -2,21 +2,22 @@
  * Executed keys in one flat table in memory, for the keys of one message, rehearsals, tests, benchmarks and the
  * simulator. `storage/executed-keys.ts` also bounds its memory.
  */
-import type { ExecutedKeys } from "./types.ts";
+import type { ExecutedKeys, KeyLocation } from "./types.ts";
 
-/** Number of words in an entry: the key's 16 bytes (4), kind, institution, height, position. */
-const entryWords = 8;
+/** Numbers in an entry: the key's 16 bytes (4), kind, institution, height, position, detail. */
+const entryWords = 9;
 const kindWord = 4;
 const institutionWord = 5;
 const heightWord = 6;
 const positionWord = 7;
+const detailWord = 8;
 
 /** `capacity`: initial number of slots, a power of two. It doubles whenever half are taken. */
 export function createMemoryKeys(capacity = 1_024): ExecutedKeys {
   let mask = capacity - 1;
   /** Pairs of a key's hash and its entry's number + 1 (0: empty). They are small, so a miss stays in the cache. */
   let slots = new Uint32Array(2 * capacity);
-  let entries = new Uint32Array((capacity / 2) * entryWords);
+  let entries = new Float64Array((capacity / 2) * entryWords);
   let size = 0;
   /** The key being looked up, reused so that a lookup allocates nothing. */
   const key = new Uint32Array(institutionWord + 1);
@@ -63,16 +64,17 @@ export function createMemoryKeys(capacity = 1_024): ExecutedKeys {
       slots[2 * slot] = old[from] as number;
       slots[2 * slot + 1] = old[from + 1] as number;
     }
-    const grown = new Uint32Array(2 * entries.length);
+    const grown = new Float64Array(2 * entries.length);
     grown.set(entries);
     entries = grown;
   }
 
-  function insert(slot: number, height: number, position: number): void {
+  function insert(slot: number, height: number, position: number, detail: number): void {
     const at = size * entryWords;
     entries.set(key, at);
     entries[at + heightWord] = height;
     entries[at + positionWord] = position;
+    entries[at + detailWord] = detail;
     size += 1;
     slots[2 * slot] = hash;
     slots[2 * slot + 1] = size;
@@ -80,19 +82,17 @@ export function createMemoryKeys(capacity = 1_024): ExecutedKeys {
   }
 
   return {
-    add(kind, institution, source, offset, height, position) {
+    add(kind, institution, source, offset, height, position, detail = 0) {
       load(kind, institution, source, offset);
       const slot = slotOf();
       if (slots[2 * slot + 1] !== 0) return false;
-      insert(slot, height, position);
+      insert(slot, height, position, detail);
       return true;
     },
     find(kind, institution, source, offset) {
       load(kind, institution, source, offset);
       const entry = slots[2 * slotOf() + 1] as number;
-      if (entry === 0) return undefined;
-      const at = (entry - 1) * entryWords;
-      return { height: entries[at + heightWord] as number, position: entries[at + positionWord] as number };
+      return entry === 0 ? undefined : locationAt(entries, (entry - 1) * entryWords);
     },
     forget(upToHeight) {
       const kept = size;
@@ -104,11 +104,17 @@ export function createMemoryKeys(capacity = 1_024): ExecutedKeys {
         // Entries move down in place, and each is read before its place is overwritten.
         key.set(entries.subarray(from, from + heightWord));
         hash = hashOf(key);
-        insert(slotOf(), height, entries[from + positionWord] as number);
+        insert(slotOf(), height, entries[from + positionWord] as number, entries[from + detailWord] as number);
       }
     },
   };
 }
+
+const locationAt = (entries: Float64Array, at: number): KeyLocation => ({
+  height: entries[at + heightWord] as number,
+  position: entries[at + positionWord] as number,
+  detail: entries[at + detailWord] as number,
+});
 
 /** Secret odd factors, so that an attacker cannot choose UETRs that collide. No result depends on them. */
 const factors = crypto.getRandomValues(new Uint32Array(institutionWord + 1)).map((factor) => factor | 1);

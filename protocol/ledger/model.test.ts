@@ -9,6 +9,7 @@ const currencyOf = (account: number) => (account % 2 === 0 ? 978 : 840);
 
 const payment: fc.Arbitrary<PaymentFields> = fc.record({
   id: fc.nat(60),
+  reference: fc.nat(6),
   debtor: fc.nat(8),
   creditor: fc.nat(8),
   amount: fc.oneof(fc.nat(60_000), fc.nat(2_000_000), fc.constantFrom(0, 2 ** 53 - 1)),
@@ -22,6 +23,11 @@ const submitted = fc.record({
   payments: fc.array(payment, { minLength: 1, maxLength: 6 }),
 });
 
+const keysOf = (institution: number, { id, reference }: PaymentFields) => [
+  `${institution} UETR ${id}`,
+  ...(reference ? [`${institution} reference ${reference}`] : []),
+];
+
 /** A second, deliberately simple implementation of the rules: balances in a list, keys in a set. */
 function createModel() {
   const balances = Array.from({ length: 8 }, () => 100_000_000);
@@ -31,29 +37,30 @@ function createModel() {
     if (p.debtor >= 8) return "unknown-debtor";
     if (p.creditor >= 8) return "unknown-creditor";
     if (Math.floor(p.debtor / 2) !== institution) return "not-the-owner";
-    if (p.debtor === p.creditor) return "same-account";
     if (currencyOf(p.debtor) !== p.currency || currencyOf(p.creditor) !== p.currency) return "wrong-currency";
     if (p.amount === 0) return "zero-amount";
     const dollars = p.currency === 840;
     if (dollars && p.amount > 1_000_000) return "payment-limit";
     const today = spent[p.debtor]?.day === day ? (spent[p.debtor]?.total ?? 0) : 0;
     if (dollars && today + p.amount > 1_500_000) return "day-limit";
+    if (today + p.amount > Number.MAX_SAFE_INTEGER) return "amount-too-large";
+    if (p.debtor === p.creditor) return "settled";
     if ((balances[p.debtor] ?? 0) - p.amount < (dollars ? -50_000 : 0)) return "insufficient-funds";
     return "settled";
   };
   const move = (day: number, p: Required<PaymentFields>) => {
     const today = spent[p.debtor]?.day === day ? (spent[p.debtor]?.total ?? 0) : 0;
     spent[p.debtor] = { day, total: today + p.amount };
+    if (p.debtor === p.creditor) return;
     balances[p.debtor] = (balances[p.debtor] ?? 0) - p.amount;
     balances[p.creditor] = (balances[p.creditor] ?? 0) + p.amount;
   };
   const each = (institution: number, day: number, payments: readonly Required<PaymentFields>[]) =>
     payments.map((p) => {
+      if (keysOf(institution, p).some((key) => keys.has(key))) return "duplicate-payment";
       const verdict = validate(institution, day, p);
       if (verdict !== "settled") return verdict;
-      const key = `${institution} ${p.id}`;
-      if (keys.has(key)) return "duplicate-payment";
-      keys.add(key);
+      for (const key of keysOf(institution, p)) keys.add(key);
       move(day, p);
       return verdict;
     });
@@ -70,9 +77,10 @@ function createModel() {
       Object.assign(spent, before.spent);
       keys.clear();
       for (const key of before.keys) keys.add(key);
-      // The ledger checks for duplicates before it validates a payment, so the first failure may have another name
-      // here, but not another position.
-      return names.map((_, i) => (i === failed ? "failed" : "atomic-abort"));
+      return names.map((name, i) => {
+        if (name !== "duplicate-payment") return name === "settled" ? "atomic-abort" : name;
+        return keysOf(institution, payments[i]!).some((key) => keys.has(key)) ? name : "repeated-in-message";
+      });
     },
   };
 }
@@ -111,9 +119,7 @@ test("random messages end as the plain model says, money is conserved, and a sec
             const expected = m.atomic
               ? model.all(m.institution, day, payments)
               : model.each(m.institution, day, payments);
-            expect(names.map((each, i) => (expected[i] === "failed" && each !== "settled" ? "failed" : each))).toEqual(
-              expected,
-            );
+            expect(names).toEqual(expected);
             if (names.includes("settled")) executedIds.add(name);
             else rejected.add(m.bytes);
           }

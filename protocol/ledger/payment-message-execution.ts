@@ -6,11 +6,12 @@ import type { Header } from "../consensus/types.ts";
 import type { Accounts } from "./accounts.ts";
 import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
 import type { ChainState } from "./chain-state.ts";
+import { type BlockTime, openDates } from "./duplicate-window.ts";
 import { messageHashKind, messageKeyKind } from "./executed-key-kinds.ts";
 import { receiptCode } from "./receipt-codes.ts";
-import { consumedKeyKind, type ReceiptSource, receiptSource } from "./receipt-tree.ts";
+import { consumedKeyKind, countRejected, type ReceiptSource, receiptSource } from "./receipt-tree.ts";
 import type { Rules } from "./rules-by-version.ts";
-import { dayOf, recordWords } from "./transfers.ts";
+import { dayOf, recordWords, rejectExpired } from "./transfers.ts";
 import type { ExecutedKeys, Ledger, MessageOutcome } from "./types.ts";
 
 export interface Payments {
@@ -27,6 +28,8 @@ export interface PaymentsOptions {
   readonly state: ChainState;
   readonly accounts: Accounts;
   readonly keys: ExecutedKeys;
+  /** The newest block whose keys are forgotten. */
+  readonly forgotten: BlockTime;
 }
 
 interface InstitutionTables {
@@ -47,18 +50,19 @@ function getInstitutionTables(institutions: ChainState["institutions"]): Institu
   return made;
 }
 
-export function openPayments({ header, rules, state, accounts, keys }: PaymentsOptions): Payments {
+export function openPayments({ header, rules, state, accounts, keys, forgotten }: PaymentsOptions): Payments {
   const { height, time } = header;
   const { institutions, zones, expiryWindow } = state;
   const chainId = hexToBytes(state.chainId);
   const tables = getInstitutionTables(institutions);
-  const common = { accounts, keys, day: dayOf(time), height, time, expiryWindow, ...tables };
+  const dates = openDates(time, state.duplicateWindow, forgotten.time);
+  const common = { accounts, keys, day: dayOf(time), dates, height, time, expiryWindow, ...tables };
   const sources: ReceiptSource[] = [];
   const outcomes: MessageOutcome[] = [];
   let nextPosition = 0;
 
   function executeMessage(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean): void {
-    const { kind, institution, messageKey, count, atomic } = message.header;
+    const { kind, institution, messageKey, count, atomic, expiry } = message.header;
     // A message that was executed before keeps its first result. It gets no second receipts and no second chance. This
     // comes before the check of its signature, which takes far longer.
     if (institution < institutions.length && wasExecuted(message, messageHash)) return;
@@ -66,12 +70,14 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     const credited = new Uint8Array(institutions.length);
     const refusal = refusalOf(message, authentic);
     if (refusal !== undefined) codes.fill(refusal);
+    else if (expiry <= time || expiry > time + expiryWindow) rejectExpired({ ...common, credited }, message, codes);
     else {
       const transfer = atomic ? rules.transferAll : rules.transferEach;
       transfer({ ...common, credited }, message, recordWords(message), nextPosition, codes);
     }
     const consumed = consumedKeyKind(codes);
-    if (consumed === "id") keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition);
+    if (consumed === "id")
+      keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition, countRejected(codes));
     if (consumed === "bytes") keys.add(kind | messageHashKind, institution, messageHash, 0, height, nextPosition);
     recordOutcome(message, messageHash, codes, credited);
   }
@@ -88,9 +94,7 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     const institution = institutions[message.institution];
     if (!institution || message.zone > zones.length) return receiptCode("unknown-institution");
     if (!authentic() || !bytesEqual(message.chainId, chainId)) return receiptCode("bad-signature");
-    // Expiry comes first: an expired copy of a payment that settled long ago must not be reported as "suspended".
-    if (message.expiry <= time || message.expiry > time + expiryWindow) return receiptCode("expired");
-    return institution.suspended ? receiptCode("suspended") : undefined;
+    return undefined;
   }
 
   function* executeBundle(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {
@@ -114,8 +118,7 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     entries?: Uint8Array,
   ): void {
     const { institution, count } = message.header;
-    let settled = 0;
-    for (let i = 0; i < count; i++) if (codes[i] === 0) settled += 1;
+    const settled = count - countRejected(codes);
     nextPosition += count;
     sources.push(receiptSource(message, messageHash, codes));
     const creditors: number[] = [];

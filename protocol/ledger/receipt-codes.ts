@@ -22,14 +22,19 @@ export const receiptTable = [
     code: 10,
     name: "duplicate-payment",
     reason: "DU03",
-    help: "A payment of this institution with this UETR was executed.",
+    help: "A payment of this institution with this UETR or reference has settled.",
   },
   { code: 11, name: "expired", reason: "AB03", help: "The message's expiry has passed, or lies beyond the window." },
   { code: 12, name: "suspended", reason: "AG10", help: "The institution, or the creditor's, is suspended." },
   { code: 13, name: "bad-signature", reason: "DS17", help: "The message is not signed by its institution." },
   { code: 14, name: "unknown-institution", reason: "RC01", help: "No such institution on this chain." },
   { code: 15, name: "atomic-abort", reason: "ED05", help: "Another payment of the same all-or-none message failed." },
-  { code: 16, name: "same-account", reason: "AG03", help: "Debtor and creditor are one account." },
+  {
+    code: 16,
+    name: "repeated-in-message",
+    reason: "AM05",
+    help: "The all-or-none message has this UETR or reference twice.",
+  },
   {
     code: 17,
     name: "repeated-message",
@@ -42,6 +47,13 @@ export const receiptTable = [
     reason: "DS0G",
     help: "The amount is above what the institution lets its delegate sign: the institution's own key can.",
   },
+  {
+    code: 19,
+    name: "forgotten-date",
+    reason: "DT01",
+    help: "The date is before the duplicate window. Whether the payment settled earlier is no longer known.",
+  },
+  { code: 20, name: "future-date", reason: "DT04", help: "The settlement date has not begun in any time zone." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];
@@ -60,7 +72,7 @@ const nonConsumingCodes: ReadonlySet<number> = new Set([
   receiptCode("repeated-message"),
 ]);
 
-/** Returns whether a message adds nothing to the executed keys, given the code of its first payment. */
+/** Returns whether a message whose payments all have such a code adds nothing to the executed keys. */
 export const consumesNoKey = (code: number): boolean => nonConsumingCodes.has(code);
 
 export function receiptOf(code: number): Receipt | undefined {

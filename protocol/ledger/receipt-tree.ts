@@ -5,16 +5,20 @@
  */
 import { hash } from "@chainsafe/hashtree";
 import { concat, copyWords, viewOf, writeU64 } from "../codec/binary-reader-writer.ts";
-import { hashChunks, merkleRoot, unmixedRoot } from "../codec/merkle.ts";
+import { chunksRoot, hashChunks, merkleRoot, unmixedRoot } from "../codec/merkle.ts";
 import { entryOffset } from "../codec/payment-bundle.ts";
 import {
   creditBundle,
   creditTransfer,
   entryLength,
+  hasReference,
   type PaymentMessage,
   recordLeaves,
   recordLength,
+  recordOffset,
 } from "../codec/payment-message.ts";
+import { messageHashKind, messageKeyKind, referenceKind } from "./executed-key-kinds.ts";
+import { placeOf, tagOf } from "./executed-key-layout.ts";
 import { consumesNoKey } from "./receipt-codes.ts";
 
 /** One message of a block with its results. */
@@ -26,7 +30,7 @@ export interface ReceiptSource {
   readonly messageKey: Uint8Array;
   readonly messageHash: Uint8Array;
   readonly recordsRoot: Uint8Array;
-  /** 64 bytes for each payment, 128 for each bundle entry. */
+  /** 80 bytes for each payment, 128 for each bundle entry. */
   readonly records: Uint8Array;
   readonly codes: Uint8Array;
 }
@@ -157,103 +161,94 @@ export function receiptsRoot(leaves: Uint8Array): Uint8Array {
  */
 export function consumedKeyKind(codes: Uint8Array): "id" | "bytes" | "nothing" {
   if (codes.includes(0)) return "id";
-  return consumesNoKey(codes[0] as number) ? "nothing" : "bytes";
+  return codes.every(consumesNoKey) ? "nothing" : "bytes";
 }
 
-/**
- * Returns the digest of the keys that a block consumed. Each message has a leaf, and each bundle entry that of the
- * message it stands for: `sha256(uetrs 32 ‖ institution u32, kind u16, 1: message id, 2: message bytes u16, settled
- * u32, zero u32, first 16 bytes of messageKey or messageHash)`. `uetrs` is the mixed Merkle root of the settled
- * payments' UETRs, four to a chunk of 64 bytes.
- */
+export function countRejected(codes: Uint8Array): number {
+  let rejected = 0;
+  for (let i = 0; i < codes.length; i++) if (codes[i] !== 0) rejected += 1;
+  return rejected;
+}
+
+/** Length of a key in a block's digest: its 16 bytes, tag u32, place u32 (`executed-key-layout.ts`). */
+const listedKeyBytes = 24;
+/** Memory for the keys of most blocks. Clearing and collecting new memory would take a third of the time. */
+const scratch = new Uint8Array(1 << 20);
+
+/** A block's keys, ascending by position and then descending by kind. */
+export interface KeyList {
+  readonly view: DataView;
+  /** Bytes written. */
+  length: number;
+}
+
+/** Begins a list of at most so many keys. The next list may use the same memory. */
+export function openKeyList(keys: number): KeyList {
+  const bytes = listedKeyBytes * keys + 64;
+  return { view: viewOf(bytes <= scratch.length ? scratch : new Uint8Array(bytes)), length: 0 };
+}
+
+/** Appends the key whose 16 bytes begin at `at` of `source`. */
+export function listKey(list: KeyList, source: DataView, at: number, tag: number, place: number): void {
+  const { view, length } = list;
+  copyWords(source, at, view, length, 4);
+  view.setInt32(length + 16, tag, true);
+  view.setInt32(length + 20, place, true);
+  list.length = length + listedKeyBytes;
+}
+
+/** Returns the mixed Merkle root of the list in chunks of 64 bytes. The last is padded with zeros, which no tag is. */
+export function keyListRoot({ view, length }: KeyList): Uint8Array {
+  return chunksRoot(new Uint8Array(view.buffer, 0, 64 * Math.ceil(length / 64)).fill(0, length));
+}
+
+/** Returns the digest of the keys that a block consumed. A bundle entry has those of the message it stands for. */
 export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
-  const maxChunks = sources.reduce((sum, { kind, codes: { length } }) => {
-    return sum + (kind === creditBundle ? length : chunksOf(length));
-  }, 0);
-  const memory = maxChunks <= scratchChunks ? scratch : new Uint8Array(160 * maxChunks);
-  const keys = memory.subarray(0, 64 * maxChunks);
-  const uetrs = memory.subarray(64 * maxChunks, 128 * maxChunks).fill(0);
-  const hashes = memory.subarray(128 * maxChunks);
-  const consumed: Consumed = { keys: viewOf(keys), uetrs: viewOf(uetrs), messages: 0, chunks: 0 };
-  for (const source of sources) (source.kind === creditBundle ? consumeEntries : consumeMessage)(consumed, source);
-  const { messages, chunks } = consumed;
-
-  const leaves = hashChunks(uetrs.subarray(0, 64 * chunks), hashes);
-  const leafView = viewOf(leaves);
-  const mixed = uetrs.subarray(0, 64 * messages).fill(0);
-  const view = viewOf(mixed);
-  let from = 0;
-  for (let at = 0; at < mixed.length; at += 64) {
-    const count = chunksOf(consumed.keys.getUint32(at + settledOffset, true));
-    // Nearly every entry has one leaf, and a `subarray` for each would cost more than its hash.
-    if (count === 1) {
-      copyWords(leafView, from, view, at, 8);
-      view.setUint32(at + 32, 1, true);
-    } else writeMixed(mixed, view, at, leaves.subarray(from, from + 32 * count));
-    from += 32 * count;
+  const list = openKeyList(sources.reduce((sum, { codes }) => sum + 3 * codes.length, 0));
+  let position = 0;
+  for (const source of sources) {
+    (source.kind === creditBundle ? listEntries : listMessage)(list, source, position);
+    position += source.codes.length;
   }
-  const roots = viewOf(hashChunks(mixed, hashes));
-  for (let i = 0; i < messages; i++) copyWords(roots, 32 * i, consumed.keys, 64 * i, 8);
-  return merkleRoot(hashChunks(keys.subarray(0, 64 * messages), hashes));
+  return keyListRoot(list);
 }
 
-/** Capacity of the scratch buffer: 8,192 bundle entries, or 32,768 payments in other messages. */
-const scratchChunks = 8_192;
-/**
- * Memory for a block's keys, its UETRs and their hashes. New memory for each block would have to be cleared and
- * collected, which takes a third of the time.
- */
-const scratch = new Uint8Array(160 * scratchChunks);
+const idKind = creditTransfer | messageKeyKind;
+const hashKind = creditTransfer | messageHashKind;
 
-/** The keys that messages consumed, and the UETRs of their settled payments. */
-interface Consumed {
-  /** A chunk of 64 bytes for each message; its first half will be the root of its UETRs. */
-  readonly keys: DataView;
-  /** Four UETRs to a chunk of 64 bytes. Each message begins a new one. */
-  readonly uetrs: DataView;
-  messages: number;
-  /** Number of chunks of UETRs. */
-  chunks: number;
+function listPayment(list: KeyList, records: DataView, start: number, institution: number, position: number): void {
+  const creditor = records.getUint32(start + recordOffset.creditor, true);
+  const place = placeOf(position, creditor);
+  if (hasReference(records, start)) {
+    const tag = tagOf(creditTransfer | referenceKind, institution, creditor);
+    listKey(list, records, start + recordOffset.reference, tag, place);
+  }
+  listKey(list, records, start + recordOffset.uetr, tagOf(creditTransfer, institution, creditor), place);
 }
 
-const settledOffset = 40;
-const chunksOf = (uetrs: number) => Math.ceil(uetrs / 4);
-
-/** Adds the key that begins at `at` of `key`: a message id if payments settled, otherwise the message's hash. */
-function consume(into: Consumed, institution: number, kind: number, settled: number, key: DataView, at: number): void {
-  const chunk = 64 * into.messages;
-  into.keys.setUint32(chunk + 32, institution, true);
-  into.keys.setUint16(chunk + 36, kind, true);
-  into.keys.setUint16(chunk + 38, settled > 0 ? 1 : 2, true);
-  into.keys.setUint32(chunk + settledOffset, settled, true);
-  into.keys.setUint32(chunk + settledOffset + 4, 0, true);
-  copyWords(key, at, into.keys, chunk + 48, 4);
-  into.messages += 1;
-  into.chunks += chunksOf(settled);
-}
-
-function consumeMessage(into: Consumed, { institution, kind, records, codes, messageKey, messageHash }: ReceiptSource) {
-  if (consumedKeyKind(codes) === "nothing") return;
+function listMessage(list: KeyList, source: ReceiptSource, first: number): void {
+  const { institution, records, codes, messageKey, messageHash } = source;
+  const consumed = consumedKeyKind(codes);
+  if (consumed === "bytes") listKey(list, viewOf(messageHash), 0, tagOf(hashKind, institution), placeOf(first, 0));
+  if (consumed !== "id") return;
+  listKey(list, viewOf(messageKey), 0, tagOf(idKind, institution), placeOf(first, countRejected(codes)));
   const view = viewOf(records);
-  let settled = 0;
   for (let i = 0; i < codes.length; i++)
-    if (codes[i] === 0) copyWords(view, recordLength * i, into.uetrs, 64 * into.chunks + 16 * settled++, 4);
-  consume(into, institution, kind, settled, viewOf(settled > 0 ? messageKey : messageHash), 0);
+    if (codes[i] === 0) listPayment(list, view, recordLength * i, institution, first + i);
 }
 
-/** Adds the keys of the messages that a bundle's entries stand for. */
-function consumeEntries(into: Consumed, { records, codes }: ReceiptSource): void {
+function listEntries(list: KeyList, { records, codes }: ReceiptSource, first: number): void {
   const view = viewOf(records);
-  let names: DataView | undefined;
+  let hashes: DataView | undefined;
   for (let i = 0; i < codes.length; i++) {
     const entry = entryLength * i;
     const institution = view.getUint32(entry + entryOffset.institution, true);
     if (codes[i] === 0) {
-      copyWords(view, entry, into.uetrs, 64 * into.chunks, 4);
-      consume(into, institution, creditTransfer, 1, view, entry + entryOffset.messageKey);
+      listKey(list, view, entry + entryOffset.messageKey, tagOf(idKind, institution), placeOf(first + i, 0));
+      listPayment(list, view, entry, institution, first + i);
     } else if (!consumesNoKey(codes[i] as number)) {
-      names ??= viewOf(recordLeaves(creditBundle, records));
-      consume(into, institution, creditTransfer, 0, names, 32 * i);
+      hashes ??= viewOf(recordLeaves(creditBundle, records));
+      listKey(list, hashes, 32 * i, tagOf(hashKind, institution), placeOf(first + i, 0));
     }
   }
 }

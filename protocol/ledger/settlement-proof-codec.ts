@@ -30,7 +30,7 @@ export interface Handover {
 }
 
 export interface Proof extends StateProof, ReceiptContext {
-  /** 64 bytes, or 128 for a bundle entry. */
+  /** 80 bytes, or 128 for a bundle entry. */
   readonly record: Uint8Array;
   /** Position of the payment in its block, counted over the executed messages. */
   readonly position: number;

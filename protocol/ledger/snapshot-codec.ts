@@ -6,6 +6,7 @@ import { type Anchor, zeroDigest } from "../consensus/types.ts";
 import { type AccountFields, accountLength, readAccount, writeAccount } from "./accounts.ts";
 import type { ChainState } from "./chain-state.ts";
 import { currencyByNumber } from "./currencies.ts";
+import type { RetentionMarks } from "./duplicate-window.ts";
 import { canonicalJson, maxAccounts, parseCanonicalJson } from "./genesis.ts";
 import { decodeHistory, type History } from "./receipt-history-tree.ts";
 import { snapshotSchema } from "./state-schema.ts";
@@ -16,8 +17,7 @@ export interface SnapshotContent {
   readonly history: History;
   readonly height: number;
   readonly time: number;
-  /** Times of some heights, ascending, from which the window decides what may be forgotten. */
-  readonly times: readonly { readonly height: number; readonly time: number }[];
+  readonly times: RetentionMarks;
   /** Anchor of the current epoch. At the anchor's own height its root is that of this state, and is zero here. */
   readonly anchor: Anchor;
 }

@@ -16,6 +16,7 @@ import {
 import type { Anchor, CoverageState, Digest } from "../consensus/types.ts";
 import { digest, zeroDigest } from "../consensus/types.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
+import type { RetentionMarks } from "./duplicate-window.ts";
 import { canonicalJson } from "./genesis.ts";
 
 /** The components in order. */
@@ -36,8 +37,7 @@ export interface Position {
   readonly height: number;
   /** Time of the newest executed block, ms. */
   readonly time: number;
-  /** Times of some heights, from which the window decides what may be forgotten. */
-  readonly times: readonly { readonly height: number; readonly time: number }[];
+  readonly times: RetentionMarks;
   /** Anchor of the current epoch. At the anchor's own height its root is not known yet and counts as zero. */
   readonly anchor: Anchor;
 }
@@ -96,14 +96,15 @@ export function decodeCoverage(bytes: Uint8Array): ProvenCoverage | undefined {
 }
 
 /**
- * Returns the leaf over height u64, time u64, expiryWindow u64, chainId 32, settled payments u64, sha256 of issued 32,
- * of times 32, anchor: hash 32, height u64, time u64, rootHeight u64, root 32.
+ * Returns the leaf over height u64, time u64, expiryWindow u64, duplicateWindow u64, chainId 32, settled payments u64,
+ * sha256 of issued 32, of times 32, anchor: hash 32, height u64, time u64, rootHeight u64, root 32.
  */
 function positionLeaf(state: ChainState, { height, time, times, anchor }: Position): Uint8Array {
   const out = createWriter(256);
   out.u64(height);
   out.u64(time);
   out.u64(state.expiryWindow);
+  out.u64(state.duplicateWindow);
   out.digest(state.chainId);
   out.u64(state.settledPayments);
   out.bytes(hashOf(state.issued));

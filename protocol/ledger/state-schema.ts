@@ -26,7 +26,7 @@ const digestSchema = z
   .transform(digest);
 const { region, id, blsKey, peerKey, proofOfPossession } = memberSchema.shape;
 const { bic, key, reachableParties } = institutionSchema.shape;
-const { governance, faultModel, expiryWindow, zones } = genesisSchema.shape;
+const { governance, faultModel, expiryWindow, duplicateWindow, zones } = genesisSchema.shape;
 
 const validatorSet = z
   .strictObject({
@@ -70,6 +70,7 @@ const chainState = z.strictObject({
   chainId: digestSchema,
   zones: zones.unwrap(),
   expiryWindow: expiryWindow.unwrap(),
+  duplicateWindow: duplicateWindow.unwrap(),
   institutions: z
     .array(
       z.strictObject({
@@ -104,12 +105,14 @@ const chainState = z.strictObject({
   settledPayments: count,
 });
 
+const blockTime = z.strictObject({ height: count, time: count });
+
 /** All parts of a snapshot that are not in its arrays. */
 export const snapshotSchema = z.strictObject({
   state: chainState.transform((state): ChainState => state),
   height: count,
   time: count,
-  times: z.array(z.strictObject({ height: count, time: count })),
+  times: z.tuple([blockTime], blockTime),
   anchor,
 });
 

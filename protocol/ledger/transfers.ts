@@ -4,10 +4,11 @@
  */
 import { type PaymentMessage, recordLength } from "../codec/payment-message.ts";
 import { type AccountColumns, type AccountFields, type Accounts, maxBalance } from "./accounts.ts";
-import { openKeyColumn } from "./executed-key-lookup.ts";
+import { dayMs, type OpenDates } from "./duplicate-window.ts";
 import { createMemoryKeys } from "./in-memory-executed-keys.ts";
+import { openPaymentColumns } from "./payment-keys.ts";
 import { receiptCode } from "./receipt-codes.ts";
-import type { ColumnKeys, ExecutedKeys } from "./types.ts";
+import type { ExecutedKeys } from "./types.ts";
 
 const settled = receiptCode("settled");
 const unknownDebtor = receiptCode("unknown-debtor");
@@ -21,7 +22,10 @@ const dayLimit = receiptCode("day-limit");
 const insufficientFunds = receiptCode("insufficient-funds");
 const duplicatePayment = receiptCode("duplicate-payment");
 const suspended = receiptCode("suspended");
-const sameAccount = receiptCode("same-account");
+const repeatedInMessage = receiptCode("repeated-in-message");
+const forgottenDate = receiptCode("forgotten-date");
+const futureDate = receiptCode("future-date");
+const expired = receiptCode("expired");
 const atomicAbort = receiptCode("atomic-abort");
 
 /** Number of 32-bit words in a record: debtor, creditor, amount low and high, currency with purpose above it. */
@@ -31,6 +35,7 @@ export const creditorWord = 5;
 const amountLowWord = 6;
 const amountHighWord = 7;
 const currencyWord = 8;
+const dateWord = 9;
 
 /** Returns the amount, in minor units, of the payment whose record begins at word `at`. */
 export const amountAt = (record: Uint32Array, at: number): number =>
@@ -39,7 +44,7 @@ export const amountAt = (record: Uint32Array, at: number): number =>
 export const currencyAt = (record: Uint32Array, at: number): number => (record[at + currencyWord] as number) & 0xffff;
 
 /** Returns the day of a block's time, in whole days since the Unix epoch. Daily limits apply to this day. */
-export const dayOf = (time: number) => Math.floor(time / 86_400_000);
+export const dayOf = (time: number) => Math.floor(time / dayMs);
 
 export interface TransferContext {
   readonly accounts: Accounts;
@@ -47,6 +52,7 @@ export interface TransferContext {
   /** 1 for each suspended institution, by index. */
   readonly suspended: Uint8Array;
   readonly day: number;
+  readonly dates: OpenDates;
   readonly height: number;
   /** Marks institutions credited by the message: set to 1 by index. */
   readonly credited: Uint8Array;
@@ -65,13 +71,20 @@ export interface ValidationInputs {
   readonly columns: AccountColumns;
   readonly suspended: Uint8Array;
   readonly day: number;
+  readonly dates: OpenDates;
 }
 
-export const toValidationInputs = ({ accounts, suspended: stopped, day }: TransferContext): ValidationInputs => ({
+export const toValidationInputs = ({
+  accounts,
+  suspended: stopped,
+  day,
+  dates,
+}: TransferContext): ValidationInputs => ({
   count: accounts.count,
   columns: accounts.columns,
   suspended: stopped,
   day,
+  dates,
 });
 
 /**
@@ -79,17 +92,21 @@ export const toValidationInputs = ({ accounts, suspended: stopped, day }: Transf
  * not check for duplicates.
  */
 export function validatePayment(
-  { count, columns, suspended: stopped, day }: ValidationInputs,
+  { count, columns, suspended: stopped, day, dates }: ValidationInputs,
   institution: number,
   record: Uint32Array,
   at: number,
 ): number {
+  const date = record[at + dateWord] as number;
+  // Any other reason would tell the bank that the payment is unpaid, which is not known for such a date.
+  if (date < dates.first) return forgottenDate;
+  if (stopped[institution] === 1) return suspended;
+  if (date > dates.last) return futureDate;
   const debtor = record[at + debtorWord] as number;
   const creditor = record[at + creditorWord] as number;
   if (debtor >= count) return unknownDebtor;
   if (creditor >= count) return unknownCreditor;
   if (columns.institution[debtor] !== institution) return notTheOwner;
-  if (debtor === creditor) return sameAccount;
   if (stopped[columns.institution[creditor] as number] === 1) return suspended;
   const currency = currencyAt(record, at);
   if (columns.currency[debtor] !== currency || columns.currency[creditor] !== currency) return wrongCurrency;
@@ -99,8 +116,11 @@ export function validatePayment(
   if (amount > (columns.perPaymentLimit[debtor] as number)) return paymentLimit;
   const spent = columns.day[debtor] === day ? (columns.dayTotal[debtor] as number) : 0;
   if (spent + amount > (columns.perDayLimit[debtor] as number)) return dayLimit;
+  if (spent + amount > maxBalance) return amountTooLarge;
+  // Two banks behind one account need no funds to pay each other.
+  if (debtor === creditor) return settled;
   if ((columns.balance[debtor] as number) - amount < -(columns.debitCap[debtor] as number)) return insufficientFunds;
-  if ((columns.balance[creditor] as number) + amount > maxBalance || spent + amount > maxBalance) return amountTooLarge;
+  if ((columns.balance[creditor] as number) + amount > maxBalance) return amountTooLarge;
   return settled;
 }
 
@@ -114,8 +134,10 @@ export function applyTransfer(
   const creditor = record[at + creditorWord] as number;
   const amount = amountAt(record, at);
   const { balance, dayTotal } = columns;
-  balance[debtor] = (balance[debtor] as number) - amount;
-  balance[creditor] = (balance[creditor] as number) + amount;
+  if (debtor !== creditor) {
+    balance[debtor] = (balance[debtor] as number) - amount;
+    balance[creditor] = (balance[creditor] as number) + amount;
+  }
   if (columns.day[debtor] !== day) {
     columns.day[debtor] = day;
     dayTotal[debtor] = 0;
@@ -127,9 +149,18 @@ export function applyTransfer(
   context.credited[columns.institution[creditor] as number] = 1;
 }
 
-function keysOf({ keys }: TransferContext, { header, records }: PaymentMessage): ColumnKeys {
-  const institutions = new Uint32Array(header.count).fill(header.institution);
-  return openKeyColumn(keys, { kind: header.kind, institutions, source: records, offset: 0, stride: recordLength });
+/**
+ * Writes the codes of a message that has expired. Payments that have settled are duplicates and not late. Without any,
+ * all codes are `expired`, which is reported to nobody: any member can replay a message whose keys are forgotten.
+ */
+export function rejectExpired({ keys, dates }: TransferContext, message: PaymentMessage, codes: Uint8Array): void {
+  const payments = openPaymentColumns(keys, message);
+  const record = recordWords(message);
+  for (let i = 0; i < codes.length; i++) {
+    if (payments.isUsed(i)) codes[i] = duplicatePayment;
+    else codes[i] = (record[i * words + dateWord] as number) < dates.first ? forgottenDate : expired;
+  }
+  if (!codes.includes(duplicatePayment)) codes.fill(expired);
 }
 
 /**
@@ -146,17 +177,20 @@ export function transferEach(
   const { height } = context;
   const { institution, count } = message.header;
   const rules = toValidationInputs(context);
-  const payments = keysOf(context, message);
+  const payments = openPaymentColumns(context.keys, message);
   for (let i = 0; i < count; i++) {
-    let code = validatePayment(rules, institution, record, i * words);
-    // A payment's key comes last, because only an executed payment may consume it.
-    if (code === settled && !payments.add(i, height, position + i)) code = duplicatePayment;
-    if (code === settled) applyTransfer(rules, context, record, i * words);
+    const code = payments.isUsed(i) ? duplicatePayment : validatePayment(rules, institution, record, i * words);
     codes[i] = code;
+    if (code !== settled) continue;
+    payments.use(i, height, position + i);
+    applyTransfer(rules, context, record, i * words);
   }
 }
 
-/** Executes all payments or none: reverts the accounts at the first failure, with no key consumed. */
+/**
+ * Executes all payments or none: after a failure it reverts the accounts, with no key consumed. Each payment that fails
+ * gets its own reason, so that one which settled earlier is never reported as aborted.
+ */
 export function transferAll(
   context: TransferContext,
   message: PaymentMessage,
@@ -165,29 +199,24 @@ export function transferAll(
   codes: Uint8Array,
 ): void {
   const { accounts, height } = context;
-  const { kind, institution, count } = message.header;
+  const { institution, count } = message.header;
   const rules = toValidationInputs(context);
-  const payments = keysOf(context, message);
+  const payments = openPaymentColumns(context.keys, message);
   const before = snapshotOf(accounts, record, count);
   const credited = context.credited.slice();
-  const seen = createMemoryKeys(4_096);
-  let failed = -1;
-  for (let i = 0; i < count && failed < 0; i++) {
-    const repeated =
-      !seen.add(kind, institution, message.records, i * recordLength, height, i) || payments.find(i) !== undefined;
-    const code = repeated ? duplicatePayment : validatePayment(rules, institution, record, i * words);
-    if (code === settled) applyTransfer(rules, context, record, i * words);
-    else {
-      failed = i;
-      codes.fill(atomicAbort);
-      codes[i] = code;
-    }
+  const seen = openPaymentColumns(createMemoryKeys(), message);
+  for (let i = 0; i < count; i++) {
+    if (payments.isUsed(i)) codes[i] = duplicatePayment;
+    else codes[i] = seen.isUsed(i) ? repeatedInMessage : validatePayment(rules, institution, record, i * words);
+    if (codes[i] !== settled) continue;
+    seen.use(i, height, i);
+    applyTransfer(rules, context, record, i * words);
   }
-  if (failed < 0) {
-    for (let i = 0; i < count; i++) payments.add(i, height, position + i);
-    codes.fill(settled);
+  if (codes.every((code) => code === settled)) {
+    for (let i = 0; i < count; i++) payments.use(i, height, position + i);
     return;
   }
+  for (let i = 0; i < count; i++) if (codes[i] === settled) codes[i] = atomicAbort;
   for (const [index, { balance, day, dayTotal, dayDelegated }] of before) {
     accounts.columns.balance[index] = balance;
     accounts.columns.day[index] = day;

@@ -148,15 +148,15 @@ test("executed keys in memory behave like a map", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const keys = createMemoryKeys(4);
-      const model = new Map<string, { height: number; position: number }>();
+      const model = new Map<string, { height: number; position: number; detail: number }>();
       for (const [position, { do: what, key, height }] of steps.entries()) {
         const { kind, institution, uetr } = key;
         const source = new Uint8Array(20);
         source[3 + (uetr % 16)] = 1 + uetr;
         const name = `${kind} ${institution} ${uetr}`;
         if (what === "add") {
-          expect(keys.add(kind, institution, source, 3, height, position)).toBe(!model.has(name));
-          if (!model.has(name)) model.set(name, { height, position });
+          expect(keys.add(kind, institution, source, 3, height, position, uetr)).toBe(!model.has(name));
+          if (!model.has(name)) model.set(name, { height, position, detail: uetr });
         } else if (what === "find") expect(keys.find(kind, institution, source, 3)).toEqual(model.get(name));
         else {
           keys.forget(height);
@@ -176,7 +176,7 @@ test("a block may have more messages than a call may have arguments", () => {
     messageKey: new Uint8Array(32).fill(1),
     messageHash: new Uint8Array(32).fill(2),
     recordsRoot: new Uint8Array(32).fill(3),
-    records: new Uint8Array(64).fill(4),
+    records: new Uint8Array(recordLength).fill(4),
     codes: new Uint8Array(1),
   };
   const sources = Array.from({ length: 200_000 }, () => source);

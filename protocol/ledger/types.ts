@@ -31,16 +31,29 @@ export interface KeyLocation {
   readonly height: number;
   /** Position of the payment in its block, counted over all batches. */
   readonly position: number;
+  /**
+   * What queries need once the block is gone, below 2^24: for a payment's keys the credited account, for a message's id
+   * the number of its rejected payments, otherwise 0.
+   */
+  readonly detail: number;
 }
 
 /**
- * Keys of executed payments inside the de-duplication window. The ledger decides, this store only remembers.
+ * Keys of executed payments inside the duplicate window. The ledger decides, this store only remembers.
  * `storage/executed-keys.ts` keeps it on disk with bounded memory, tests use `in-memory-executed-keys.ts`. It is synchronous,
  * because execution does not yield between two payments.
  */
 export interface ExecutedKeys {
   /** Adds (kind, institution, the 16 bytes of `source` at `offset`) unless present. Returns false if it was. */
-  add(kind: number, institution: number, source: Uint8Array, offset: number, height: number, position: number): boolean;
+  add(
+    kind: number,
+    institution: number,
+    source: Uint8Array,
+    offset: number,
+    height: number,
+    position: number,
+    detail?: number,
+  ): boolean;
   find(kind: number, institution: number, source: Uint8Array, offset: number): KeyLocation | undefined;
   /** Adds and finds the keys of many payments, in less time. Absent if the store is as fast without. */
   column?(column: KeyColumn): ColumnKeys;
@@ -61,9 +74,10 @@ export interface KeyColumn {
   readonly stride: number;
 }
 
-/** `add` and `find` of `ExecutedKeys` by a payment's number in its message. */
+/** Executed keys by a payment's number in its message. */
 export interface ColumnKeys {
-  add(index: number, height: number, position: number): boolean;
+  /** Adds a key that `find` has not found, without searching again. */
+  insert(index: number, height: number, position: number, detail: number): void;
   find(index: number): KeyLocation | undefined;
 }
 

@@ -45,7 +45,7 @@ test("a payment is found by its receiver alone, for any sender and kind of messa
   swarm.submit(3, swarm.message({ id: "alone", institution: 3 }));
   await swarm.until(allSettled(swarm, 3), 20_000);
   const find = (receiver: number, id: string, sender: number, signal = new AbortController().signal) =>
-    awaitResult(swarm, swarm.driver(2).services.received(receiver, swarm.uetr(id, 0, sender), signal));
+    awaitResult(swarm, swarm.driver(2).services.received(receiver, { uetr: swarm.uetr(id, 0, sender) }, signal));
   expect(await find(0, "alone", 3)).toMatchObject({ sender: 3, state: { kind: "settled", code: 0 } });
   expect(await find(3, "c", 2)).toMatchObject({ sender: 2, state: { kind: "settled", code: 0 } });
   const code = receiptCode("insufficient-funds");
@@ -72,11 +72,11 @@ test("a bundle settles payments of many institutions, each of which can be queri
     const state = await awaitResult(swarm, services.message(institution, messageKey(id)));
     const outcome = { institution, messageHash: name, payments: 1, settled, creditors };
     expect(state).toMatchObject({ kind: "settled", outcome });
-    const payment = await awaitResult(swarm, services.payment(institution, readRecord(entry, 0).uetr));
+    const payment = await awaitResult(swarm, services.payment(institution, readRecord(entry, 0)));
     expect(payment).toMatchObject({
       kind: "settled",
       code: receiptCode(settled === 1 ? "settled" : "insufficient-funds"),
-      record: entry.subarray(0, 64),
+      record: entry.subarray(0, 80),
     });
     const vault = await awaitResult(swarm, services.privatePayload(name));
     if (vault.kind !== "found") throw new Error(vault.reason);

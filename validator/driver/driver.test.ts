@@ -120,7 +120,7 @@ test("a settled payment's proof is verified offline from genesis; one that was r
   expect(verifyProof(result.bytes, anchor)).toMatchObject({ kind: "settled", institution: 0, payment: { amount: 1 } });
   const poor = await query(swarm.uetr("poor", 0));
   expect(poor.kind).toBe("none");
-  const state = await awaitResult(swarm, swarm.driver(2).services.payment(0, swarm.uetr("poor", 0)), 1_000);
+  const state = await awaitResult(swarm, swarm.driver(2).services.payment(0, { uetr: swarm.uetr("poor", 0) }), 1_000);
   expect(state).toMatchObject({ kind: "settled", code: receiptCode("insufficient-funds") });
 });
 
@@ -247,11 +247,19 @@ describe("checkpoints", () => {
     await submitUntilAccepted(swarm, 3, "c");
     // No block is held that has this message, but its id is still known.
     const { services } = swarm.driver(3);
-    const queries = Promise.all([services.message(0, messageKey("b0")), services.payment(0, swarm.uetr("b0", 0))]);
+    const queries = Promise.all([
+      services.message(0, messageKey("b0")),
+      services.payment(0, { uetr: swarm.uetr("b0", 0) }),
+    ]);
     const [message, payment] = await awaitResult(swarm, queries, 1_000);
-    expect(message).toMatchObject({ kind: "settled", outcome: undefined });
+    expect(message).toMatchObject({ kind: "settled", outcome: undefined, rejected: 0 });
     expect(payment).toMatchObject({ kind: "settled", code: 0, record: new Uint8Array(0) });
-    expect(await submitAndAwait(swarm, 3, "b0")).toMatchObject({ kind: "refused", code: "DU01" });
+    expect(await submitAndAwait(swarm, 3, "b0")).toMatchObject({ kind: "refused", code: "DU03" });
+    // Its receiver finds it too, by either key, and no other bank does.
+    for (const key of [{ uetr: swarm.uetr("b0", 0) }, { reference: swarm.reference("b0", 0) }]) {
+      const askAs = (bank: number) => awaitResult(swarm, services.received(bank, key, new AbortController().signal));
+      expect([await askAs(1), await askAs(2)]).toEqual([{ sender: 0, state: payment }, undefined]);
+    }
     await swarm.until(() => swarm.status(3).queuedPayments === 0, 2_000);
     swarm.crash(3);
     await swarm.start(3);

@@ -4,7 +4,7 @@ import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import { dayOf } from "../../protocol/ledger/transfers.ts";
-import type { AccountStates, Directory, DirectoryInstitution } from "./service-interfaces.ts";
+import type { AccountStates, Directory, DirectoryInstitution, Horizon } from "./service-interfaces.ts";
 
 export interface ChainView {
   /** Returns whether the institution exists and is not suspended. */
@@ -22,6 +22,7 @@ export interface ChainView {
   readonly expiryWindow: number;
   /** Time of the newest executed block, or the anchor's. */
   readonly time: number;
+  horizon(): Horizon;
   directory(): Directory;
   accounts(institution: number): AccountStates;
 }
@@ -87,6 +88,7 @@ export function createChainView(
     get time() {
       return time();
     },
+    horizon: () => ({ forgottenUntil: ledger().forgottenUntil, height: ledger().executed.height, time: time() }),
     directory() {
       const { height } = ledger().executed;
       if (directory?.height !== height)
@@ -114,6 +116,7 @@ function directoryOf({ state, accounts }: SettlementLedger, institutions: readon
     }),
     zones: state.zones,
     expiryWindow: state.expiryWindow,
+    duplicateWindow: state.duplicateWindow,
     members: members.map(({ id, power, region, zones }) => ({ seat: id, power, region, zones })),
     faultPower: computeThresholds(members, faultModel).fault,
   };

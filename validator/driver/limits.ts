@@ -62,7 +62,7 @@ export const defaultLimits: Limits = {
   retryAfterMs: 250,
   acceptTimeoutMs: 10_000,
   batchesInFlight: 4,
-  batchBytes: 512 * 1024,
+  batchBytes: 640 * 1024,
   batchPayments: 8_000,
   batchPrivateBytes: maxBatchPrivateBytes,
   pendingBytesPerPeer: 128 * 1024 * 1024,

@@ -15,6 +15,7 @@ import type {
 } from "../../protocol/consensus/types.ts";
 import type { CertifiedComponents } from "../../protocol/ledger/chain-report-verification.ts";
 import type { FinalityProof } from "../../protocol/ledger/finality-proof.ts";
+import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
 import type { ShadowState } from "./execution/divergence-detector.ts";
@@ -51,7 +52,13 @@ export type MessageState =
   /** The message is in a final block that is not settled yet. */
   | { readonly kind: "ordered"; readonly height: Height }
   /** `outcome` is undefined if only the message's executed key is known, because its block is not kept here. */
-  | { readonly kind: "settled"; readonly height: Height; readonly outcome: MessageOutcome | undefined };
+  | {
+      readonly kind: "settled";
+      readonly height: Height;
+      readonly outcome: MessageOutcome | undefined;
+      /** Number of its payments that did not settle. */
+      readonly rejected: number;
+    };
 
 export type PaymentState =
   | { readonly kind: "unknown" }
@@ -63,9 +70,23 @@ export type PaymentState =
       /** Receipt code: 0 for settled, otherwise the reason for the rejection (`ledger/receipt-codes.ts`). */
       readonly code: number;
       readonly messageKey: Uint8Array;
-      /** The 64-byte record; empty, and the message key zeros, if its block is not kept here. */
+      /** The 80-byte record; empty, and the message key zeros, if its block is not kept here. */
       readonly record: Uint8Array;
     };
+
+/** The blocks whose settled messages and payments a validator finds. Times are ms since the Unix epoch. */
+export interface Horizon {
+  /** Time of the newest block whose keys may be forgotten; 0 if none are. */
+  readonly forgottenUntil: number;
+  /** The newest executed block. */
+  readonly height: number;
+  readonly time: number;
+}
+
+export interface ReceivedQuery extends PaymentKeys {
+  /** Absent: any institution. */
+  readonly sender?: number | undefined;
+}
 
 export interface ReceivedPayment {
   /** Institution that sent the payment. */
@@ -156,6 +177,7 @@ export interface Directory {
   readonly zones: readonly string[];
   /** Milliseconds of block time. */
   readonly expiryWindow: number;
+  readonly duplicateWindow: number;
   readonly members: readonly {
     readonly seat: string;
     readonly power: number;
@@ -303,13 +325,13 @@ export interface ValidatorServices {
    */
   settlements(fromHeight: number, signal: AbortSignal): AsyncIterable<SettledBlock>;
   message(institution: number, messageKey: Uint8Array): Promise<MessageState>;
-  /** `uetr`: 16 bytes. */
-  payment(institution: number, uetr: Uint8Array): Promise<PaymentState>;
-  /**
-   * Finds a payment to the institution, from any sender; undefined if there is none whose block is retained here, or
-   * once `signal` aborts.
-   */
-  received(institution: number, uetr: Uint8Array, signal: AbortSignal): Promise<ReceivedPayment | undefined>;
+  /** Finds a payment that settled within the horizon, or else one that waits or was rejected recently. */
+  payment(institution: number, keys: PaymentKeys): Promise<PaymentState>;
+  /** Like `payment`, for its receiver. Undefined if there is none, or once `signal` aborts. */
+  received(institution: number, query: ReceivedQuery, signal: AbortSignal): Promise<ReceivedPayment | undefined>;
+  /** Returns for each payment the height of the block that paid one with either key; 0 if none within the horizon did. */
+  paidAt(institution: number, payments: readonly PaymentKeys[]): Promise<readonly number[]>;
+  horizon(): Horizon;
   /** `fromEpoch`: the epoch whose validator set the reader trusts; genesis by default. */
   proof(institution: number, uetr: Uint8Array, fromEpoch?: number): Promise<ProofResult>;
   /** `height`: height of the block that has the message. Without it only recent blocks are searched. */

@@ -1,6 +1,7 @@
 /** The settlement service for gateways and institutions (protocol/proto/validator/v1/validator.proto). */
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
+import { isZero } from "../../protocol/codec/binary-reader-writer.ts";
 import { institutionsOf } from "../../protocol/codec/payment-bundle.ts";
 import {
   creditBundle,
@@ -13,7 +14,9 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import { height as toHeight } from "../../protocol/consensus/types.ts";
 import { readEntryOutcome } from "../../protocol/ledger/bundle-execution.ts";
+import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
 import {
+  HorizonSchema,
   SubmitResponse_Outcome as Outcome,
   SettlementService,
   GetMessageResponse_State as State,
@@ -83,9 +86,9 @@ function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
     return isOwn ? state : { kind: "unknown" };
   };
   /** Returns a payment's state. Throws PERMISSION_DENIED if the caller may not read its message. */
-  const readPayment = async (context: HandlerContext, institution: number, uetr: Uint8Array) => {
-    const state = await requireServices(host).payment(institution, uetr);
-    if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
+  const readPayment = async (context: HandlerContext, institution: number, keys: PaymentKeys) => {
+    const state = await requireServices(host).payment(institution, keys);
+    if (!(await mayRead(context, institution, state.kind === "unknown" ? new Uint8Array(32) : state.messageKey)))
       throw forbidden("read this payment");
     return state;
   };
@@ -95,8 +98,7 @@ function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
 export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
   const { host, calls, metrics, telemetry } = options;
   const { unary, stream } = calls;
-  const { actsForAll, actsFor, maySubmit, isOperator, exists, mayRead, readBundle, readPayment } =
-    createAccessChecks(options);
+  const { actsForAll, actsFor, maySubmit, isOperator, exists, readPayment } = createAccessChecks(options);
 
   router.rpc(
     SettlementService.method.submit,
@@ -149,35 +151,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     }),
   );
 
-  router.rpc(
-    SettlementService.method.getMessage,
-    unary(async ({ institution, messageKey }, context) => {
-      requireLength("message_key", messageKey, 32);
-      if (institution === multipleInstitutions) return messageStateMessage(await readBundle(context, messageKey));
-      if (!exists(institution)) return messageStateMessage({ kind: "unknown" });
-      if (!(await mayRead(context, institution, messageKey))) throw forbidden("read this message");
-      return messageStateMessage(await requireServices(host).message(institution, messageKey));
-    }),
-  );
-
-  router.rpc(
-    SettlementService.method.getPayment,
-    unary(async ({ institution, uetr }, context) => {
-      requireLength("uetr", uetr, 16);
-      if (!exists(institution)) return paymentStateMessage({ kind: "unknown" });
-      return paymentStateMessage(await readPayment(context, institution, uetr));
-    }),
-  );
-
-  router.rpc(
-    SettlementService.method.getReceivedPayment,
-    unary(async ({ institution, uetr }, context) => {
-      requireLength("uetr", uetr, 16);
-      if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
-      const found = await requireServices(host).received(institution, uetr, context.signal);
-      return found ? { ...paymentStateMessage(found.state), sender: found.sender } : { state: State.UNKNOWN };
-    }),
-  );
+  routeLookups(router, options);
 
   router.rpc(
     SettlementService.method.getProof,
@@ -185,7 +159,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       requireLength("uetr", uetr, 16);
       const from = safeNumber("from_epoch", fromEpoch);
       if (!exists(institution)) throw new ConnectError("the chain has no such institution", Code.NotFound);
-      await readPayment(context, institution, uetr);
+      await readPayment(context, institution, { uetr });
       const proof = await requireServices(host).proof(institution, uetr, from);
       if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
       return { proof: proof.bytes };
@@ -223,6 +197,85 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       return accountsMessage(requireServices(host).accounts(institution));
     }),
   );
+}
+
+/** Routes the queries for messages and payments. Each answer says which blocks it covers. */
+function routeLookups(router: ConnectRouter, options: SettlementOptions): void {
+  const { host, calls } = options;
+  const { actsFor, isOperator, exists, mayRead, readBundle, readPayment } = createAccessChecks(options);
+
+  router.rpc(
+    SettlementService.method.getMessage,
+    calls.unary(({ institution, messageKey }, context) =>
+      withHorizon(host, async () => {
+        requireLength("message_key", messageKey, 32);
+        if (institution === multipleInstitutions) return messageStateMessage(await readBundle(context, messageKey));
+        if (!exists(institution)) return messageStateMessage({ kind: "unknown" });
+        if (!(await mayRead(context, institution, messageKey))) throw forbidden("read this message");
+        return messageStateMessage(await requireServices(host).message(institution, messageKey));
+      }),
+    ),
+  );
+
+  router.rpc(
+    SettlementService.method.getPayment,
+    calls.unary((request, context) =>
+      withHorizon(host, async () => {
+        const keys = parseKeys(request);
+        if (!exists(request.institution)) return paymentStateMessage({ kind: "unknown" });
+        return paymentStateMessage(await readPayment(context, request.institution, keys));
+      }),
+    ),
+  );
+
+  router.rpc(
+    SettlementService.method.getReceivedPayment,
+    calls.unary(({ institution, sender, ...keys }, context) =>
+      withHorizon(host, async () => {
+        const query = { ...parseKeys(keys), sender };
+        if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
+        const found = await requireServices(host).received(institution, query, context.signal);
+        // A search that was cut short does not show that there is no such payment.
+        if (context.signal.aborted) throw callerGone();
+        return found ? { ...paymentStateMessage(found.state), sender: found.sender } : { state: State.UNKNOWN };
+      }),
+    ),
+  );
+
+  router.rpc(
+    SettlementService.method.findPayments,
+    calls.unary(({ institution, keys }, context) =>
+      withHorizon(host, async () => {
+        if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
+        const services = requireServices(host);
+        const heights = await services.paidAt(institution, parseKeyPairs(keys));
+        return { heights: heights.map(BigInt), settledHeight: BigInt(services.status().settledHeight) };
+      }),
+    ),
+  );
+}
+
+/** Adds the blocks that were known throughout the search, during which others may be executed or forgotten. */
+async function withHorizon<T extends object>(host: Host, search: () => Promise<T>) {
+  const { height, time } = requireServices(host).horizon();
+  const answer = await search();
+  const forgottenUntil = BigInt(requireServices(host).horizon().forgottenUntil);
+  return { ...answer, horizon: create(HorizonSchema, { forgottenUntil, height: BigInt(height), time: BigInt(time) }) };
+}
+
+const unlessZero = (key: Uint8Array) => (isZero(key) ? undefined : key);
+
+function parseKeys({ uetr, reference }: { readonly uetr: Uint8Array; readonly reference: Uint8Array }): PaymentKeys {
+  if (uetr.length > 0 || reference.length === 0) requireLength("uetr", uetr, 16);
+  if (reference.length > 0) requireLength("reference", reference, 16);
+  return { uetr: uetr.length > 0 ? uetr : undefined, reference: unlessZero(reference) };
+}
+
+function parseKeyPairs(keys: Uint8Array): readonly PaymentKeys[] {
+  if (keys.length % 32 !== 0 || keys.length > 32 * maxMessagePayments)
+    throw invalid("keys", `must be 32 bytes for each of at most ${maxMessagePayments} payments, got ${keys.length}`);
+  const keyAt = (at: number) => unlessZero(keys.subarray(at, at + 16));
+  return Array.from({ length: keys.length / 32 }, (_, i) => ({ uetr: keyAt(32 * i), reference: keyAt(32 * i + 16) }));
 }
 
 /** Throws `ConnectError` with a time to wait when the message may be accepted later. */

@@ -53,6 +53,7 @@ export function messageStateMessage(state: MessageState): MessageInitShape<typeo
       return {
         state: State.SETTLED,
         height: BigInt(state.height),
+        rejected: state.rejected,
         ...(state.outcome && { outcome: outcomeMessage(state.outcome) }),
       };
   }
@@ -79,6 +80,7 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
     accounts: directory.accounts.map(({ index, institution, currency }) => ({ index, institution, currency })),
     zones: [...directory.zones],
     expiryWindow: BigInt(directory.expiryWindow),
+    duplicateWindow: BigInt(directory.duplicateWindow),
     members: directory.members.map((member) => ({ ...member, power: BigInt(member.power), zones: [...member.zones] })),
     faultPower: BigInt(directory.faultPower),
     ...(restored && { restored: { chainId: bytesOf(restored.chainId), height: BigInt(restored.height) } }),

@@ -34,9 +34,8 @@ export function exportKeys(disk: Disk, path: (number: number) => string, manifes
         let at = 0;
         const file = await disk.open(path(row.number), { create: false });
         try {
-          await readEntries({ file, ceiling: row.ceiling }, manifest.seed, from, to, (slot) => {
+          await readEntries({ ...row, file }, manifest.seed, from, to, (slot) => {
             for (let i = 0; i < entryWords; i++) out[at + i] = slot[1 + i]!;
-            out[at + 5] = slot[6]! - 1;
             at += entryWords;
           });
         } finally {
@@ -67,13 +66,13 @@ export async function restoreSegment(
   const filter = withFilter ? createFileFilter(row.count) : undefined;
   let last = -1;
   let whole = 0;
-  await readEntries({ file, ceiling: noCeiling }, seed, 0, pages, (slot, page) => {
+  await readEntries({ ...row, file, ceiling: noCeiling }, seed, 0, pages, (slot, height, page) => {
     whole++;
     if (page !== last) {
       fences[page] = slot[0]!;
       last = page;
     }
-    if (slot[6]! - 1 > row.ceiling) return;
+    if (height > row.ceiling) return;
     if (filter) addToFileFilter(filter, slot[0]!);
     addToFilter(runFilter, slot[0]!, secondaryHash(seed, slot[0]!, slot[1]!, slot[4]!));
   });

@@ -1,8 +1,19 @@
 /**
  * Executed keys in memory: hashing, the open-addressed table of the newest ones, and the Bloom filters over all.
- * An entry is seven 32-bit words: UETR (4), kind << 24 | institution, height, position; in tables an eighth, its hash,
- * leads.
+ * An entry is seven 32-bit words (`protocol/ledger/executed-key-layout.ts`); in tables an eighth, its hash, leads.
  */
+import {
+  detailIn,
+  fullHeight,
+  heightWord,
+  identityMask,
+  placeOf,
+  placeWord,
+  positionIn,
+  tagOf,
+  tagWord,
+} from "../../protocol/ledger/executed-key-layout.ts";
+import type { KeyLocation } from "../../protocol/ledger/types.ts";
 
 /** Number of words in a segment's entry: 28 bytes. */
 export const entryWords = 7;
@@ -30,7 +41,7 @@ export function hashKey(s: HashSeed, a: number, b: number, c: number, d: number,
   h = Math.imul((h ^ (h >>> 15)) + b + s[7]!, s[1]!);
   h = Math.imul((h ^ (h >>> 13)) + c + s[8]!, s[2]!);
   h = Math.imul((h ^ (h >>> 16)) + d + s[9]!, s[3]!);
-  h = Math.imul((h ^ (h >>> 15)) + e + s[10]!, s[4]!);
+  h = Math.imul((h ^ (h >>> 15)) + (e & identityMask) + s[10]!, s[4]!);
   h = Math.imul(h ^ (h >>> 14), s[5]!);
   return (h ^ (h >>> 16)) >>> 0;
 }
@@ -44,14 +55,16 @@ export function secondaryHash(s: HashSeed, h: number, a: number, d: number): num
 
 /** An open-addressed table indexed by the hash's top bits, so that a walk over the slots is nearly in hash order. */
 export interface KeyTable {
-  /** `slotWords` words for each slot. In a free slot, height + 1 is 0. */
+  /** `slotWords` words for each slot. In a free slot, the tag is 0. */
   words: Uint32Array;
   shift: number;
   count: number;
+  /** Greatest height of an entry. */
+  newest: number;
 }
 
 export function createTable(slots: number): KeyTable {
-  return { words: allocateCacheAligned(slots * slotWords), shift: 32 - Math.log2(slots), count: 0 };
+  return { words: allocateCacheAligned(slots * slotWords), shift: 32 - Math.log2(slots), count: 0, newest: 0 };
 }
 
 /**
@@ -69,11 +82,21 @@ function allocateCacheAligned(count: number): Uint32Array {
  * offset in the table's words of its slot, or the complement (~) of the free slot where it belongs. Entries of blocks
  * up to `forgotten` do not count.
  */
-export function findSlot({ words, shift }: KeyTable, keys: Uint32Array, key: number, forgotten: number): number {
+export function findSlot(
+  { words, shift, newest }: KeyTable,
+  keys: Uint32Array,
+  key: number,
+  forgotten: number,
+): number {
   const mask = words.length - 1;
   let at = (keys[key]! >>> shift) * slotWords;
-  while (words[at + 6] !== 0) {
-    if (words[at] === keys[key] && isSameKey(words, at + 1, keys, key + 1) && words[at + 6]! - 1 > forgotten) return at;
+  while (words[at + 5] !== 0) {
+    if (
+      words[at] === keys[key] &&
+      isSameKey(words, at + 1, keys, key + 1) &&
+      fullHeight(words[at + 6]!, newest) > forgotten
+    )
+      return at;
     at = (at + slotWords) & mask;
   }
   return ~at;
@@ -81,10 +104,42 @@ export function findSlot({ words, shift }: KeyTable, keys: Uint32Array, key: num
 
 /** Returns whether the entries that begin at these words have the same key. */
 export const isSameKey = (a: Uint32Array, i: number, b: Uint32Array, j: number): boolean =>
-  a[i] === b[j] && a[i + 1] === b[j + 1] && a[i + 2] === b[j + 2] && a[i + 3] === b[j + 3] && a[i + 4] === b[j + 4];
+  a[i] === b[j] &&
+  a[i + 1] === b[j + 1] &&
+  a[i + 2] === b[j + 2] &&
+  a[i + 3] === b[j + 3] &&
+  ((a[i + 4]! ^ b[j + 4]!) & identityMask) === 0;
+
+/** Reads the entry that begins at this word. `newest`: the greatest height in its table or file. */
+export const locationAt = (words: Uint32Array, at: number, newest: number): KeyLocation => ({
+  height: fullHeight(words[at + heightWord]!, newest),
+  position: positionIn(words[at + placeWord]!),
+  detail: detailIn(words[at + tagWord]!, words[at + placeWord]!),
+});
+
+/** Adds the key that begins at `key` of `keys`, which the table must not have, unless forgotten. */
+export function insertEntry(
+  table: KeyTable,
+  keys: Uint32Array,
+  key: number,
+  height: number,
+  position: number,
+  detail: number,
+): void {
+  if (table.count * slotWords * 8 >= table.words.length * 5) growTable(table);
+  const { words, shift } = table;
+  let at = (keys[key]! >>> shift) * slotWords;
+  while (words[at + 5] !== 0) at = (at + slotWords) & (words.length - 1);
+  for (let i = 0; i < 5; i++) words[at + i] = keys[key + i]!;
+  words[at + 5] = keys[key + 5]! | tagOf(0, 0, detail);
+  words[at + 6] = height;
+  words[at + 7] = placeOf(position, detail);
+  table.count++;
+  if (height > table.newest) table.newest = height;
+}
 
 /** Doubles the slots once five of eight are taken. Within a block the table must take every key. */
-export function growTable(table: KeyTable): void {
+function growTable(table: KeyTable): void {
   moveTable(table, createTable((table.words.length / slotWords) * 2));
 }
 
@@ -93,9 +148,9 @@ export function moveTable(table: KeyTable, { words, shift }: KeyTable): void {
   const old = table.words;
   const mask = words.length - 1;
   for (let from = 0; from < old.length; from += slotWords) {
-    if (old[from + 6] === 0) continue;
+    if (old[from + 5] === 0) continue;
     let at = (old[from]! >>> shift) * slotWords;
-    while (words[at + 6] !== 0) at = (at + slotWords) & mask;
+    while (words[at + 5] !== 0) at = (at + slotWords) & mask;
     for (let i = 0; i < slotWords; i++) words[at + i] = old[from + i]!;
   }
   table.words = words;
@@ -194,7 +249,7 @@ export function* slotsInOrder({ words, shift }: KeyTable): Generator<Uint32Array
     // An entry whose own slot was taken is before the next free one, which may be after the table's end and beginning.
     for (let at = from, isTaken = true; at < to || isTaken; at++) {
       const slot = (at & (slots - 1)) * slotWords;
-      isTaken = words[slot + 6] !== 0;
+      isTaken = words[slot + 5] !== 0;
       const own = words[slot]! >>> shift;
       if (isTaken && own >= from && own < to && own <= at && at - own < slots) found.push(slot);
     }

@@ -25,6 +25,7 @@ export async function startMerge(
   withFilter: boolean,
 ): Promise<KeyMerge> {
   const total = inputs.reduce((sum, input) => sum + input.count, 0);
+  const newest = Math.max(...inputs.map((input) => input.maxHeight));
   const writer = await createSegmentWriter(disk, path, number, total, withFilter);
   const ranges = Math.max(1, Math.ceil(total / rangeEntries));
   const span = Math.ceil(2 ** 32 / ranges);
@@ -43,8 +44,8 @@ export async function startMerge(
           const from = lowerPage(input.fences, low);
           let to = from;
           while (to < input.fences.length && input.fences[to]! < high) to++;
-          await readEntries(input, seed, from, to, (slot) => {
-            if (slot[0]! < low || slot[0]! >= high || slot[6]! - 1 <= forgotten) return;
+          await readEntries(input, seed, from, to, (slot, height) => {
+            if (slot[0]! < low || slot[0]! >= high || height <= forgotten) return;
             if ((count + 1) * slotWords > words.length) {
               const bigger = new Uint32Array(words.length * 2);
               bigger.set(words);
@@ -55,7 +56,7 @@ export async function startMerge(
             count++;
           });
         }
-        await writer.add(words, sortedSlots(words, count, low, span));
+        await writer.add(words, sortedSlots(words, count, low, span), newest);
       }
       return range === ranges ? await writer.finish() : undefined;
     },

@@ -4,6 +4,7 @@
  * under way, and leaves what the lookups need in the processor's cache.
  */
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
+import { tagOf } from "../../protocol/ledger/executed-key-layout.ts";
 import type { KeyColumn } from "../../protocol/ledger/types.ts";
 import {
   type HashSeed,
@@ -17,7 +18,7 @@ import {
 
 /** Number of words of a key that is looked up: the first six of its slot, its second hash, and one unused. */
 export const lookupKeyWords = 8;
-/** Number of keys read ahead. What the lookups of three columns need then fits into a core's own cache. */
+/** Number of keys read ahead. What the lookups of four columns need then fits into a core's own cache. */
 const prefetchKeys = 256;
 
 /** Writes the key whose 16 bytes begin at `offset` of `source` to the words from `at` on. */
@@ -64,7 +65,7 @@ export function createColumnPrefetcher(
     first = index;
     end = Math.min(index + prefetchKeys, length);
     for (let i = first; i < end; i++) {
-      const identity = identityOf(kind, institutions[i]!);
+      const identity = tagOf(kind, institutions[i]!);
       loadLookupKey(seed, keys, lookupKeyWords * (i - first), view, offset + stride * i, identity);
     }
     const next = keys.subarray(0, lookupKeyWords * (end - first));
@@ -80,6 +81,3 @@ export function createColumnPrefetcher(
   }
   return { keys, wordOf };
 }
-
-/** Returns the last word of a key. */
-export const identityOf = (kind: number, institution: number): number => ((kind << 24) | institution) >>> 0;

@@ -3,6 +3,7 @@
  * verifies one page. The first hash of every page is kept in memory (one byte for 36 keys).
  */
 import { crc32 } from "node:zlib";
+import { fullHeight } from "../../protocol/ledger/executed-key-layout.ts";
 import type { KeyLocation } from "../../protocol/ledger/types.ts";
 import type { Disk, DiskFile } from "./disk-interface.ts";
 import type { HashSeed, KeyFilter, KeyTable } from "./executed-key-hash-table.ts";
@@ -12,6 +13,7 @@ import {
   entryWords,
   hashKey,
   isSameKey,
+  locationAt,
   slotsInOrder,
   slotWords,
 } from "./executed-key-hash-table.ts";
@@ -38,11 +40,11 @@ export interface KeySegment {
   sync: "due" | "failed" | "done";
 }
 
-export const noCeiling = 0xffffffff;
+export const noCeiling = Number.MAX_SAFE_INTEGER;
 
 export interface SegmentWriter {
-  /** Writes the entries in these slots. They must come in ascending order of hash, over all calls. */
-  add(words: Uint32Array, slots: Uint32Array): Promise<void>;
+  /** Writes the entries in these slots, of heights up to `newest`. Their hashes must ascend, over all calls. */
+  add(words: Uint32Array, slots: Uint32Array, newest: number): Promise<void>;
   finish(): Promise<KeySegment>;
   abandon(): Promise<void>;
 }
@@ -76,11 +78,11 @@ export async function createSegmentWriter(
     page = 0;
   };
   return {
-    add: async (words, slots) => {
+    add: async (words, slots, newest) => {
       for (let from = 0; from < slots.length; ) {
         if (inPage === 0) fences.push(words[slots[from]!]!);
         const some = slots.subarray(from, from + pageEntries - inPage);
-        const heights = copyEntries(words, some, pages, page * pageWords + inPage * entryWords, filter);
+        const heights = copyEntries(words, some, pages, page * pageWords + inPage * entryWords, filter, newest);
         minHeight = Math.min(minHeight, heights.min);
         maxHeight = Math.max(maxHeight, heights.max);
         from += some.length;
@@ -113,13 +115,14 @@ function copyEntries(
   to: Uint32Array,
   start: number,
   filter: KeyFilter | undefined,
+  newest: number,
 ) {
-  let min = noCeiling;
+  let min = newest;
   let max = 0;
   let at = start;
   for (let i = 0; i < slots.length; i++, at += entryWords) {
     const slot = slots[i]!;
-    const height = words[slot + 6]! - 1;
+    const height = fullHeight(words[slot + 6]!, newest);
     to[at] = words[slot + 1]!;
     to[at + 1] = words[slot + 2]!;
     to[at + 2] = words[slot + 3]!;
@@ -137,7 +140,7 @@ function copyEntries(
 export async function writeSegment(disk: Disk, path: string, number: number, table: KeyTable): Promise<KeySegment> {
   const writer = await createSegmentWriter(disk, path, number, table.count, true);
   try {
-    for (const slots of slotsInOrder(table)) await writer.add(table.words, slots);
+    for (const slots of slotsInOrder(table)) await writer.add(table.words, slots, table.newest);
     return await writer.finish();
   } catch (error) {
     await writer.abandon().catch(() => {});
@@ -188,8 +191,8 @@ export function findInSegment(
     for (let i = 0; i < count; i++) {
       const entry = i * entryWords;
       if (!isSameKey(lookupPage, entry, keys, at + 1)) continue;
-      const height = lookupPage[entry + 5]!;
-      if (height > forgotten && height <= segment.ceiling) return { height, position: lookupPage[entry + 6]! };
+      const found = locationAt(lookupPage, entry, segment.maxHeight);
+      if (found.height > forgotten && found.height <= segment.ceiling) return found;
     }
   }
   return undefined;
@@ -207,13 +210,13 @@ export function lowerPage(fences: Uint32Array, h: number): number {
   return Math.max(0, low - 1);
 }
 
-/** Reads pages [from, to) and calls `visit` for each entry, a slot that begins with its hash and holds height + 1. */
+/** Reads pages [from, to) and calls `visit` for each entry, a slot that begins with its hash. */
 export async function readEntries(
-  segment: Pick<KeySegment, "file" | "ceiling">,
+  segment: Pick<KeySegment, "file" | "ceiling" | "maxHeight">,
   seed: HashSeed,
   from: number,
   to: number,
-  visit: (slot: Uint32Array, page: number) => void,
+  visit: (slot: Uint32Array, height: number, page: number) => void,
 ): Promise<void> {
   const slot = new Uint32Array(slotWords);
   for (let first = from; first < to; first += writePages) {
@@ -232,11 +235,11 @@ export async function readEntries(
       const count = checkPage(page, first + p, segment.file.path);
       for (let i = 0; i < count; i++) {
         const at = i * entryWords;
-        if (page[at + 5]! > segment.ceiling) continue;
+        const height = fullHeight(page[at + 5]!, segment.maxHeight);
+        if (height > segment.ceiling) continue;
         slot[0] = hashKey(seed, page[at]!, page[at + 1]!, page[at + 2]!, page[at + 3]!, page[at + 4]!);
         for (let w = 0; w < entryWords; w++) slot[1 + w] = page[at + w]!;
-        slot[6] = page[at + 5]! + 1;
-        visit(slot, first + p);
+        visit(slot, height, first + p);
       }
     }
   }

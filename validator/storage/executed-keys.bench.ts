@@ -28,7 +28,7 @@ for (let height = 1; height <= messages; height++) {
   otherWork.fill(height);
   const start = performance.now();
   const column = openKeyColumn(keys, { kind: 1, institutions, source, offset: 0, stride: 64 });
-  for (let i = 0; i < payments; i++) if (!column.add(i, height, i)) throw new Error("a random key came twice");
+  for (let i = 0; i < payments; i++) if (!column.find(i)) column.insert(i, height, i, 0);
   const added = performance.now();
   adds.push((added - start) / payments);
   if (!keys.needsFlush) continue;
@@ -39,7 +39,7 @@ for (let height = 1; height <= messages; height++) {
 await keys.close();
 rmSync(directory, { recursive: true });
 
-console.log("ns per payment (min, median, max)");
+console.log("ns per key (min, median, max)");
 for (const [name, milliseconds] of Object.entries({ add: adds, flush: flushes })) {
   const sorted = milliseconds.map((each) => 1e6 * each).sort((a, b) => a - b);
   const figures = [sorted[0], sorted[sorted.length >> 1], sorted.at(-1)].map((value = 0) => value.toFixed(0));

@@ -3,6 +3,7 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { createRandom } from "../../lib/random.ts";
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { openLedger } from "../../protocol/ledger/block-execution.ts";
+import { dateAt } from "../../protocol/ledger/duplicate-window.ts";
 import { decodeSnapshot } from "../../protocol/ledger/snapshot-codec.ts";
 import { batchOf, message, type TestChain, testChain } from "../../protocol/ledger/testing/chain.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
@@ -13,6 +14,7 @@ import {
   createTable,
   findSlot,
   hashSeed,
+  insertEntry,
   mayContain,
   slotWords,
 } from "./executed-key-hash-table.ts";
@@ -29,8 +31,10 @@ function keyOf(n: number): Uint8Array {
   return key;
 }
 
+const detailOf = (n: number) => (n * 839) % 2 ** 24;
+
 function add(keys: DurableExecutedKeys, n: number, at: number): boolean {
-  return keys.add(1, n % 7, keyOf(n), 3, at, n % 1000);
+  return keys.add(1, n % 7, keyOf(n), 3, at, n % 1000, detailOf(n));
 }
 
 function find(keys: DurableExecutedKeys, n: number) {
@@ -46,7 +50,8 @@ test("every key is executed once, whatever flushes, merges, forgetting and resta
     let saved: { readonly manifest: Uint8Array; readonly model: typeof model; readonly at: number } | undefined;
     let forgotten = 0;
     let forgottenThen = 0;
-    let at = 1;
+    // Heights pass 2^31, 2^32 and 3 · 2^31 on the way.
+    let at = Math.max(1, (seed % 4) * 2 ** 31 - 7 * seed);
     for (let block = 0; block < 120; block++, at++) {
       for (let i = Math.floor(draw() * 150); i > 0; i--) {
         const n = Math.floor(draw() * 20_000);
@@ -79,19 +84,23 @@ test("every key is executed once, whatever flushes, merges, forgetting and resta
       }
     }
     for (const [n, height] of model) {
-      expect(find(keys, n)).toEqual(height > forgotten ? { height, position: n % 1000 } : undefined);
+      expect(find(keys, n)).toEqual(
+        height > forgotten ? { height, position: n % 1000, detail: detailOf(n) } : undefined,
+      );
     }
     for (let n = 20_000; n < 21_000; n++) expect(find(keys, n)).toBeUndefined();
   }
 });
 
 /** Returns a message that the bank names "salaries" each time. It expires one minute after the block at this height. */
-const salaries = (chain: TestChain, id: number, height: number) =>
-  batchOf(message(chain, "salaries", [{ id }], { expiry: chain.genesis.time + (height + 1) * 60_000 }));
+function salaries(chain: TestChain, id: number, height: number) {
+  const expiry = chain.genesis.time + (height + 1) * 60_000;
+  return batchOf(message(chain, "salaries", [{ id, valueDate: dateAt(expiry) }], { expiry }));
+}
 
 test("a message id can be used again once the window has passed, even before its file is deleted", async () => {
   const keys = await openExecutedKeys(createSimDisk(createRandom(2)), "/k", options);
-  const chain = testChain({ expiryWindow: 60_000 }, { keys });
+  const chain = testChain({}, { keys });
   const pay = (id: number) => {
     const { messages } = chain.execute([salaries(chain, id, chain.ledger.executed.height + 1)]);
     return messages.map((message) => message.settled);
@@ -106,7 +115,7 @@ test("a message id can be used again once the window has passed, even before its
 test("a member that has restarted executes messages from before the window like the others", async () => {
   const disk = createSimDisk(createRandom(2));
   const keys = await openExecutedKeys(disk, "/k", options);
-  const chain = testChain({ expiryWindow: 60_000 }, { keys });
+  const chain = testChain({}, { keys });
   const old = salaries(chain, 1, 1);
   chain.execute([old]);
   while (chain.ledger.executed.height < 4_090) chain.execute([]);
@@ -144,7 +153,7 @@ test("a peer's keys replace those of the same name that it has forgotten", async
   for (let again = 0; again < 2; again++)
     for (let part = 0; part < exported.parts; part++) await there.import(await exported.part(part), 3, 2);
   there.forget(2);
-  expect([find(there, 1), there.size]).toEqual([{ height: 3, position: 1 }, 2]);
+  expect([find(there, 1), there.size]).toEqual([{ height: 3, position: 1, detail: detailOf(1) }, 2]);
 });
 
 test("a file holds a table's keys in hash order, also those that found the table's end full", async () => {
@@ -156,17 +165,16 @@ test("a file holds a table's keys in hash order, also those that found the table
     const added: Uint32Array[] = [];
     for (let n = 0; n < slots * 0.6; n++) {
       const entry = new Uint32Array(slotWords);
-      loadLookupKey(seed, entry, 0, viewOf(bytesFrom(draw)(16)), 0, n % 7);
+      loadLookupKey(seed, entry, 0, viewOf(bytesFrom(draw)(16)), 0, 1 + (n % 7));
       const slot = ~findSlot(table, entry, 0, 0);
       if (slot / slotWords < entry[0]! >>> table.shift) wrapped++;
-      entry.set([1 + (n % 100), n], 6);
-      table.words.set(entry, slot);
-      table.count++;
+      insertEntry(table, entry, 0, n % 100, n, 0);
+      entry.set([n % 100, n], 6);
       added.push(entry);
     }
     const segment = await writeSegment(createSimDisk(draw), "/k", 1, table);
     const written: Uint32Array[] = [];
-    await readEntries(segment, seed, 0, segment.fences.length, (slot, page) => {
+    await readEntries(segment, seed, 0, segment.fences.length, (slot, _height, page) => {
       if (slot[0]! < segment.fences[page]!) throw new Error("a page begins with a higher hash");
       written.push(slot.slice());
     });
@@ -211,13 +219,13 @@ test("the keys of a column are added and found like single ones, wherever they a
       const n = numbers[i]!;
       expect(column?.find(i)?.height).toBe(model.get(n));
       if (draw() < 0.5) continue;
-      const added = draw() < 0.5 ? add(keys, n, at) : column?.add(i, at, n % 1000);
-      expect(added).toBe(!model.has(n));
+      if (draw() < 0.5) expect(add(keys, n, at)).toBe(!model.has(n));
+      else if (!model.has(n)) column?.insert(i, at, n % 1000, detailOf(n));
       if (!model.has(n)) model.set(n, at);
     }
     if (keys.needsFlush) await keys.flush().then(keys.merge);
   }
-  for (const [n, height] of model) expect(find(keys, n)).toEqual({ height, position: n % 1000 });
+  for (const [n, height] of model) expect(find(keys, n)).toEqual({ height, position: n % 1000, detail: detailOf(n) });
 });
 
 test("a column may name institutions that no key can have, as long as nothing is added for them", async () => {
@@ -227,7 +235,7 @@ test("a column may name institutions that no key can have, as long as nothing is
   const institutions = Uint32Array.of(0x1000005);
   const column = keys.column?.({ kind: 0x80, institutions, source: keyOf(1), offset: 3, stride: 24 });
   expect(column?.find(0)).toBeUndefined();
-  expect(() => column?.add(0, 1, 0)).toThrow(RangeError);
+  expect(() => column?.insert(0, 1, 0, 0)).toThrow(RangeError);
 });
 
 test("unreferenced files are removed, and pruning bounds the disk", async () => {
@@ -365,5 +373,5 @@ test("keys whose sync failed are written again before a checkpoint names them", 
   const again = await openExecutedKeys(disk, "/k", options);
   await again.restore(manifest);
   expect(again.size).toBe(500);
-  for (let n = 0; n < 500; n++) expect(find(again, n)).toEqual({ height: 1, position: n });
+  for (let n = 0; n < 500; n++) expect(find(again, n)).toEqual({ height: 1, position: n, detail: detailOf(n) });
 });

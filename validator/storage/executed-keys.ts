@@ -7,6 +7,7 @@
  */
 import { createMutex } from "../../lib/async/mutex.ts";
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
+import { detailIn, fullHeight, identityMask, positionIn, tagOf } from "../../protocol/ledger/executed-key-layout.ts";
 import type { ExecutedKeys, KeyLocation } from "../../protocol/ledger/types.ts";
 import type { Disk, PartReader } from "./disk-interface.ts";
 import { exportKeys } from "./executed-key-export.ts";
@@ -16,17 +17,17 @@ import {
   createTable,
   entryWords,
   findSlot,
-  growTable,
   type HashSeed,
   hashSeed,
+  insertEntry,
   type KeyTable,
+  locationAt,
   mayContain,
   moveTable,
   seedWords,
-  slotWords,
 } from "./executed-key-hash-table.ts";
 import { decodeManifest, encodeManifest } from "./executed-key-manifest.ts";
-import { createColumnPrefetcher, identityOf, loadLookupKey, lookupKeyWords } from "./executed-key-prefetch.ts";
+import { createColumnPrefetcher, loadLookupKey, lookupKeyWords } from "./executed-key-prefetch.ts";
 import { addToRun, createKeyRuns, findInRun, type Run } from "./executed-key-runs.ts";
 import { writeSegment } from "./executed-key-segment.ts";
 import { asStorageFault, rethrowAsFault, StorageFaultError } from "./storage-errors.ts";
@@ -60,7 +61,7 @@ export interface DurableExecutedKeys extends ExecutedKeys {
   export(height: number): PartReader | undefined;
   /**
    * Adds the keys of blocks above `above` from a part of another validator's export, which has forgotten those up to
-   * it. Returns `malformed` if the part is none, or has heights above `height`.
+   * it. Returns `malformed` if the part is none, or has keys of no kind or of no block up to `height`.
    */
   import(part: Uint8Array, height: number, above?: number): Promise<"ok" | "malformed">;
   close(): Promise<void>;
@@ -114,23 +115,15 @@ export async function openExecutedKeys(
     if (run === all.at(-1)) {
       for (const memory of frozen === undefined ? [table] : [table, frozen]) {
         const slot = findSlot(memory, keys, at, above);
-        if (slot >= 0) return { height: memory.words[slot + 6]! - 1, position: memory.words[slot + 7]! };
+        if (slot >= 0) return locationAt(memory.words, slot + 1, memory.newest);
       }
     }
     return findInRun(run, keys, at, above);
   }
 
-  function add(keys: Uint32Array, at: number, height: number, position: number, above = forgotten): boolean {
-    if (find(keys, at, above) !== undefined) return false;
+  function insert(keys: Uint32Array, at: number, height: number, position: number, detail: number): void {
     addToFilter(all.at(-1)!.filter, keys[at]!, keys[at + 6]!);
-    if (table.count * slotWords * 8 >= table.words.length * 5) growTable(table);
-    const slot = ~findSlot(table, keys, at, above);
-    const { words } = table;
-    for (let i = 0; i < 6; i++) words[slot + i] = keys[at + i]!;
-    words[slot + 6] = height + 1;
-    words[slot + 7] = position;
-    table.count++;
-    return true;
+    insertEntry(table, keys, at, height, position, detail);
   }
 
   /** Runs asynchronous work one piece at a time. */
@@ -192,23 +185,25 @@ export async function openExecutedKeys(
   }
 
   return {
-    add: (kind, institution, source, offset, height, position) => {
+    add: (kind, institution, source, offset, height, position, detail = 0) => {
       if (!canBeKey(kind, institution)) throw new RangeError(impossibleKey);
-      loadLookupKey(seed, one, 0, viewOf(source), offset, identityOf(kind, institution));
-      return add(one, 0, height, position);
+      loadLookupKey(seed, one, 0, viewOf(source), offset, tagOf(kind, institution));
+      if (find(one, 0)) return false;
+      insert(one, 0, height, position, detail);
+      return true;
     },
     find: (kind, institution, source, offset) => {
       if (!canBeKey(kind, institution)) return undefined;
-      loadLookupKey(seed, one, 0, viewOf(source), offset, identityOf(kind, institution));
+      loadLookupKey(seed, one, 0, viewOf(source), offset, tagOf(kind, institution));
       return find(one, 0);
     },
     column: (column) => {
       const { kind, institutions } = column;
       const { keys, wordOf } = createColumnPrefetcher(seed, column, all, table);
       return {
-        add: (i, height, position) => {
+        insert: (i, height, position, detail) => {
           if (!canBeKey(kind, institutions[i]!)) throw new RangeError(impossibleKey);
-          return add(keys, wordOf(i), height, position);
+          insert(keys, wordOf(i), height, position, detail);
         },
         find: (i) => (canBeKey(kind, institutions[i]!) ? find(keys, wordOf(i)) : undefined),
       };
@@ -244,12 +239,13 @@ export async function openExecutedKeys(
       const bytes = entryWords * 4;
       if (part.length % bytes !== 0) return "malformed";
       const view = viewOf(part);
-      for (let at = 0; at < part.length; at += bytes) if (view.getUint32(at + 20, true) > height) return "malformed";
+      const heightAt = (at: number) => fullHeight(view.getUint32(at + 20, true), height);
+      for (let at = 0; at < part.length; at += bytes) if (heightAt(at) < 0 || part[at + 19] === 0) return "malformed";
       for (let at = 0; at < part.length; at += bytes) {
-        const height = view.getUint32(at + 20, true);
-        if (height <= above) continue;
-        loadLookupKey(seed, one, 0, view, at, view.getUint32(at + 16, true));
-        add(one, 0, height, view.getUint32(at + 24, true), above);
+        if (heightAt(at) <= above) continue;
+        const [tag, place] = [view.getUint32(at + 16, true), view.getUint32(at + 24, true)];
+        loadLookupKey(seed, one, 0, view, at, tag & identityMask);
+        if (!find(one, 0, above)) insert(one, 0, heightAt(at), positionIn(place), detailIn(tag, place));
       }
       if (table.count >= limit) await serially(() => writeTable().then(merge));
       return "ok";
@@ -263,5 +259,5 @@ export async function openExecutedKeys(
 }
 
 /** Returns false for values that no key can have: lookups may come from untrusted callers. */
-const canBeKey = (kind: number, institution: number) => kind <= 0xff && institution <= 0xffffff;
-const impossibleKey = "a key holds kinds up to 255 and institutions up to 16,777,215";
+const canBeKey = (kind: number, institution: number) => kind > 0 && kind <= 0xff && institution <= 0xffff;
+const impossibleKey = "a key holds kinds from 1 to 255 and institutions up to 65,535";

@@ -97,7 +97,9 @@ function celEntries(genesis: string): readonly string[] {
 function celSameGenesis(now: string, before: string): string {
   const former = celEntries(before);
   const parts = [
-    ...["governance", "expiryWindowSeconds"].map((field) => `${now}.${field} == ${before}.${field}`),
+    ...["governance", "expiryWindowSeconds", "duplicateWindowDays"].map(
+      (field) => `${now}.${field} == ${before}.${field}`,
+    ),
     celSame(`${now}.delegate`, `${before}.delegate`),
     ...celEntries(now).map((entries, i) => `${entries} == ${former[i]}`),
   ];

@@ -124,6 +124,7 @@ const records: fc.Arbitrary<PaymentRecord> = fc.record({
   purpose: fc.nat(0xffff),
   valueDate: u32,
   commitment: bytesOf(24),
+  reference: bytesOf(15).map((rest) => Uint8Array.of(...rest, 1)),
 });
 
 /** Returns the concatenated bytes of the records. */

@@ -113,6 +113,7 @@ export const sampleRecords: readonly PaymentRecord[] = samplePrivate.map((item, 
   purpose: 0x0102,
   valueDate: 20_260_102,
   commitment: commitment(item),
+  ...(i !== 1 && { reference: sequentialBytes(0xa0 + i, 16) }),
 }));
 
 function sampleMessage(id: string, records: readonly PaymentRecord[], root: Uint8Array): PaymentMessage {

@@ -164,15 +164,17 @@ export function testChain(
   };
 }
 
-export interface PaymentFields extends Partial<Omit<PaymentRecord, "uetr">> {
+export interface PaymentFields extends Partial<Omit<PaymentRecord, "uetr" | "reference">> {
   /** Any number, from which the payment's 16-byte UETR is made. */
   readonly id: number;
+  /** The same for its second reference; 0 or absent: none. */
+  readonly reference?: number;
 }
 
 /** Returns records of payments, by default from account 0 to 2 (both EUR). */
 function records(payments: readonly PaymentFields[]): Uint8Array {
   const bytes = new Uint8Array(payments.length * recordLength);
-  for (const [i, { id, ...fields }] of payments.entries()) {
+  for (const [i, { id, reference = 0, ...fields }] of payments.entries()) {
     const record = {
       debtor: 0,
       creditor: 2,
@@ -183,7 +185,7 @@ function records(payments: readonly PaymentFields[]): Uint8Array {
       commitment: new Uint8Array(24),
       ...fields,
     };
-    writeRecord(bytes, i, { ...record, uetr: hexToBytes(seed(id, 16)) });
+    writeRecord(bytes, i, { ...record, uetr: hexToBytes(seed(id, 16)), reference: hexToBytes(seed(reference, 16)) });
   }
   return bytes;
 }

@@ -22,7 +22,7 @@ async function submitMessage(swarm: Swarm, ...submission: Parameters<Swarm["subm
 /** Expects node `index` to answer for a payment and to prove it to a reader that has only genesis. */
 async function expectProven(swarm: Swarm, index: number, id: string, message: Uint8Array): Promise<void> {
   const { services } = swarm.driver(index);
-  const state: PaymentState = await awaitQuery(swarm, services.payment(0, swarm.uetr(id, 4)));
+  const state: PaymentState = await awaitQuery(swarm, services.payment(0, { uetr: swarm.uetr(id, 4) }));
   expect(state, id).toMatchObject({ kind: "settled", code: 0 });
   let proof: ProofResult = await awaitQuery(swarm, services.proof(0, swarm.uetr(id, 4)));
   // An epoch's first blocks do not name a root of that epoch yet.
@@ -143,7 +143,7 @@ test("a peer whose settlement waits for a region serves fewer old blocks, and is
   const { services } = swarm.driver(4);
   expect(services.status().settledHeight).toBeLessThanOrEqual(settledHeight);
   const states = async () => [
-    (await awaitQuery(swarm, services.payment(0, swarm.uetr("b", 0)))).kind,
+    (await awaitQuery(swarm, services.payment(0, { uetr: swarm.uetr("b", 0) }))).kind,
     (await awaitQuery(swarm, services.message(0, messageKey("b")))).kind,
   ];
   expect(await states()).toEqual(["ordered", "ordered"]);

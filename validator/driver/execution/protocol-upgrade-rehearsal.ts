@@ -118,9 +118,9 @@ function createKeysOverlay(keys: ExecutedKeys, upTo: number): ExecutedKeys {
     return found && found.height <= upTo && found.height > forgotten ? found : undefined;
   };
   return {
-    add(kind, institution, source, offset, height, position) {
+    add(kind, institution, source, offset, ...location) {
       if (before(kind, institution, source, offset)) return false;
-      return own.add(kind, institution, source, offset, height, position);
+      return own.add(kind, institution, source, offset, ...location);
     },
     find: (...key) => own.find(...key) ?? before(...key),
     forget(upToHeight) {

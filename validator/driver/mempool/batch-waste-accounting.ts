@@ -29,6 +29,6 @@ export function measureBatchUsage(
 
 /** Returns the fraction of a message's payments that the block decided. Only a bundle can be partly decided. */
 export function decidedFraction({ header }: PaymentMessage, { codes, entries }: MessageOutcome): number {
-  if (!entries) return consumesNoKey(codes[0] as number) ? 0 : 1;
+  if (!entries) return codes.every(consumesNoKey) ? 0 : 1;
   return codes.reduce((sum, code) => (consumesNoKey(code) ? sum : sum + 1), 0) / header.count;
 }

@@ -30,7 +30,7 @@ import { createSubmitHandler } from "./submit-handler.ts";
 export interface MempoolOptions extends DriverContext, Pick<Signing, "guard">, Pick<BatchFetcherOptions, "catchUp"> {
   readonly answers: () => {
     readonly status: Pick<Status, "cannotAccept">;
-    readonly queries: Pick<Queries, "executedMessage" | "executedAt">;
+    readonly queries: Pick<Queries, "executedMessage" | "executedAt" | "paidAt">;
   };
 }
 
@@ -73,6 +73,7 @@ export function createMempool(options: MempoolOptions) {
       return outcome && height && { height, hash: toHex(outcome.messageHash), settled: outcome.settled };
     },
     executedAt: (institution, messageKey) => answers().queries.executedAt(institution, messageKey),
+    paidAt: (institution, payments) => answers().queries.paidAt(institution, payments),
     notReady: () => answers().status.cannotAccept(),
   });
 

@@ -64,7 +64,7 @@ export function* validateSubmission(
   const { header } = message;
   if (toHex(header.chainId) !== context.chainId) return refuse("FF01", "the message is for another chain");
   const isBundle = header.kind === creditBundle;
-  const reason = isBundle ? validateDelegate(message, context) : validateInstitutionMessage(message, context);
+  const reason = isBundle ? validateDelegate(message, context) : validateInstitution(message, context);
   if (reason) return reason;
   const zone = context.chain.zoneName(header.zone);
   if (zone === undefined) return refuse("FF01", "the chain has no such residency zone");
@@ -99,13 +99,10 @@ export function senderOf({ header, records }: PaymentMessage): string {
   return others.length > 0 ? toHex(header.messageKey) : String(first);
 }
 
-function validateInstitutionMessage({ header }: PaymentMessage, { chain, wall, maxClockDrift }: IngressContext) {
-  if (!chain.isActive(header.institution)) return refuse("RC01", "the institution is unknown or suspended");
-  const now = Math.max(wall, chain.time);
-  if (header.expiry <= now) return refuse("TM01", "the message has expired");
-  if (header.expiry > now + chain.expiryWindow - maxClockDrift)
-    return refuse("TM01", "the message's expiry lies beyond the window");
-  return undefined;
+/** Expiry and suspension are judged after the search for duplicates (`submission-refusal.ts`). */
+function validateInstitution({ header }: PaymentMessage, { chain }: IngressContext) {
+  const isKnown = chain.keysAt(header.institution, chain.time).length > 0;
+  return isKnown ? undefined : refuse("RC01", "the institution is unknown");
 }
 
 /** Execution validates each entry. A signer that is not a delegate of any entry's institution is not admitted. */

@@ -28,7 +28,7 @@ describe("refusals at admission", () => {
     expect(await codeOf(0, flipped(50))).toBe("FF01");
     expect(await codeOf(0, flipped(230))).toBe("FF01");
     expect(await codeOf(0, flipped(170))).toBe("DS17");
-    expect(await codeOf(0, swarm.message({ id: "old", life: -1 }))).toBe("TM01");
+    expect(await codeOf(0, swarm.message({ id: "old", life: -60_000 }))).toBe("TM01");
     expect(await codeOf(0, swarm.message({ id: "far", life: 90_000_000 }))).toBe("TM01");
     expect(await codeOf(0, swarm.message({ id: "zone", zone: 9 }))).toBe("FF01");
     expect(await codeOf(1, swarm.message({ id: "zone", zone: 1 }))).toBe("AG01");

@@ -16,6 +16,7 @@ import { type Dissemination, tracesOf } from "./dissemination.ts";
 import { isSignedBy } from "./message-signatures.ts";
 import type { MessageIndex } from "./pending-message-index.ts";
 import type { PendingSubmission, SubmissionQueue } from "./submission-queue.ts";
+import { checkExecutable, qualifyRefusal, type Refusal } from "./submission-refusal.ts";
 import { type IngressContext, type Submission, validateSubmission } from "./submission-validation.ts";
 
 export interface SubmitHandler extends Pick<ValidatorServices, "submit" | "shed"> {
@@ -40,6 +41,7 @@ export interface SubmitHandlerOptions
   ) => Promise<{ readonly height: Height; readonly hash: string; readonly settled: number } | undefined>;
   /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
   readonly executedAt: (institution: number, messageKey: Uint8Array) => Height | undefined;
+  readonly paidAt: ValidatorServices["paidAt"];
   readonly auditLogger: Pick<AuditLogger, "logBatch">;
   readonly state: () => Pick<State, "finalBatches">;
   /** Returns why nothing can be accepted now; "" if messages can. */
@@ -69,6 +71,26 @@ function ingressContext({ membership, chain, clock, limits }: SubmitHandlerOptio
     inZone: (zone) => self !== undefined && inZone(self, zone),
     verifySignature: isSignedBy,
   };
+}
+
+/** Returns the answer that follows from executed blocks, which takes precedence over `refusal`. */
+async function checkExecuted(
+  { executed, executedAt, paidAt, chain }: SubmitHandlerOptions,
+  { message, hash }: Submission,
+  refusal?: Refusal,
+): Promise<SubmitResult | undefined> {
+  const { institution } = message.header;
+  const id = messageIdOf(message.header, hash);
+  const done = await executed(institution, id, hash);
+  if (done?.hash === toHex(hash)) return { kind: "accepted", messageHash: hash, height: done.height };
+  // Only executed payments use a message id up.
+  if (done && done.settled > 0) return duplicate;
+  const height = done ? undefined : executedAt(institution, id);
+  const cause =
+    height === undefined
+      ? refusal
+      : { ...duplicate, reason: `block ${height}, which is no longer kept here, has a message with this id` };
+  return cause && qualifyRefusal(cause, message, { paidAt, horizon: chain().horizon });
 }
 
 export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandler {
@@ -138,8 +160,11 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     return answer;
   }
 
-  /** Returns the answer for a message id that is already known; undefined if it is new. */
-  async function checkDuplicate({ message, hash }: Submission): Promise<SubmitResult | undefined> {
+  /** Returns the answer for a message that is already known or cannot execute; undefined if it is to be queued. */
+  async function checkDuplicate(submission: Submission): Promise<SubmitResult | undefined> {
+    const { message, hash } = submission;
+    const refusal = checkExecutable(message, ingressContext(options));
+    if (refusal) return checkExecuted(options, submission, refusal);
     const { institution } = message.header;
     const id = messageIdOf(message.header, hash);
     const name = toHex(hash);
@@ -149,13 +174,7 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     // Another message under this id that only waits refuses nothing: a faulty member may have forged it, and would forge
     // the next one once it is executed. Whichever the chain executes first uses the id up.
     if (held?.hash === name) return whenOrdered(held.batch, hash);
-    const done = await options.executed(institution, id, hash);
-    if (done?.hash === name) return { kind: "accepted", messageHash: hash, height: done.height };
-    const height = done ? undefined : options.executedAt(institution, id);
-    if (height !== undefined)
-      return { ...duplicate, reason: `block ${height}, which is no longer kept here, has a message with this id` };
-    // Only executed payments use a message id up.
-    return done && done.settled > 0 ? duplicate : undefined;
+    return checkExecuted(options, submission);
   }
 
   return {

@@ -1,13 +1,24 @@
 /** Finds payments in the batches that are still in memory. These are many megabytes, and any client may query often. */
 
+import type { Batch } from "../../../protocol/codec/batch.ts";
 import { matchesAt } from "../../../protocol/codec/binary-reader-writer.ts";
-import { readEntry } from "../../../protocol/codec/payment-bundle.ts";
-import { creditBundle, type PaymentMessage, recordLength, strideOf } from "../../../protocol/codec/payment-message.ts";
+import { hashEntry, readEntry } from "../../../protocol/codec/payment-bundle.ts";
+import {
+  creditBundle,
+  entryLength,
+  type PaymentMessage,
+  recordLength,
+  recordOffset,
+  strideOf,
+} from "../../../protocol/codec/payment-message.ts";
+import type { PaymentKeys } from "../../../protocol/ledger/payment-keys.ts";
 import type { Clock } from "../io-interfaces.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
 
 interface FoundRecord {
   readonly messageKey: Uint8Array;
+  /** Hash of the message or bundle entry. */
+  readonly hash: Uint8Array;
   readonly record: Uint8Array;
   /** Position among the message's payments. A bundle entry counts as a message with one payment. */
   readonly offset: number;
@@ -21,12 +32,12 @@ export interface RecentPaymentsOptions {
 /** How long batches are scanned before yielding to the event loop. */
 const sliceMs = 0.5;
 
-/** Returns a function that finds an institution's payments with this UETR, newest first, at most one in each batch. */
+/** Returns a function that finds an institution's payments with either key, newest first, at most one in each batch. */
 export function createRecentPayments({ clock, batches }: RecentPaymentsOptions) {
   /** Resolves when the latest search ends. Searches are serialized, so together they use one slice per iteration. */
   let last: Promise<void> = Promise.resolve();
 
-  return async function* find(institution: number, uetr: Uint8Array): AsyncGenerator<FoundRecord> {
+  return async function* find(institution: number, keys: PaymentKeys): AsyncGenerator<FoundRecord> {
     const before = last;
     const { promise, resolve } = Promise.withResolvers<void>();
     last = promise;
@@ -39,7 +50,7 @@ export function createRecentPayments({ clock, batches }: RecentPaymentsOptions) 
           began = clock.now().monotonic;
         }
         const stored = batches.recent(digest);
-        const found = stored && findRecord(stored.batch.messages, institution, uetr);
+        const found = stored && findRecord(stored.batch, institution, keys);
         if (found) yield found;
       }
     } finally {
@@ -53,21 +64,24 @@ export function recordAt({ header, records }: PaymentMessage, index: number): Ui
   return records.slice(start, start + recordLength);
 }
 
-function findRecord(
-  messages: readonly PaymentMessage[],
-  institution: number,
-  uetr: Uint8Array,
-): FoundRecord | undefined {
-  for (const message of messages) {
+/** Returns whether the record that begins at `start` has one of the keys. */
+export const hasKey = (records: Uint8Array, start: number, { uetr, reference }: PaymentKeys): boolean =>
+  (uetr !== undefined && matchesAt(records, start + recordOffset.uetr, uetr, 16)) ||
+  (reference !== undefined && matchesAt(records, start + recordOffset.reference, reference, 16));
+
+function findRecord({ messages, hashes }: Batch, institution: number, keys: PaymentKeys): FoundRecord | undefined {
+  for (const [at, message] of messages.entries()) {
     const { kind, count, messageKey } = message.header;
     const isBundle = kind === creditBundle;
     if (!isBundle && message.header.institution !== institution) continue;
     for (let i = 0; i < count; i++) {
-      if (!matchesAt(message.records, i * strideOf(kind), uetr, uetr.length)) continue;
+      if (!hasKey(message.records, i * strideOf(kind), keys)) continue;
       const record = recordAt(message, i);
-      if (!isBundle) return { messageKey, record, offset: i };
+      if (!isBundle) return { messageKey, hash: hashes[at] as Uint8Array, record, offset: i };
       const entry = readEntry(message.records, i);
-      if (entry.institution === institution) return { messageKey: entry.messageKey, record, offset: 0 };
+      if (entry.institution !== institution) continue;
+      const hash = hashEntry(message.records.subarray(i * entryLength, (i + 1) * entryLength));
+      return { messageKey: entry.messageKey, hash, record, offset: 0 };
     }
   }
   return undefined;

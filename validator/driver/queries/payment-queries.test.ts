@@ -34,8 +34,8 @@ test("concurrent payment lookups scan cached batches for at most a millisecond p
   const queries = createQueries(options as QueriesOptions);
   const { uetr } = readRecord(samplePayments.records, 0);
   const sought = [uetr, ...Array.from({ length: 20 }, (_, i) => new Uint8Array(16).fill(i + 1))];
-  const found = await Promise.all(sought.map((each) => queries.payment(institution, each)));
-  const record = samplePayments.records.slice(0, 64);
+  const found = await Promise.all(sought.map((each) => queries.payment(institution, { uetr: each })));
+  const record = samplePayments.records.slice(0, 80);
   expect(found).toEqual([{ kind: "pending", messageKey, record }, ...sought.slice(1).map(() => ({ kind: "unknown" }))]);
   expect(longest).toBeLessThan(1.1);
 });

@@ -1,4 +1,6 @@
 /** Serves clients' queries for messages, payments, proofs and private payloads, from memory or the log. */
+
+import { createMutex } from "../../../lib/async/mutex.ts";
 import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditTransfer, entryLength } from "../../../protocol/codec/payment-message.ts";
 import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
@@ -7,7 +9,8 @@ import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { BlockOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/bundle-execution.ts";
 import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/executed-key-kinds.ts";
-import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
+import { findPayment, type PaymentKeys } from "../../../protocol/ledger/payment-keys.ts";
+import type { KeyLocation, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
@@ -29,7 +32,7 @@ interface ExecutedMessage {
   readonly outcome: MessageOutcome;
 }
 
-export interface Queries extends Pick<ValidatorServices, "message" | "payment" | "privatePayload"> {
+export interface Queries extends Pick<ValidatorServices, "message" | "payment" | "paidAt" | "privatePayload"> {
   /**
    * Returns the executed message with this key; undefined if none is remembered. A message whose payments were all
    * rejected is found by `hash`, as long as its executed keys exist. After such a lookup its key is enough.
@@ -47,8 +50,11 @@ export function createQueries(options: QueriesOptions): Queries {
   const messageReader = createMessageReader(store, batches);
   const recentPayments = createRecentPayments(options);
 
+  const findId = (institution: number, messageKey: Uint8Array) =>
+    store.keys.find(creditTransfer | messageKeyKind, institution, messageKey, 0);
+
   function executedAt(institution: number, messageKey: Uint8Array): Height | undefined {
-    const location = store.keys.find(creditTransfer | messageKeyKind, institution, messageKey, 0);
+    const location = findId(institution, messageKey);
     return location && toHeight(location.height);
   }
 
@@ -72,47 +78,40 @@ export function createQueries(options: QueriesOptions): Queries {
 
   async function message(institution: number, messageKey: Uint8Array): Promise<MessageState> {
     const done = await executedMessage(institution, messageKey);
-    if (done) {
-      const { height, outcome } = done;
-      return height <= settlement.height ? { kind: "settled", height, outcome } : { kind: "ordered", height };
-    }
+    const stateAt = (height: Height, rejected: number, outcome?: MessageOutcome): MessageState =>
+      height <= settlement.height ? { kind: "settled", height, outcome, rejected } : { kind: "ordered", height };
+    if (done) return stateAt(done.height, done.outcome.payments - done.outcome.settled, done.outcome);
     // Its block may be missing because this validator came by a checkpoint, while a late copy of its batch is held.
-    const executed = executedAt(institution, messageKey);
-    if (executed !== undefined)
-      return executed > settlement.height
-        ? { kind: "ordered", height: executed }
-        : { kind: "settled", height: executed, outcome: undefined };
+    const id = findId(institution, messageKey);
+    if (id) return stateAt(toHeight(id.height), id.detail);
     const held = index.find(institution, messageKey);
     const height = held && state().finalBatches.get(held.batch);
     return height === undefined ? { kind: held ? "pending" : "unknown" } : { kind: "ordered", height };
   }
 
-  async function findExecutedPayment(institution: number, uetr: Uint8Array): Promise<PaymentState | undefined> {
-    const location = store.keys.find(creditTransfer, institution, uetr, 0);
-    if (!location) return undefined;
+  /** Only payments that settled have keys, which are remembered for longer than their block may be kept. */
+  async function readSettledPayment(location: KeyLocation): Promise<PaymentState> {
     const height = toHeight(location.height);
     const block = await settlement.outcome(height);
     const found = block && atPosition(block, location.position);
     const signed = found && (await messageReader.readSigned(height, found.message.messageHash));
-    if (!found || !signed) return undefined;
+    const known = height > settlement.height ? { kind: "ordered" as const } : { kind: "settled" as const, code: 0 };
+    if (!found || !signed) return { ...known, height, messageKey: new Uint8Array(32), record: new Uint8Array(0) };
     const { message, offset } = found;
-    const record = recordAt(signed, offset);
-    // In keys from a peer's checkpoint only the order of positions is certified: this may be another payment.
-    if (!bytesEqual(record.subarray(0, 16), uetr)) return undefined;
     const { messageKey } = message.entries ? readEntryOutcome(message.entries, message.codes, offset) : message;
-    if (height > settlement.height) return { kind: "ordered", height, messageKey, record };
-    return { kind: "settled", height, code: message.codes[offset] ?? 0, messageKey, record };
+    return { ...known, height, messageKey, record: recordAt(signed, offset) };
   }
 
   /** Finds a payment that used up no key, because it waits or was rejected recently. Searches only memory. */
-  async function findUnexecutedPayment(institution: number, uetr: Uint8Array): Promise<PaymentState> {
-    for await (const { messageKey, record, offset } of recentPayments(institution, uetr)) {
+  async function findUnexecutedPayment(institution: number, keys: PaymentKeys): Promise<PaymentState> {
+    for await (const { messageKey, hash, record, offset } of recentPayments(institution, keys)) {
       const common = { messageKey, record };
       const status = await message(institution, messageKey);
       if (status.kind === "unknown") continue;
       if (status.kind === "pending") return { kind: "pending", ...common };
       if (status.kind === "ordered") return { kind: "ordered", height: status.height, ...common };
-      if (!status.outcome) continue;
+      // The outcome of another message with this id says nothing about the payment.
+      if (!status.outcome || !bytesEqual(status.outcome.messageHash, hash)) continue;
       return { kind: "settled", height: status.height, code: status.outcome.codes[offset] ?? 0, ...common };
     }
     return { kind: "unknown" };
@@ -154,18 +153,34 @@ export function createQueries(options: QueriesOptions): Queries {
     executedMessage,
     executedAt,
     message,
-    async payment(institution, uetr) {
-      const found = (await findExecutedPayment(institution, uetr)) ?? (await findUnexecutedPayment(institution, uetr));
-      if (found.kind !== "unknown") return found;
-      // Only payments that settled have a key, and it is remembered for longer than the block may be kept.
-      const location = store.keys.find(creditTransfer, institution, uetr, 0);
-      if (!location) return found;
-      const unknown = { height: toHeight(location.height), messageKey: new Uint8Array(32), record: new Uint8Array(0) };
-      return location.height > settlement.height
-        ? { kind: "ordered", ...unknown }
-        : { kind: "settled", code: 0, ...unknown };
+    async payment(institution, keys) {
+      const paid = findPayment(store.keys, institution, keys);
+      if (paid) return readSettledPayment(paid);
+      const unpaid = await findUnexecutedPayment(institution, keys);
+      // Blocks are executed during that search.
+      const paidSince = findPayment(store.keys, institution, keys);
+      return paidSince ? readSettledPayment(paidSince) : unpaid;
     },
+    paidAt: createPaidLookup(options),
     privatePayload,
+  };
+}
+
+/** Payments looked up before yielding to the event loop. Each may read a page from the disk. */
+export const lookupsPerSlice = 64;
+
+function createPaidLookup({ clock, store }: QueriesOptions): Queries["paidAt"] {
+  // Callers take turns by the slice, so that many of them do not delay consensus, nor a large file a single payment.
+  const slices = createMutex();
+  return async (institution, payments) => {
+    const heights: number[] = [];
+    const lookUpSlice = () => {
+      for (const keys of payments.slice(heights.length, heights.length + lookupsPerSlice))
+        heights.push(findPayment(store.keys, institution, keys)?.height ?? 0);
+    };
+    lookUpSlice();
+    while (heights.length < payments.length) await slices(() => clock.yield().then(lookUpSlice));
+    return heights;
   };
 }
 

@@ -49,6 +49,7 @@ export function createQueryLayer(options: QueryLayerOptions) {
     submit: payload.submit,
     shed: payload.shed,
     settlements: settlement.stream,
+    horizon: view.horizon,
     directory: view.directory,
     accounts: view.accounts,
     status: status.current,

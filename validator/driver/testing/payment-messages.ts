@@ -14,6 +14,7 @@ import {
 import { commitment, encodePrivatePayload, privateRoot } from "../../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
+import { dateAt } from "../../../protocol/ledger/duplicate-window.ts";
 
 export const seeded = (name: string) => sha256(new TextEncoder().encode(name));
 
@@ -22,6 +23,11 @@ export const defaultLifetimeMs = 3_600_000;
 
 export interface MessageOptions {
   readonly id: string;
+  /** Ids of the messages whose UETRs and second references the payments have; absent: `id`. */
+  readonly uetrsOf?: string;
+  readonly referencesOf?: string;
+  /** Settlement date, yyyymmdd; absent: today. */
+  readonly valueDate?: number;
   readonly payments?: number;
   readonly institution?: number;
   /** Amount of each payment, minor units. */
@@ -46,6 +52,8 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
   const uetr = (id: string, index: number, institution = 0) =>
     seeded(`uetr ${institution} ${id} ${index}`).subarray(0, 16);
 
+  const reference = (id: string, index: number, institution = 0) => uetr(id, index, institution).toReversed();
+
   const privateItems = ({ id, payments = 1, private: content }: MessageOptions) =>
     content === undefined
       ? []
@@ -61,13 +69,14 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
     const records = new Uint8Array(payments * recordLength);
     for (let i = 0; i < payments; i++) {
       writeRecord(records, i, {
-        uetr: uetr(id, i, institution),
+        uetr: uetr(of.uetrsOf ?? id, i, institution),
+        reference: reference(of.referencesOf ?? id, i, institution),
         debtor: institution,
         creditor: (institution + 1) % 4,
         amount,
         currency: 978,
         purpose: 0,
-        valueDate: 20_260_101,
+        valueDate: of.valueDate ?? dateAt(wall()),
         commitment: commitments[i] ?? new Uint8Array(24),
       });
     }
@@ -87,6 +96,7 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
 
   return {
     uetr,
+    reference,
     message,
     privateOf(of: MessageOptions): Uint8Array | undefined {
       const items = privateItems(of);

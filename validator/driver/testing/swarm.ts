@@ -131,6 +131,7 @@ export interface Swarm {
   submit(index: number, message: Uint8Array, privatePayload?: Uint8Array): { result: SubmitResult | undefined };
   /** Returns the UETR of payment `index` of the message with this id. */
   uetr(id: string, index: number, institution?: number): Uint8Array;
+  reference(id: string, index: number, institution?: number): Uint8Array;
   readonly genesisConfig: EpochConfig;
   readonly chain: Chain;
   /** Opening balance of each account, minor units. */

@@ -52,6 +52,7 @@ const directory: Directory = {
   accounts: [{ index: 0, institution: 0, currency: "EUR", balance: -5n, debitCap: 10n }],
   zones: ["EU"],
   expiryWindow: 86_400_000,
+  duplicateWindow: 432_000_000,
   members: [{ seat: "one", power: 1, region: "eu-west", zones: ["EU"] }],
   faultPower: 0,
 };
@@ -240,12 +241,15 @@ export function scriptedServices(): Script {
       },
       message: async (institution) => {
         if (institution === multipleInstitutions)
-          return { kind: "settled", height: height(1), outcome: outcomeOfBundle(script.bundle) };
-        return institution === 0 ? { kind: "settled", height: height(1), outcome } : { kind: "unknown" };
+          return { kind: "settled", rejected: 1, height: height(1), outcome: outcomeOfBundle(script.bundle) };
+        return institution === 0 ? { kind: "settled", rejected: 0, height: height(1), outcome } : { kind: "unknown" };
       },
-      payment: async (institution, uetr) => (institution === 0 ? settledPayment(uetr) : { kind: "unknown" }),
-      received: async (institution, uetr) =>
+      payment: async (institution, { reference = new Uint8Array(16), uetr = reference }) =>
+        institution === 0 ? settledPayment(uetr) : { kind: "unknown" },
+      received: async (institution, { reference = new Uint8Array(16), uetr = reference }) =>
         institution === 1 ? { sender: 0, state: settledPayment(uetr) } : undefined,
+      paidAt: async (_, payments) => payments.map(({ uetr, reference }) => (uetr ?? reference)?.[0] ?? 0),
+      horizon: () => ({ forgottenUntil: 1_000, height: 2 ** 32 + 7, time: 9_000 }),
       proof: async (institution) =>
         institution === 0
           ? { kind: "proof", bytes: Uint8Array.of(1, 2, 3) }

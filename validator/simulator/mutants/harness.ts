@@ -124,7 +124,7 @@ async function awaitSettled(harness: Harness, member: number, id: string, deadli
   for (;;) {
     let state = "";
     const { services } = swarm.driver(member);
-    void services.payment(0, swarm.uetr(id, 0)).then(({ kind }) => {
+    void services.payment(0, { uetr: swarm.uetr(id, 0) }).then(({ kind }) => {
       state = kind;
     });
     await harness.until(() => state !== "", 10_000, property, `member ${member} answers`);

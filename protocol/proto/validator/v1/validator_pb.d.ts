@@ -275,6 +275,18 @@ export declare type GetMessageResponse = Message<"validator.v1.GetMessageRespons
    * @generated from field: validator.v1.MessageOutcome outcome = 3;
    */
   outcome?: MessageOutcome | undefined;
+
+  /**
+   * Number of rejected payments of a settled message. Without `outcome`, at least one other payment has settled.
+   *
+   * @generated from field: uint32 rejected = 4;
+   */
+  rejected: number;
+
+  /**
+   * @generated from field: validator.v1.Horizon horizon = 5;
+   */
+  horizon?: Horizon | undefined;
 };
 
 /**
@@ -319,6 +331,94 @@ export enum GetMessageResponse_State {
 export declare const GetMessageResponse_StateSchema: GenEnum<GetMessageResponse_State>;
 
 /**
+ * The blocks that an answer covers. UNKNOWN says that nothing settled after `forgotten_until` and up to `time`. About
+ * earlier blocks it means "no longer known". Validators' horizons differ while one is behind.
+ *
+ * @generated from message validator.v1.Horizon
+ */
+export declare type Horizon = Message<"validator.v1.Horizon"> & {
+  /**
+   * Time of the newest block whose keys may be forgotten, ms; 0: the answer covers the chain from its beginning.
+   *
+   * @generated from field: uint64 forgotten_until = 1;
+   */
+  forgottenUntil: bigint;
+
+  /**
+   * The newest executed block when the search began, and its time, ms.
+   *
+   * @generated from field: uint64 height = 2;
+   */
+  height: bigint;
+
+  /**
+   * @generated from field: uint64 time = 3;
+   */
+  time: bigint;
+};
+
+/**
+ * Describes the message validator.v1.Horizon.
+ * Use `create(HorizonSchema)` to create a new message.
+ */
+export declare const HorizonSchema: GenMessage<Horizon>;
+
+/**
+ * @generated from message validator.v1.FindPaymentsRequest
+ */
+export declare type FindPaymentsRequest = Message<"validator.v1.FindPaymentsRequest"> & {
+  /**
+   * The payments' sender.
+   *
+   * @generated from field: uint32 institution = 1;
+   */
+  institution: number;
+
+  /**
+   * 32 bytes for each payment: its UETR and its second reference. Zeros stand for none.
+   *
+   * @generated from field: bytes keys = 2;
+   */
+  keys: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.FindPaymentsRequest.
+ * Use `create(FindPaymentsRequestSchema)` to create a new message.
+ */
+export declare const FindPaymentsRequestSchema: GenMessage<FindPaymentsRequest>;
+
+/**
+ * @generated from message validator.v1.FindPaymentsResponse
+ */
+export declare type FindPaymentsResponse = Message<"validator.v1.FindPaymentsResponse"> & {
+  /**
+   * For each payment, the block that paid one with either of its keys; 0: none within the horizon.
+   *
+   * @generated from field: repeated uint64 heights = 1;
+   */
+  heights: bigint[];
+
+  /**
+   * Blocks above this height are final, but not settled yet.
+   *
+   * @generated from field: uint64 settled_height = 2;
+   */
+  settledHeight: bigint;
+
+  /**
+   * @generated from field: validator.v1.Horizon horizon = 3;
+   */
+  horizon?: Horizon | undefined;
+};
+
+/**
+ * Describes the message validator.v1.FindPaymentsResponse.
+ * Use `create(FindPaymentsResponseSchema)` to create a new message.
+ */
+export declare const FindPaymentsResponseSchema: GenMessage<FindPaymentsResponse>;
+
+/**
  * @generated from message validator.v1.GetPaymentRequest
  */
 export declare type GetPaymentRequest = Message<"validator.v1.GetPaymentRequest"> & {
@@ -330,9 +430,16 @@ export declare type GetPaymentRequest = Message<"validator.v1.GetPaymentRequest"
   institution: number;
 
   /**
+   * One key or both, 16 bytes each. A payment that settled is preferred, then one with the UETR.
+   *
    * @generated from field: bytes uetr = 2;
    */
   uetr: Uint8Array;
+
+  /**
+   * @generated from field: bytes reference = 3;
+   */
+  reference: Uint8Array;
 };
 
 /**
@@ -353,9 +460,23 @@ export declare type GetReceivedPaymentRequest = Message<"validator.v1.GetReceive
   institution: number;
 
   /**
+   * As in `GetPaymentRequest`.
+   *
    * @generated from field: bytes uetr = 2;
    */
   uetr: Uint8Array;
+
+  /**
+   * @generated from field: bytes reference = 3;
+   */
+  reference: Uint8Array;
+
+  /**
+   * Keys are unique only for one sender. Absent: the first institution that sent such a payment.
+   *
+   * @generated from field: optional uint32 sender = 4;
+   */
+  sender?: number | undefined;
 };
 
 /**
@@ -389,7 +510,7 @@ export declare type GetPaymentResponse = Message<"validator.v1.GetPaymentRespons
   messageKey: Uint8Array;
 
   /**
-   * The payment's record, 64 bytes; empty when it settled in a block that is no longer kept here.
+   * The payment's record, 80 bytes; empty when it settled in a block that is no longer kept here.
    *
    * @generated from field: bytes record = 5;
    */
@@ -401,6 +522,11 @@ export declare type GetPaymentResponse = Message<"validator.v1.GetPaymentRespons
    * @generated from field: uint32 sender = 6;
    */
   sender: number;
+
+  /**
+   * @generated from field: validator.v1.Horizon horizon = 7;
+   */
+  horizon?: Horizon | undefined;
 };
 
 /**
@@ -565,6 +691,13 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
    * @generated from field: validator.v1.RestoredFrom restored = 8;
    */
   restored?: RestoredFrom | undefined;
+
+  /**
+   * How long a settled payment's keys make a duplicate, ms of block time.
+   *
+   * @generated from field: uint64 duplicate_window = 9;
+   */
+  duplicateWindow: bigint;
 };
 
 /**
@@ -1869,6 +2002,16 @@ export declare const SettlementService: GenService<{
     methodKind: "unary";
     input: typeof GetReceivedPaymentRequestSchema;
     output: typeof GetPaymentResponseSchema;
+  },
+  /**
+   * Returns for up to 8,000 payments of one sender whether they have been paid, from the executed keys alone.
+   *
+   * @generated from rpc validator.v1.SettlementService.FindPayments
+   */
+  findPayments: {
+    methodKind: "unary";
+    input: typeof FindPaymentsRequestSchema;
+    output: typeof FindPaymentsResponseSchema;
   },
   /**
    * Returns the proof that a payment settled (docs/reference/formats.md): receipt, state root, header, finalization, validator

@@ -10,7 +10,7 @@ import { enumDesc, fileDesc, messageDesc, serviceDesc, tsEnum } from "@bufbuild/
  * Describes the file validator/v1/validator.proto.
  */
 export const file_validator_v1_validator = /*@__PURE__*/
-  fileDesc("Chx2YWxpZGF0b3IvdjEvdmFsaWRhdG9yLnByb3RvEgx2YWxpZGF0b3IudjEiRgoNU3VibWl0UmVxdWVzdBIPCgdtZXNzYWdlGAEgASgMEg8KB3ByaXZhdGUYAiABKAwSEwoLdHJhY2VwYXJlbnQYAyABKAkizAEKDlN1Ym1pdFJlc3BvbnNlEjUKB291dGNvbWUYASABKA4yJC52YWxpZGF0b3IudjEuU3VibWl0UmVzcG9uc2UuT3V0Y29tZRITCgtyZWFzb25fY29kZRgCIAEoCRIOCgZyZWFzb24YAyABKAkSDwoHbWVzc2FnZRgEIAEoDBIOCgZoZWlnaHQYBSABKAQiPQoHT3V0Y29tZRIXChNPVVRDT01FX1VOU1BFQ0lGSUVEEAASDAoIQUNDRVBURUQQARILCgdSRUZVU0VEEAIiQwoXV2F0Y2hTZXR0bGVtZW50c1JlcXVlc3QSEwoLZnJvbV9oZWlnaHQYASABKAQSEwoLaW5zdGl0dXRpb24YAiABKA0inwEKDFNldHRsZWRCbG9jaxIOCgZoZWlnaHQYASABKAQSDAoEdmlldxgCIAEoBBINCgVlcG9jaBgDIAEoBBIMCgR0aW1lGAQgASgEEg0KBWJsb2NrGAUgASgMEhUKDXJlY2VpcHRzX3Jvb3QYBiABKAwSLgoIbWVzc2FnZXMYByADKAsyHC52YWxpZGF0b3IudjEuTWVzc2FnZU91dGNvbWUikgEKDk1lc3NhZ2VPdXRjb21lEhMKC2luc3RpdHV0aW9uGAEgASgNEhMKC21lc3NhZ2Vfa2V5GAIgASgMEg8KB21lc3NhZ2UYAyABKAwSDwoHc2V0dGxlZBgEIAEoDRIQCghyZWplY3RlZBgFIAEoDRIPCgdyZWFzb25zGAYgASgMEhEKCWNyZWRpdG9ycxgHIAMoDSI9ChFHZXRNZXNzYWdlUmVxdWVzdBITCgtpbnN0aXR1dGlvbhgBIAEoDRITCgttZXNzYWdlX2tleRgCIAEoDCLeAQoSR2V0TWVzc2FnZVJlc3BvbnNlEjUKBXN0YXRlGAEgASgOMiYudmFsaWRhdG9yLnYxLkdldE1lc3NhZ2VSZXNwb25zZS5TdGF0ZRIOCgZoZWlnaHQYAiABKAQSLQoHb3V0Y29tZRgDIAEoCzIcLnZhbGlkYXRvci52MS5NZXNzYWdlT3V0Y29tZSJSCgVTdGF0ZRIVChFTVEFURV9VTlNQRUNJRklFRBAAEgsKB1VOS05PV04QARILCgdQRU5ESU5HEAISCwoHT1JERVJFRBADEgsKB1NFVFRMRUQQBCI2ChFHZXRQYXltZW50UmVxdWVzdBITCgtpbnN0aXR1dGlvbhgBIAEoDRIMCgR1ZXRyGAIgASgMIj4KGUdldFJlY2VpdmVkUGF5bWVudFJlcXVlc3QSEwoLaW5zdGl0dXRpb24YASABKA0SDAoEdWV0chgCIAEoDCKgAQoSR2V0UGF5bWVudFJlc3BvbnNlEjUKBXN0YXRlGAEgASgOMiYudmFsaWRhdG9yLnYxLkdldE1lc3NhZ2VSZXNwb25zZS5TdGF0ZRIOCgZoZWlnaHQYAiABKAQSDgoGcmVhc29uGAMgASgNEhMKC21lc3NhZ2Vfa2V5GAQgASgMEg4KBnJlY29yZBgFIAEoDBIOCgZzZW5kZXIYBiABKA0iSAoPR2V0UHJvb2ZSZXF1ZXN0EhMKC2luc3RpdHV0aW9uGAEgASgNEgwKBHVldHIYAiABKAwSEgoKZnJvbV9lcG9jaBgDIAEoBCIhChBHZXRQcm9vZlJlc3BvbnNlEg0KBXByb29mGAEgASgMIjUKEUdldFByaXZhdGVSZXF1ZXN0EhAKCG1lc3NhZ2VzGAEgAygMEg4KBmhlaWdodBgCIAEoBCI2ChJHZXRQcml2YXRlUmVzcG9uc2USEAoIY29udGVudHMYASADKAwSDgoGc2lnbmVkGAIgAygMIhUKE0dldERpcmVjdG9yeVJlcXVlc3QilwIKFEdldERpcmVjdG9yeVJlc3BvbnNlEhAKCGNoYWluX2lkGAEgASgMEi8KDGluc3RpdHV0aW9ucxgCIAMoCzIZLnZhbGlkYXRvci52MS5JbnN0aXR1dGlvbhInCghhY2NvdW50cxgDIAMoCzIVLnZhbGlkYXRvci52MS5BY2NvdW50Eg0KBXpvbmVzGAQgAygJEhUKDWV4cGlyeV93aW5kb3cYBSABKAQSKgoHbWVtYmVycxgGIAMoCzIZLnZhbGlkYXRvci52MS5NZW1iZXJQb3dlchITCgtmYXVsdF9wb3dlchgHIAEoBBIsCghyZXN0b3JlZBgIIAEoCzIaLnZhbGlkYXRvci52MS5SZXN0b3JlZEZyb20iMAoMUmVzdG9yZWRGcm9tEhAKCGNoYWluX2lkGAEgASgMEg4KBmhlaWdodBgCIAEoBCJJCgtNZW1iZXJQb3dlchIMCgRzZWF0GAEgASgJEg0KBXBvd2VyGAIgASgEEg4KBnJlZ2lvbhgDIAEoCRINCgV6b25lcxgEIAMoCSKrAQoLSW5zdGl0dXRpb24SDQoFaW5kZXgYASABKA0SCwoDYmljGAIgASgJEgsKA2tleRgDIAEoDBIbChNjZXJ0aWZpY2F0ZV9zdWJqZWN0GAQgASgJEhEKCXN1c3BlbmRlZBgFIAEoCBIZChFyZWFjaGFibGVfcGFydGllcxgGIAMoCRIoCghkZWxlZ2F0ZRgHIAEoCzIWLnZhbGlkYXRvci52MS5EZWxlZ2F0ZSJECghEZWxlZ2F0ZRILCgNrZXkYASABKAwSKwoGbGltaXRzGAIgAygLMhsudmFsaWRhdG9yLnYxLkRlbGVnYXRlTGltaXQiMgoNRGVsZWdhdGVMaW1pdBIQCghjdXJyZW5jeRgBIAEoCRIPCgdwYXltZW50GAIgASgEIj8KB0FjY291bnQSDQoFaW5kZXgYASABKA0SEwoLaW5zdGl0dXRpb24YAiABKA0SEAoIY3VycmVuY3kYAyABKAkiKQoSR2V0QWNjb3VudHNSZXF1ZXN0EhMKC2luc3RpdHV0aW9uGAEgASgNImEKE0dldEFjY291bnRzUmVzcG9uc2USDgoGaGVpZ2h0GAEgASgEEgwKBHRpbWUYAiABKAQSLAoIYWNjb3VudHMYAyADKAsyGi52YWxpZGF0b3IudjEuQWNjb3VudFN0YXRlIrsBCgxBY2NvdW50U3RhdGUSDQoFaW5kZXgYASABKA0SEAoIY3VycmVuY3kYAiABKAkSDwoHYmFsYW5jZRgDIAEoEhIRCglkZWJpdF9jYXAYBCABKAQSGgoNcGF5bWVudF9saW1pdBgFIAEoBEgAiAEBEhYKCWRheV9saW1pdBgGIAEoBEgBiAEBEhIKCnBhaWRfdG9kYXkYByABKARCEAoOX3BheW1lbnRfbGltaXRCDAoKX2RheV9saW1pdCJcChNQcm92aWRlU3RhdGVSZXF1ZXN0Eg0KBWluZGV4GAEgASgNEg8KBXN0YXRlGAIgASgMSAASDgoEa2V5cxgDIAEoDEgAEg0KA2VuZBgEIAEoCEgAQgYKBHBhcnQiOgoUUHJvdmlkZVN0YXRlUmVzcG9uc2USEgoKc3RhdGVfcm9vdBgBIAEoDBIOCgZoZWlnaHQYAiABKAQiRQoQUmVhZFRyYWlsUmVxdWVzdBINCgV0cmFpbBgBIAEoCRIMCgRmcm9tGAIgASgEEhQKDHNpZ25lZF91bnRpbBgDIAEoBCJHCglUcmFpbEZpbGUSDQoFdHJhaWwYASABKAkSDAoEcGF0aBgCIAEoCRIPCgdjb250ZW50GAMgASgMEgwKBG5leHQYBCABKAQiNwoVUmVhZENoZWNrcG9pbnRSZXF1ZXN0Eg4KBmhlaWdodBgBIAEoBBIOCgZyZXBsYXkYAiABKA0iqAEKDkNoZWNrcG9pbnRQYXJ0EiwKBGhlYWQYASABKAsyHC52YWxpZGF0b3IudjEuQ2hlY2twb2ludEhlYWRIABIuCgVibG9jaxgCIAEoCzIdLnZhbGlkYXRvci52MS5DaGVja3BvaW50QmxvY2tIABIPCgViYXRjaBgDIAEoDEgAEg8KBXN0YXRlGAQgASgMSAASDgoEa2V5cxgFIAEoDEgAQgYKBHBhcnQitgEKDkNoZWNrcG9pbnRIZWFkEg4KBmhlaWdodBgBIAEoBBIPCgdnZW5lc2lzGAIgASgMEiwKBXByb29mGAMgASgLMh0udmFsaWRhdG9yLnYxLkNoZWNrcG9pbnRCbG9jaxIUCgxmaW5hbGl6YXRpb24YBCABKAwSEQoJaGFuZG92ZXJzGAUgAygMEhkKEWxhc3RfZmluYWxpemF0aW9uGAYgASgMEhEKCXJlcGxheV90bxgHIAEoBCIvCg9DaGVja3BvaW50QmxvY2sSDgoGaGVhZGVyGAEgASgMEgwKBGJvZHkYAiABKAwiRAoVR2V0Q2hhaW5SZXBvcnRSZXF1ZXN0EhUKDXRydXN0ZWRfZXBvY2gYASABKAQSFAoMdHJhbnNhY3Rpb25zGAIgAygMIoYCChZHZXRDaGFpblJlcG9ydFJlc3BvbnNlEg4KBmhlYWRlchgBIAEoDBIUCgxmaW5hbGl6YXRpb24YAiABKAwSEQoJaGFuZG92ZXJzGAMgAygMEhIKCmdvdmVybmFuY2UYBCABKAwSFwoPZ292ZXJuYW5jZV9wYXRoGAUgASgMEhAKCGNvdmVyYWdlGAYgASgMEhUKDWNvdmVyYWdlX3BhdGgYByABKAwSMQoIb3V0Y29tZXMYCCADKAsyHy52YWxpZGF0b3IudjEuR292ZXJuYW5jZU91dGNvbWUSKgoGc2hhZG93GAkgASgLMhoudmFsaWRhdG9yLnYxLlNoYWRvd1JlcG9ydCKsAQoMU2hhZG93UmVwb3J0Eg4KBmhlaWdodBgBIAEoBBIMCgRyb290GAIgASgMEg4KBmJsb2NrcxgDIAEoBBIQCghwYXltZW50cxgEIAEoBBIsCghtaXNtYXRjaBgFIAEoCzIaLnZhbGlkYXRvci52MS5Sb290TWlzbWF0Y2gSLgoJcmVoZWFyc2VkGAYgAygLMhsudmFsaWRhdG9yLnYxLlJlaGVhcnNlZEZvcmsiTwoNUmVoZWFyc2VkRm9yaxIPCgd2ZXJzaW9uGAEgASgNEg4KBmhlaWdodBgCIAEoBBIMCgRyb290GAMgASgMEg8KB2ZhaWx1cmUYBCABKAkiQgoMUm9vdE1pc21hdGNoEg4KBmhlaWdodBgBIAEoBBIQCghleHBlY3RlZBgCIAEoDBIQCghjb21wdXRlZBgDIAEoDCJaChFHb3Zlcm5hbmNlT3V0Y29tZRITCgt0cmFuc2FjdGlvbhgBIAEoDBIPCgdncmFudGVkGAIgASgIEg4KBnJlYXNvbhgDIAEoCRIPCgdyZWNlaXB0GAQgASgMIigKFVByb3ZpZGVHZW5lc2lzUmVxdWVzdBIPCgdnZW5lc2lzGAEgASgMIioKFlByb3ZpZGVHZW5lc2lzUmVzcG9uc2USEAoIY2hhaW5faWQYASABKAwiJwoSR2V0SWRlbnRpdHlSZXF1ZXN0EhEKCWNoYWxsZW5nZRgBIAEoDCJoChNHZXRJZGVudGl0eVJlc3BvbnNlEg8KB2Jsc19rZXkYASABKAwSEAoIcGVlcl9rZXkYAiABKAwSGwoTcHJvb2Zfb2ZfcG9zc2Vzc2lvbhgDIAEoDBIRCglzaWduYXR1cmUYBCABKAwiEgoQR2V0U3RhdHVzUmVxdWVzdCJSChJXYXRjaFN0YXR1c1JlcXVlc3QSEwoLaW50ZXJ2YWxfbXMYASABKA0SEgoKY2xvc2VzdF9tcxgCIAEoDRITCgtoZWlnaHRfc3RlcBgDIAEoDSLsBAoRR2V0U3RhdHVzUmVzcG9uc2USDAoEc2VhdBgBIAEoCRIOCgZyZWdpb24YAiABKAkSDQoFZXBvY2gYAyABKAQSDAoEdmlldxgEIAEoBBIYChBmaW5hbGl6ZWRfaGVpZ2h0GAUgASgEEhYKDnNldHRsZWRfaGVpZ2h0GAYgASgEEhcKD2V4ZWN1dGVkX2hlaWdodBgHIAEoBBISCgpzdGF0ZV9yb290GAggASgMEgwKBHJvbGUYCSABKAkSDgoGdm90aW5nGAogASgIEhEKCW5vdF9yZWFkeRgLIAEoCRIXCg9xdWV1ZWRfcGF5bWVudHMYDCABKA0SGAoQc2V0dGxlZF9wYXltZW50cxgNIAEoBBIYChBkZWdyYWRlZF9yZWdpb25zGA4gAygJEicKBXBlZXJzGA8gAygLMhgudmFsaWRhdG9yLnYxLlBlZXJTdGF0dXMSEAoIdGltZW91dHMYESABKAQSFgoOc2V0dGxlbWVudF9wNTAYEiABKAESFgoOc2V0dGxlbWVudF9wOTkYEyABKAESEgoKYmxvY2tfdGltZRgUIAEoBBINCgVibG9jaxgVIAEoDBIWCg5ibG9ja19wYXltZW50cxgWIAEoDRISCgpibG9ja192aWV3GBcgASgEEhQKDGxpdmVfbWVtYmVycxgYIAMoCRIOCgZsZWFkZXIYGSABKAkSDwoHcmVsZWFzZRgaIAEoCRIdChVyZXNpZGVudF9tZW1vcnlfYnl0ZXMYGyABKAQSGQoRcHJvdG9jb2xfdmVyc2lvbnMYHCADKA0SFAoMaGlzdG9yeV9mcm9tGB0gASgEIk0KClBlZXJTdGF0dXMSDAoEc2VhdBgBIAEoCRIOCgZyZWdpb24YAiABKAkSEQoJY29ubmVjdGVkGAMgASgIEg4KBnJ0dF9tcxgEIAEoASJBChRSZWNvcmRDb21tYW5kUmVxdWVzdBINCgVvcmRlchgBIAEoCRIKCgJieRgCIAEoCRIOCgZzb3VyY2UYAyABKAkiFwoVUmVjb3JkQ29tbWFuZFJlc3BvbnNlIi4KF1N1Ym1pdEdvdmVybmFuY2VSZXF1ZXN0EhMKC3RyYW5zYWN0aW9uGAEgASgMIjQKGFN1Ym1pdEdvdmVybmFuY2VSZXNwb25zZRIYChB0cmFuc2FjdGlvbl9oYXNoGAEgASgMMvsFChFTZXR0bGVtZW50U2VydmljZRJDCgZTdWJtaXQSGy52YWxpZGF0b3IudjEuU3VibWl0UmVxdWVzdBocLnZhbGlkYXRvci52MS5TdWJtaXRSZXNwb25zZRJXChBXYXRjaFNldHRsZW1lbnRzEiUudmFsaWRhdG9yLnYxLldhdGNoU2V0dGxlbWVudHNSZXF1ZXN0GhoudmFsaWRhdG9yLnYxLlNldHRsZWRCbG9jazABEk8KCkdldE1lc3NhZ2USHy52YWxpZGF0b3IudjEuR2V0TWVzc2FnZVJlcXVlc3QaIC52YWxpZGF0b3IudjEuR2V0TWVzc2FnZVJlc3BvbnNlEk8KCkdldFBheW1lbnQSHy52YWxpZGF0b3IudjEuR2V0UGF5bWVudFJlcXVlc3QaIC52YWxpZGF0b3IudjEuR2V0UGF5bWVudFJlc3BvbnNlEl8KEkdldFJlY2VpdmVkUGF5bWVudBInLnZhbGlkYXRvci52MS5HZXRSZWNlaXZlZFBheW1lbnRSZXF1ZXN0GiAudmFsaWRhdG9yLnYxLkdldFBheW1lbnRSZXNwb25zZRJJCghHZXRQcm9vZhIdLnZhbGlkYXRvci52MS5HZXRQcm9vZlJlcXVlc3QaHi52YWxpZGF0b3IudjEuR2V0UHJvb2ZSZXNwb25zZRJPCgpHZXRQcml2YXRlEh8udmFsaWRhdG9yLnYxLkdldFByaXZhdGVSZXF1ZXN0GiAudmFsaWRhdG9yLnYxLkdldFByaXZhdGVSZXNwb25zZRJVCgxHZXREaXJlY3RvcnkSIS52YWxpZGF0b3IudjEuR2V0RGlyZWN0b3J5UmVxdWVzdBoiLnZhbGlkYXRvci52MS5HZXREaXJlY3RvcnlSZXNwb25zZRJSCgtHZXRBY2NvdW50cxIgLnZhbGlkYXRvci52MS5HZXRBY2NvdW50c1JlcXVlc3QaIS52YWxpZGF0b3IudjEuR2V0QWNjb3VudHNSZXNwb25zZTLxBgoMQWRtaW5TZXJ2aWNlEkwKCUdldFN0YXR1cxIeLnZhbGlkYXRvci52MS5HZXRTdGF0dXNSZXF1ZXN0Gh8udmFsaWRhdG9yLnYxLkdldFN0YXR1c1Jlc3BvbnNlElIKC1dhdGNoU3RhdHVzEiAudmFsaWRhdG9yLnYxLldhdGNoU3RhdHVzUmVxdWVzdBofLnZhbGlkYXRvci52MS5HZXRTdGF0dXNSZXNwb25zZTABElIKC0dldElkZW50aXR5EiAudmFsaWRhdG9yLnYxLkdldElkZW50aXR5UmVxdWVzdBohLnZhbGlkYXRvci52MS5HZXRJZGVudGl0eVJlc3BvbnNlElsKDlByb3ZpZGVHZW5lc2lzEiMudmFsaWRhdG9yLnYxLlByb3ZpZGVHZW5lc2lzUmVxdWVzdBokLnZhbGlkYXRvci52MS5Qcm92aWRlR2VuZXNpc1Jlc3BvbnNlEmEKEFN1Ym1pdEdvdmVybmFuY2USJS52YWxpZGF0b3IudjEuU3VibWl0R292ZXJuYW5jZVJlcXVlc3QaJi52YWxpZGF0b3IudjEuU3VibWl0R292ZXJuYW5jZVJlc3BvbnNlElgKDVJlY29yZENvbW1hbmQSIi52YWxpZGF0b3IudjEuUmVjb3JkQ29tbWFuZFJlcXVlc3QaIy52YWxpZGF0b3IudjEuUmVjb3JkQ29tbWFuZFJlc3BvbnNlElsKDkdldENoYWluUmVwb3J0EiMudmFsaWRhdG9yLnYxLkdldENoYWluUmVwb3J0UmVxdWVzdBokLnZhbGlkYXRvci52MS5HZXRDaGFpblJlcG9ydFJlc3BvbnNlElUKDlJlYWRDaGVja3BvaW50EiMudmFsaWRhdG9yLnYxLlJlYWRDaGVja3BvaW50UmVxdWVzdBocLnZhbGlkYXRvci52MS5DaGVja3BvaW50UGFydDABEkYKCVJlYWRUcmFpbBIeLnZhbGlkYXRvci52MS5SZWFkVHJhaWxSZXF1ZXN0GhcudmFsaWRhdG9yLnYxLlRyYWlsRmlsZTABElUKDFByb3ZpZGVTdGF0ZRIhLnZhbGlkYXRvci52MS5Qcm92aWRlU3RhdGVSZXF1ZXN0GiIudmFsaWRhdG9yLnYxLlByb3ZpZGVTdGF0ZVJlc3BvbnNlYgZwcm90bzM");
+  fileDesc("Chx2YWxpZGF0b3IvdjEvdmFsaWRhdG9yLnByb3RvEgx2YWxpZGF0b3IudjEiRgoNU3VibWl0UmVxdWVzdBIPCgdtZXNzYWdlGAEgASgMEg8KB3ByaXZhdGUYAiABKAwSEwoLdHJhY2VwYXJlbnQYAyABKAkizAEKDlN1Ym1pdFJlc3BvbnNlEjUKB291dGNvbWUYASABKA4yJC52YWxpZGF0b3IudjEuU3VibWl0UmVzcG9uc2UuT3V0Y29tZRITCgtyZWFzb25fY29kZRgCIAEoCRIOCgZyZWFzb24YAyABKAkSDwoHbWVzc2FnZRgEIAEoDBIOCgZoZWlnaHQYBSABKAQiPQoHT3V0Y29tZRIXChNPVVRDT01FX1VOU1BFQ0lGSUVEEAASDAoIQUNDRVBURUQQARILCgdSRUZVU0VEEAIiQwoXV2F0Y2hTZXR0bGVtZW50c1JlcXVlc3QSEwoLZnJvbV9oZWlnaHQYASABKAQSEwoLaW5zdGl0dXRpb24YAiABKA0inwEKDFNldHRsZWRCbG9jaxIOCgZoZWlnaHQYASABKAQSDAoEdmlldxgCIAEoBBINCgVlcG9jaBgDIAEoBBIMCgR0aW1lGAQgASgEEg0KBWJsb2NrGAUgASgMEhUKDXJlY2VpcHRzX3Jvb3QYBiABKAwSLgoIbWVzc2FnZXMYByADKAsyHC52YWxpZGF0b3IudjEuTWVzc2FnZU91dGNvbWUikgEKDk1lc3NhZ2VPdXRjb21lEhMKC2luc3RpdHV0aW9uGAEgASgNEhMKC21lc3NhZ2Vfa2V5GAIgASgMEg8KB21lc3NhZ2UYAyABKAwSDwoHc2V0dGxlZBgEIAEoDRIQCghyZWplY3RlZBgFIAEoDRIPCgdyZWFzb25zGAYgASgMEhEKCWNyZWRpdG9ycxgHIAMoDSI9ChFHZXRNZXNzYWdlUmVxdWVzdBITCgtpbnN0aXR1dGlvbhgBIAEoDRITCgttZXNzYWdlX2tleRgCIAEoDCKYAgoSR2V0TWVzc2FnZVJlc3BvbnNlEjUKBXN0YXRlGAEgASgOMiYudmFsaWRhdG9yLnYxLkdldE1lc3NhZ2VSZXNwb25zZS5TdGF0ZRIOCgZoZWlnaHQYAiABKAQSLQoHb3V0Y29tZRgDIAEoCzIcLnZhbGlkYXRvci52MS5NZXNzYWdlT3V0Y29tZRIQCghyZWplY3RlZBgEIAEoDRImCgdob3Jpem9uGAUgASgLMhUudmFsaWRhdG9yLnYxLkhvcml6b24iUgoFU3RhdGUSFQoRU1RBVEVfVU5TUEVDSUZJRUQQABILCgdVTktOT1dOEAESCwoHUEVORElORxACEgsKB09SREVSRUQQAxILCgdTRVRUTEVEEAQiQAoHSG9yaXpvbhIXCg9mb3Jnb3R0ZW5fdW50aWwYASABKAQSDgoGaGVpZ2h0GAIgASgEEgwKBHRpbWUYAyABKAQiOAoTRmluZFBheW1lbnRzUmVxdWVzdBITCgtpbnN0aXR1dGlvbhgBIAEoDRIMCgRrZXlzGAIgASgMImcKFEZpbmRQYXltZW50c1Jlc3BvbnNlEg8KB2hlaWdodHMYASADKAQSFgoOc2V0dGxlZF9oZWlnaHQYAiABKAQSJgoHaG9yaXpvbhgDIAEoCzIVLnZhbGlkYXRvci52MS5Ib3Jpem9uIkkKEUdldFBheW1lbnRSZXF1ZXN0EhMKC2luc3RpdHV0aW9uGAEgASgNEgwKBHVldHIYAiABKAwSEQoJcmVmZXJlbmNlGAMgASgMInEKGUdldFJlY2VpdmVkUGF5bWVudFJlcXVlc3QSEwoLaW5zdGl0dXRpb24YASABKA0SDAoEdWV0chgCIAEoDBIRCglyZWZlcmVuY2UYAyABKAwSEwoGc2VuZGVyGAQgASgNSACIAQFCCQoHX3NlbmRlciLIAQoSR2V0UGF5bWVudFJlc3BvbnNlEjUKBXN0YXRlGAEgASgOMiYudmFsaWRhdG9yLnYxLkdldE1lc3NhZ2VSZXNwb25zZS5TdGF0ZRIOCgZoZWlnaHQYAiABKAQSDgoGcmVhc29uGAMgASgNEhMKC21lc3NhZ2Vfa2V5GAQgASgMEg4KBnJlY29yZBgFIAEoDBIOCgZzZW5kZXIYBiABKA0SJgoHaG9yaXpvbhgHIAEoCzIVLnZhbGlkYXRvci52MS5Ib3Jpem9uIkgKD0dldFByb29mUmVxdWVzdBITCgtpbnN0aXR1dGlvbhgBIAEoDRIMCgR1ZXRyGAIgASgMEhIKCmZyb21fZXBvY2gYAyABKAQiIQoQR2V0UHJvb2ZSZXNwb25zZRINCgVwcm9vZhgBIAEoDCI1ChFHZXRQcml2YXRlUmVxdWVzdBIQCghtZXNzYWdlcxgBIAMoDBIOCgZoZWlnaHQYAiABKAQiNgoSR2V0UHJpdmF0ZVJlc3BvbnNlEhAKCGNvbnRlbnRzGAEgAygMEg4KBnNpZ25lZBgCIAMoDCIVChNHZXREaXJlY3RvcnlSZXF1ZXN0IrECChRHZXREaXJlY3RvcnlSZXNwb25zZRIQCghjaGFpbl9pZBgBIAEoDBIvCgxpbnN0aXR1dGlvbnMYAiADKAsyGS52YWxpZGF0b3IudjEuSW5zdGl0dXRpb24SJwoIYWNjb3VudHMYAyADKAsyFS52YWxpZGF0b3IudjEuQWNjb3VudBINCgV6b25lcxgEIAMoCRIVCg1leHBpcnlfd2luZG93GAUgASgEEioKB21lbWJlcnMYBiADKAsyGS52YWxpZGF0b3IudjEuTWVtYmVyUG93ZXISEwoLZmF1bHRfcG93ZXIYByABKAQSLAoIcmVzdG9yZWQYCCABKAsyGi52YWxpZGF0b3IudjEuUmVzdG9yZWRGcm9tEhgKEGR1cGxpY2F0ZV93aW5kb3cYCSABKAQiMAoMUmVzdG9yZWRGcm9tEhAKCGNoYWluX2lkGAEgASgMEg4KBmhlaWdodBgCIAEoBCJJCgtNZW1iZXJQb3dlchIMCgRzZWF0GAEgASgJEg0KBXBvd2VyGAIgASgEEg4KBnJlZ2lvbhgDIAEoCRINCgV6b25lcxgEIAMoCSKrAQoLSW5zdGl0dXRpb24SDQoFaW5kZXgYASABKA0SCwoDYmljGAIgASgJEgsKA2tleRgDIAEoDBIbChNjZXJ0aWZpY2F0ZV9zdWJqZWN0GAQgASgJEhEKCXN1c3BlbmRlZBgFIAEoCBIZChFyZWFjaGFibGVfcGFydGllcxgGIAMoCRIoCghkZWxlZ2F0ZRgHIAEoCzIWLnZhbGlkYXRvci52MS5EZWxlZ2F0ZSJECghEZWxlZ2F0ZRILCgNrZXkYASABKAwSKwoGbGltaXRzGAIgAygLMhsudmFsaWRhdG9yLnYxLkRlbGVnYXRlTGltaXQiMgoNRGVsZWdhdGVMaW1pdBIQCghjdXJyZW5jeRgBIAEoCRIPCgdwYXltZW50GAIgASgEIj8KB0FjY291bnQSDQoFaW5kZXgYASABKA0SEwoLaW5zdGl0dXRpb24YAiABKA0SEAoIY3VycmVuY3kYAyABKAkiKQoSR2V0QWNjb3VudHNSZXF1ZXN0EhMKC2luc3RpdHV0aW9uGAEgASgNImEKE0dldEFjY291bnRzUmVzcG9uc2USDgoGaGVpZ2h0GAEgASgEEgwKBHRpbWUYAiABKAQSLAoIYWNjb3VudHMYAyADKAsyGi52YWxpZGF0b3IudjEuQWNjb3VudFN0YXRlIrsBCgxBY2NvdW50U3RhdGUSDQoFaW5kZXgYASABKA0SEAoIY3VycmVuY3kYAiABKAkSDwoHYmFsYW5jZRgDIAEoEhIRCglkZWJpdF9jYXAYBCABKAQSGgoNcGF5bWVudF9saW1pdBgFIAEoBEgAiAEBEhYKCWRheV9saW1pdBgGIAEoBEgBiAEBEhIKCnBhaWRfdG9kYXkYByABKARCEAoOX3BheW1lbnRfbGltaXRCDAoKX2RheV9saW1pdCJcChNQcm92aWRlU3RhdGVSZXF1ZXN0Eg0KBWluZGV4GAEgASgNEg8KBXN0YXRlGAIgASgMSAASDgoEa2V5cxgDIAEoDEgAEg0KA2VuZBgEIAEoCEgAQgYKBHBhcnQiOgoUUHJvdmlkZVN0YXRlUmVzcG9uc2USEgoKc3RhdGVfcm9vdBgBIAEoDBIOCgZoZWlnaHQYAiABKAQiRQoQUmVhZFRyYWlsUmVxdWVzdBINCgV0cmFpbBgBIAEoCRIMCgRmcm9tGAIgASgEEhQKDHNpZ25lZF91bnRpbBgDIAEoBCJHCglUcmFpbEZpbGUSDQoFdHJhaWwYASABKAkSDAoEcGF0aBgCIAEoCRIPCgdjb250ZW50GAMgASgMEgwKBG5leHQYBCABKAQiNwoVUmVhZENoZWNrcG9pbnRSZXF1ZXN0Eg4KBmhlaWdodBgBIAEoBBIOCgZyZXBsYXkYAiABKA0iqAEKDkNoZWNrcG9pbnRQYXJ0EiwKBGhlYWQYASABKAsyHC52YWxpZGF0b3IudjEuQ2hlY2twb2ludEhlYWRIABIuCgVibG9jaxgCIAEoCzIdLnZhbGlkYXRvci52MS5DaGVja3BvaW50QmxvY2tIABIPCgViYXRjaBgDIAEoDEgAEg8KBXN0YXRlGAQgASgMSAASDgoEa2V5cxgFIAEoDEgAQgYKBHBhcnQitgEKDkNoZWNrcG9pbnRIZWFkEg4KBmhlaWdodBgBIAEoBBIPCgdnZW5lc2lzGAIgASgMEiwKBXByb29mGAMgASgLMh0udmFsaWRhdG9yLnYxLkNoZWNrcG9pbnRCbG9jaxIUCgxmaW5hbGl6YXRpb24YBCABKAwSEQoJaGFuZG92ZXJzGAUgAygMEhkKEWxhc3RfZmluYWxpemF0aW9uGAYgASgMEhEKCXJlcGxheV90bxgHIAEoBCIvCg9DaGVja3BvaW50QmxvY2sSDgoGaGVhZGVyGAEgASgMEgwKBGJvZHkYAiABKAwiRAoVR2V0Q2hhaW5SZXBvcnRSZXF1ZXN0EhUKDXRydXN0ZWRfZXBvY2gYASABKAQSFAoMdHJhbnNhY3Rpb25zGAIgAygMIoYCChZHZXRDaGFpblJlcG9ydFJlc3BvbnNlEg4KBmhlYWRlchgBIAEoDBIUCgxmaW5hbGl6YXRpb24YAiABKAwSEQoJaGFuZG92ZXJzGAMgAygMEhIKCmdvdmVybmFuY2UYBCABKAwSFwoPZ292ZXJuYW5jZV9wYXRoGAUgASgMEhAKCGNvdmVyYWdlGAYgASgMEhUKDWNvdmVyYWdlX3BhdGgYByABKAwSMQoIb3V0Y29tZXMYCCADKAsyHy52YWxpZGF0b3IudjEuR292ZXJuYW5jZU91dGNvbWUSKgoGc2hhZG93GAkgASgLMhoudmFsaWRhdG9yLnYxLlNoYWRvd1JlcG9ydCKsAQoMU2hhZG93UmVwb3J0Eg4KBmhlaWdodBgBIAEoBBIMCgRyb290GAIgASgMEg4KBmJsb2NrcxgDIAEoBBIQCghwYXltZW50cxgEIAEoBBIsCghtaXNtYXRjaBgFIAEoCzIaLnZhbGlkYXRvci52MS5Sb290TWlzbWF0Y2gSLgoJcmVoZWFyc2VkGAYgAygLMhsudmFsaWRhdG9yLnYxLlJlaGVhcnNlZEZvcmsiTwoNUmVoZWFyc2VkRm9yaxIPCgd2ZXJzaW9uGAEgASgNEg4KBmhlaWdodBgCIAEoBBIMCgRyb290GAMgASgMEg8KB2ZhaWx1cmUYBCABKAkiQgoMUm9vdE1pc21hdGNoEg4KBmhlaWdodBgBIAEoBBIQCghleHBlY3RlZBgCIAEoDBIQCghjb21wdXRlZBgDIAEoDCJaChFHb3Zlcm5hbmNlT3V0Y29tZRITCgt0cmFuc2FjdGlvbhgBIAEoDBIPCgdncmFudGVkGAIgASgIEg4KBnJlYXNvbhgDIAEoCRIPCgdyZWNlaXB0GAQgASgMIigKFVByb3ZpZGVHZW5lc2lzUmVxdWVzdBIPCgdnZW5lc2lzGAEgASgMIioKFlByb3ZpZGVHZW5lc2lzUmVzcG9uc2USEAoIY2hhaW5faWQYASABKAwiJwoSR2V0SWRlbnRpdHlSZXF1ZXN0EhEKCWNoYWxsZW5nZRgBIAEoDCJoChNHZXRJZGVudGl0eVJlc3BvbnNlEg8KB2Jsc19rZXkYASABKAwSEAoIcGVlcl9rZXkYAiABKAwSGwoTcHJvb2Zfb2ZfcG9zc2Vzc2lvbhgDIAEoDBIRCglzaWduYXR1cmUYBCABKAwiEgoQR2V0U3RhdHVzUmVxdWVzdCJSChJXYXRjaFN0YXR1c1JlcXVlc3QSEwoLaW50ZXJ2YWxfbXMYASABKA0SEgoKY2xvc2VzdF9tcxgCIAEoDRITCgtoZWlnaHRfc3RlcBgDIAEoDSLsBAoRR2V0U3RhdHVzUmVzcG9uc2USDAoEc2VhdBgBIAEoCRIOCgZyZWdpb24YAiABKAkSDQoFZXBvY2gYAyABKAQSDAoEdmlldxgEIAEoBBIYChBmaW5hbGl6ZWRfaGVpZ2h0GAUgASgEEhYKDnNldHRsZWRfaGVpZ2h0GAYgASgEEhcKD2V4ZWN1dGVkX2hlaWdodBgHIAEoBBISCgpzdGF0ZV9yb290GAggASgMEgwKBHJvbGUYCSABKAkSDgoGdm90aW5nGAogASgIEhEKCW5vdF9yZWFkeRgLIAEoCRIXCg9xdWV1ZWRfcGF5bWVudHMYDCABKA0SGAoQc2V0dGxlZF9wYXltZW50cxgNIAEoBBIYChBkZWdyYWRlZF9yZWdpb25zGA4gAygJEicKBXBlZXJzGA8gAygLMhgudmFsaWRhdG9yLnYxLlBlZXJTdGF0dXMSEAoIdGltZW91dHMYESABKAQSFgoOc2V0dGxlbWVudF9wNTAYEiABKAESFgoOc2V0dGxlbWVudF9wOTkYEyABKAESEgoKYmxvY2tfdGltZRgUIAEoBBINCgVibG9jaxgVIAEoDBIWCg5ibG9ja19wYXltZW50cxgWIAEoDRISCgpibG9ja192aWV3GBcgASgEEhQKDGxpdmVfbWVtYmVycxgYIAMoCRIOCgZsZWFkZXIYGSABKAkSDwoHcmVsZWFzZRgaIAEoCRIdChVyZXNpZGVudF9tZW1vcnlfYnl0ZXMYGyABKAQSGQoRcHJvdG9jb2xfdmVyc2lvbnMYHCADKA0SFAoMaGlzdG9yeV9mcm9tGB0gASgEIk0KClBlZXJTdGF0dXMSDAoEc2VhdBgBIAEoCRIOCgZyZWdpb24YAiABKAkSEQoJY29ubmVjdGVkGAMgASgIEg4KBnJ0dF9tcxgEIAEoASJBChRSZWNvcmRDb21tYW5kUmVxdWVzdBINCgVvcmRlchgBIAEoCRIKCgJieRgCIAEoCRIOCgZzb3VyY2UYAyABKAkiFwoVUmVjb3JkQ29tbWFuZFJlc3BvbnNlIi4KF1N1Ym1pdEdvdmVybmFuY2VSZXF1ZXN0EhMKC3RyYW5zYWN0aW9uGAEgASgMIjQKGFN1Ym1pdEdvdmVybmFuY2VSZXNwb25zZRIYChB0cmFuc2FjdGlvbl9oYXNoGAEgASgMMtIGChFTZXR0bGVtZW50U2VydmljZRJDCgZTdWJtaXQSGy52YWxpZGF0b3IudjEuU3VibWl0UmVxdWVzdBocLnZhbGlkYXRvci52MS5TdWJtaXRSZXNwb25zZRJXChBXYXRjaFNldHRsZW1lbnRzEiUudmFsaWRhdG9yLnYxLldhdGNoU2V0dGxlbWVudHNSZXF1ZXN0GhoudmFsaWRhdG9yLnYxLlNldHRsZWRCbG9jazABEk8KCkdldE1lc3NhZ2USHy52YWxpZGF0b3IudjEuR2V0TWVzc2FnZVJlcXVlc3QaIC52YWxpZGF0b3IudjEuR2V0TWVzc2FnZVJlc3BvbnNlEk8KCkdldFBheW1lbnQSHy52YWxpZGF0b3IudjEuR2V0UGF5bWVudFJlcXVlc3QaIC52YWxpZGF0b3IudjEuR2V0UGF5bWVudFJlc3BvbnNlEl8KEkdldFJlY2VpdmVkUGF5bWVudBInLnZhbGlkYXRvci52MS5HZXRSZWNlaXZlZFBheW1lbnRSZXF1ZXN0GiAudmFsaWRhdG9yLnYxLkdldFBheW1lbnRSZXNwb25zZRJVCgxGaW5kUGF5bWVudHMSIS52YWxpZGF0b3IudjEuRmluZFBheW1lbnRzUmVxdWVzdBoiLnZhbGlkYXRvci52MS5GaW5kUGF5bWVudHNSZXNwb25zZRJJCghHZXRQcm9vZhIdLnZhbGlkYXRvci52MS5HZXRQcm9vZlJlcXVlc3QaHi52YWxpZGF0b3IudjEuR2V0UHJvb2ZSZXNwb25zZRJPCgpHZXRQcml2YXRlEh8udmFsaWRhdG9yLnYxLkdldFByaXZhdGVSZXF1ZXN0GiAudmFsaWRhdG9yLnYxLkdldFByaXZhdGVSZXNwb25zZRJVCgxHZXREaXJlY3RvcnkSIS52YWxpZGF0b3IudjEuR2V0RGlyZWN0b3J5UmVxdWVzdBoiLnZhbGlkYXRvci52MS5HZXREaXJlY3RvcnlSZXNwb25zZRJSCgtHZXRBY2NvdW50cxIgLnZhbGlkYXRvci52MS5HZXRBY2NvdW50c1JlcXVlc3QaIS52YWxpZGF0b3IudjEuR2V0QWNjb3VudHNSZXNwb25zZTLxBgoMQWRtaW5TZXJ2aWNlEkwKCUdldFN0YXR1cxIeLnZhbGlkYXRvci52MS5HZXRTdGF0dXNSZXF1ZXN0Gh8udmFsaWRhdG9yLnYxLkdldFN0YXR1c1Jlc3BvbnNlElIKC1dhdGNoU3RhdHVzEiAudmFsaWRhdG9yLnYxLldhdGNoU3RhdHVzUmVxdWVzdBofLnZhbGlkYXRvci52MS5HZXRTdGF0dXNSZXNwb25zZTABElIKC0dldElkZW50aXR5EiAudmFsaWRhdG9yLnYxLkdldElkZW50aXR5UmVxdWVzdBohLnZhbGlkYXRvci52MS5HZXRJZGVudGl0eVJlc3BvbnNlElsKDlByb3ZpZGVHZW5lc2lzEiMudmFsaWRhdG9yLnYxLlByb3ZpZGVHZW5lc2lzUmVxdWVzdBokLnZhbGlkYXRvci52MS5Qcm92aWRlR2VuZXNpc1Jlc3BvbnNlEmEKEFN1Ym1pdEdvdmVybmFuY2USJS52YWxpZGF0b3IudjEuU3VibWl0R292ZXJuYW5jZVJlcXVlc3QaJi52YWxpZGF0b3IudjEuU3VibWl0R292ZXJuYW5jZVJlc3BvbnNlElgKDVJlY29yZENvbW1hbmQSIi52YWxpZGF0b3IudjEuUmVjb3JkQ29tbWFuZFJlcXVlc3QaIy52YWxpZGF0b3IudjEuUmVjb3JkQ29tbWFuZFJlc3BvbnNlElsKDkdldENoYWluUmVwb3J0EiMudmFsaWRhdG9yLnYxLkdldENoYWluUmVwb3J0UmVxdWVzdBokLnZhbGlkYXRvci52MS5HZXRDaGFpblJlcG9ydFJlc3BvbnNlElUKDlJlYWRDaGVja3BvaW50EiMudmFsaWRhdG9yLnYxLlJlYWRDaGVja3BvaW50UmVxdWVzdBocLnZhbGlkYXRvci52MS5DaGVja3BvaW50UGFydDABEkYKCVJlYWRUcmFpbBIeLnZhbGlkYXRvci52MS5SZWFkVHJhaWxSZXF1ZXN0GhcudmFsaWRhdG9yLnYxLlRyYWlsRmlsZTABElUKDFByb3ZpZGVTdGF0ZRIhLnZhbGlkYXRvci52MS5Qcm92aWRlU3RhdGVSZXF1ZXN0GiIudmFsaWRhdG9yLnYxLlByb3ZpZGVTdGF0ZVJlc3BvbnNlYgZwcm90bzM");
 
 /**
  * Describes the message validator.v1.SubmitRequest.
@@ -86,312 +86,333 @@ export const GetMessageResponse_State = /*@__PURE__*/
   tsEnum(GetMessageResponse_StateSchema);
 
 /**
+ * Describes the message validator.v1.Horizon.
+ * Use `create(HorizonSchema)` to create a new message.
+ */
+export const HorizonSchema = /*@__PURE__*/
+  messageDesc(file_validator_v1_validator, 7);
+
+/**
+ * Describes the message validator.v1.FindPaymentsRequest.
+ * Use `create(FindPaymentsRequestSchema)` to create a new message.
+ */
+export const FindPaymentsRequestSchema = /*@__PURE__*/
+  messageDesc(file_validator_v1_validator, 8);
+
+/**
+ * Describes the message validator.v1.FindPaymentsResponse.
+ * Use `create(FindPaymentsResponseSchema)` to create a new message.
+ */
+export const FindPaymentsResponseSchema = /*@__PURE__*/
+  messageDesc(file_validator_v1_validator, 9);
+
+/**
  * Describes the message validator.v1.GetPaymentRequest.
  * Use `create(GetPaymentRequestSchema)` to create a new message.
  */
 export const GetPaymentRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 7);
+  messageDesc(file_validator_v1_validator, 10);
 
 /**
  * Describes the message validator.v1.GetReceivedPaymentRequest.
  * Use `create(GetReceivedPaymentRequestSchema)` to create a new message.
  */
 export const GetReceivedPaymentRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 8);
+  messageDesc(file_validator_v1_validator, 11);
 
 /**
  * Describes the message validator.v1.GetPaymentResponse.
  * Use `create(GetPaymentResponseSchema)` to create a new message.
  */
 export const GetPaymentResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 9);
+  messageDesc(file_validator_v1_validator, 12);
 
 /**
  * Describes the message validator.v1.GetProofRequest.
  * Use `create(GetProofRequestSchema)` to create a new message.
  */
 export const GetProofRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 10);
+  messageDesc(file_validator_v1_validator, 13);
 
 /**
  * Describes the message validator.v1.GetProofResponse.
  * Use `create(GetProofResponseSchema)` to create a new message.
  */
 export const GetProofResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 11);
+  messageDesc(file_validator_v1_validator, 14);
 
 /**
  * Describes the message validator.v1.GetPrivateRequest.
  * Use `create(GetPrivateRequestSchema)` to create a new message.
  */
 export const GetPrivateRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 12);
+  messageDesc(file_validator_v1_validator, 15);
 
 /**
  * Describes the message validator.v1.GetPrivateResponse.
  * Use `create(GetPrivateResponseSchema)` to create a new message.
  */
 export const GetPrivateResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 13);
+  messageDesc(file_validator_v1_validator, 16);
 
 /**
  * Describes the message validator.v1.GetDirectoryRequest.
  * Use `create(GetDirectoryRequestSchema)` to create a new message.
  */
 export const GetDirectoryRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 14);
+  messageDesc(file_validator_v1_validator, 17);
 
 /**
  * Describes the message validator.v1.GetDirectoryResponse.
  * Use `create(GetDirectoryResponseSchema)` to create a new message.
  */
 export const GetDirectoryResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 15);
+  messageDesc(file_validator_v1_validator, 18);
 
 /**
  * Describes the message validator.v1.RestoredFrom.
  * Use `create(RestoredFromSchema)` to create a new message.
  */
 export const RestoredFromSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 16);
+  messageDesc(file_validator_v1_validator, 19);
 
 /**
  * Describes the message validator.v1.MemberPower.
  * Use `create(MemberPowerSchema)` to create a new message.
  */
 export const MemberPowerSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 17);
+  messageDesc(file_validator_v1_validator, 20);
 
 /**
  * Describes the message validator.v1.Institution.
  * Use `create(InstitutionSchema)` to create a new message.
  */
 export const InstitutionSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 18);
+  messageDesc(file_validator_v1_validator, 21);
 
 /**
  * Describes the message validator.v1.Delegate.
  * Use `create(DelegateSchema)` to create a new message.
  */
 export const DelegateSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 19);
+  messageDesc(file_validator_v1_validator, 22);
 
 /**
  * Describes the message validator.v1.DelegateLimit.
  * Use `create(DelegateLimitSchema)` to create a new message.
  */
 export const DelegateLimitSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 20);
+  messageDesc(file_validator_v1_validator, 23);
 
 /**
  * Describes the message validator.v1.Account.
  * Use `create(AccountSchema)` to create a new message.
  */
 export const AccountSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 21);
+  messageDesc(file_validator_v1_validator, 24);
 
 /**
  * Describes the message validator.v1.GetAccountsRequest.
  * Use `create(GetAccountsRequestSchema)` to create a new message.
  */
 export const GetAccountsRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 22);
+  messageDesc(file_validator_v1_validator, 25);
 
 /**
  * Describes the message validator.v1.GetAccountsResponse.
  * Use `create(GetAccountsResponseSchema)` to create a new message.
  */
 export const GetAccountsResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 23);
+  messageDesc(file_validator_v1_validator, 26);
 
 /**
  * Describes the message validator.v1.AccountState.
  * Use `create(AccountStateSchema)` to create a new message.
  */
 export const AccountStateSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 24);
+  messageDesc(file_validator_v1_validator, 27);
 
 /**
  * Describes the message validator.v1.ProvideStateRequest.
  * Use `create(ProvideStateRequestSchema)` to create a new message.
  */
 export const ProvideStateRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 25);
+  messageDesc(file_validator_v1_validator, 28);
 
 /**
  * Describes the message validator.v1.ProvideStateResponse.
  * Use `create(ProvideStateResponseSchema)` to create a new message.
  */
 export const ProvideStateResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 26);
+  messageDesc(file_validator_v1_validator, 29);
 
 /**
  * Describes the message validator.v1.ReadTrailRequest.
  * Use `create(ReadTrailRequestSchema)` to create a new message.
  */
 export const ReadTrailRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 27);
+  messageDesc(file_validator_v1_validator, 30);
 
 /**
  * Describes the message validator.v1.TrailFile.
  * Use `create(TrailFileSchema)` to create a new message.
  */
 export const TrailFileSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 28);
+  messageDesc(file_validator_v1_validator, 31);
 
 /**
  * Describes the message validator.v1.ReadCheckpointRequest.
  * Use `create(ReadCheckpointRequestSchema)` to create a new message.
  */
 export const ReadCheckpointRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 29);
+  messageDesc(file_validator_v1_validator, 32);
 
 /**
  * Describes the message validator.v1.CheckpointPart.
  * Use `create(CheckpointPartSchema)` to create a new message.
  */
 export const CheckpointPartSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 30);
+  messageDesc(file_validator_v1_validator, 33);
 
 /**
  * Describes the message validator.v1.CheckpointHead.
  * Use `create(CheckpointHeadSchema)` to create a new message.
  */
 export const CheckpointHeadSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 31);
+  messageDesc(file_validator_v1_validator, 34);
 
 /**
  * Describes the message validator.v1.CheckpointBlock.
  * Use `create(CheckpointBlockSchema)` to create a new message.
  */
 export const CheckpointBlockSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 32);
+  messageDesc(file_validator_v1_validator, 35);
 
 /**
  * Describes the message validator.v1.GetChainReportRequest.
  * Use `create(GetChainReportRequestSchema)` to create a new message.
  */
 export const GetChainReportRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 33);
+  messageDesc(file_validator_v1_validator, 36);
 
 /**
  * Describes the message validator.v1.GetChainReportResponse.
  * Use `create(GetChainReportResponseSchema)` to create a new message.
  */
 export const GetChainReportResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 34);
+  messageDesc(file_validator_v1_validator, 37);
 
 /**
  * Describes the message validator.v1.ShadowReport.
  * Use `create(ShadowReportSchema)` to create a new message.
  */
 export const ShadowReportSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 35);
+  messageDesc(file_validator_v1_validator, 38);
 
 /**
  * Describes the message validator.v1.RehearsedFork.
  * Use `create(RehearsedForkSchema)` to create a new message.
  */
 export const RehearsedForkSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 36);
+  messageDesc(file_validator_v1_validator, 39);
 
 /**
  * Describes the message validator.v1.RootMismatch.
  * Use `create(RootMismatchSchema)` to create a new message.
  */
 export const RootMismatchSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 37);
+  messageDesc(file_validator_v1_validator, 40);
 
 /**
  * Describes the message validator.v1.GovernanceOutcome.
  * Use `create(GovernanceOutcomeSchema)` to create a new message.
  */
 export const GovernanceOutcomeSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 38);
+  messageDesc(file_validator_v1_validator, 41);
 
 /**
  * Describes the message validator.v1.ProvideGenesisRequest.
  * Use `create(ProvideGenesisRequestSchema)` to create a new message.
  */
 export const ProvideGenesisRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 39);
+  messageDesc(file_validator_v1_validator, 42);
 
 /**
  * Describes the message validator.v1.ProvideGenesisResponse.
  * Use `create(ProvideGenesisResponseSchema)` to create a new message.
  */
 export const ProvideGenesisResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 40);
+  messageDesc(file_validator_v1_validator, 43);
 
 /**
  * Describes the message validator.v1.GetIdentityRequest.
  * Use `create(GetIdentityRequestSchema)` to create a new message.
  */
 export const GetIdentityRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 41);
+  messageDesc(file_validator_v1_validator, 44);
 
 /**
  * Describes the message validator.v1.GetIdentityResponse.
  * Use `create(GetIdentityResponseSchema)` to create a new message.
  */
 export const GetIdentityResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 42);
+  messageDesc(file_validator_v1_validator, 45);
 
 /**
  * Describes the message validator.v1.GetStatusRequest.
  * Use `create(GetStatusRequestSchema)` to create a new message.
  */
 export const GetStatusRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 43);
+  messageDesc(file_validator_v1_validator, 46);
 
 /**
  * Describes the message validator.v1.WatchStatusRequest.
  * Use `create(WatchStatusRequestSchema)` to create a new message.
  */
 export const WatchStatusRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 44);
+  messageDesc(file_validator_v1_validator, 47);
 
 /**
  * Describes the message validator.v1.GetStatusResponse.
  * Use `create(GetStatusResponseSchema)` to create a new message.
  */
 export const GetStatusResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 45);
+  messageDesc(file_validator_v1_validator, 48);
 
 /**
  * Describes the message validator.v1.PeerStatus.
  * Use `create(PeerStatusSchema)` to create a new message.
  */
 export const PeerStatusSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 46);
+  messageDesc(file_validator_v1_validator, 49);
 
 /**
  * Describes the message validator.v1.RecordCommandRequest.
  * Use `create(RecordCommandRequestSchema)` to create a new message.
  */
 export const RecordCommandRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 47);
+  messageDesc(file_validator_v1_validator, 50);
 
 /**
  * Describes the message validator.v1.RecordCommandResponse.
  * Use `create(RecordCommandResponseSchema)` to create a new message.
  */
 export const RecordCommandResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 48);
+  messageDesc(file_validator_v1_validator, 51);
 
 /**
  * Describes the message validator.v1.SubmitGovernanceRequest.
  * Use `create(SubmitGovernanceRequestSchema)` to create a new message.
  */
 export const SubmitGovernanceRequestSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 49);
+  messageDesc(file_validator_v1_validator, 52);
 
 /**
  * Describes the message validator.v1.SubmitGovernanceResponse.
  * Use `create(SubmitGovernanceResponseSchema)` to create a new message.
  */
 export const SubmitGovernanceResponseSchema = /*@__PURE__*/
-  messageDesc(file_validator_v1_validator, 50);
+  messageDesc(file_validator_v1_validator, 53);
 
 /**
  * Serves gateways and institutions. The client certificate identifies the caller.

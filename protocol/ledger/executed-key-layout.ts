@@ -1,0 +1,23 @@
+/**
+ * An executed key as seven 32-bit words, in files, checkpoints and (without its height) a block's digest of keys
+ * (docs/reference/formats.md): its 16 bytes, its tag, the low 32 bits of its height, its place. Institutions and
+ * positions fit 16 bits (`maxInstitutions`, `maxBlockPayments`), which leaves 24 for `KeyLocation.detail`.
+ */
+export const tagWord = 4;
+export const heightWord = 5;
+export const placeWord = 6;
+
+export const tagOf = (kind: number, institution: number, detail = 0): number =>
+  ((kind << 24) | (detail & 0xff_0000) | institution) >>> 0;
+/** The bits of a tag that identify its key: kind and institution. */
+export const identityMask = ~0xff_0000;
+
+export const placeOf = (position: number, detail: number): number => ((detail << 16) | position) >>> 0;
+export const positionIn = (place: number): number => place & 0xffff;
+export const detailIn = (tag: number, place: number): number => (tag & 0xff_0000) | (place >>> 16);
+
+/**
+ * Returns the greatest height up to `newest` that has these low 32 bits. Keys that are kept together are fewer than
+ * 2^32 blocks apart: that is 99 days at 500 blocks a second.
+ */
+export const fullHeight = (low: number, newest: number): number => newest - ((newest - low) >>> 0);

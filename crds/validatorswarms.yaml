@@ -621,9 +621,9 @@ spec:
                       minimum: 10
                       maximum: 60000
                     maxClockDrift:
-                      description: How far a proposal's time may be ahead of a validator's clock, ms.
+                      description: How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it, ms.
                       type: integer
-                      default: 5000
+                      default: 500
                       format: int32
                       minimum: 100
                       maximum: 60000

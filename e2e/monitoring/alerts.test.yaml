@@ -113,6 +113,20 @@ tests:
         eval_time: 5m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: The chain of b/q has forked, description: "Two different blocks are final at height 812. Stop accepting payments; `swarm verify-chain` shows both blocks.", runbook_url: /d/swarm-runbooks#swarmforked } }]
 
+  - name: one clock is slow, one is fast, and one validator is merely far away
+    interval: 1m
+    input_series:
+      - { series: 'consensus_clock_offset_seconds{swarm="b/q",seat="ann"}', values: -0.3x15 }
+      - { series: 'consensus_clock_offset_seconds{swarm="b/q",seat="bob"}', values: 0.6x15 }
+      - { series: 'consensus_clock_offset_seconds{swarm="b/q",seat="cat"}', values: 0.3x15 }
+    alert_rule_test:
+      - { alertname: ValidatorClockSkewed, eval_time: 9m }
+      - alertname: ValidatorClockSkewed
+        eval_time: 11m
+        exp_alerts:
+          - { exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: The clock of ann of b/q disagrees with the times of blocks, description: "Its clock is wrong, or blocks reach it late. Deadlines may be off by more than a second.", runbook_url: /d/swarm-runbooks#validatorclockskewed } }
+          - { exp_labels: { swarm: b/q, seat: bob, severity: warning }, exp_annotations: { summary: The clock of bob of b/q disagrees with the times of blocks, description: "Its clock is wrong, or blocks reach it late. Deadlines may be off by more than a second.", runbook_url: /d/swarm-runbooks#validatorclockskewed } }
+
   - name: a key signs two blocks in one view, and a validator has another state
     interval: 30s
     input_series:

@@ -142,7 +142,7 @@ scenario("an administrator replaces a voting identity", async () => {
   return `a new identity voted after ${ms} ms`;
 });
 
-scenario("a seat whose key equivocated has no power until an administrator replaces it", async () => {
+scenario("a seat whose key equivocated is reported until an administrator replaces it", async () => {
   const before = identities();
   const identity = before[2] ?? "";
   const seat = identity.replace(/-g\d+$/, "");
@@ -152,12 +152,10 @@ scenario("a seat whose key equivocated has no power until an administrator repla
   const evidence = await equivocate(harness.volumeOf(identity), readSwarm(running.observe().swarm).status.chainId);
   const witness = running.observe().pods.find(({ metadata }) => metadata.name === before[0]);
   await withScaledTimeout(recoveryTimeoutMs, () => "the evidence is executed", submitEvidence(witness!, evidence));
-  // An offender loses its power with the epoch, which a new parameter ends.
-  await running.patchSpec({ consensus: { checkpointInterval: 201 } });
   const reportedMs = await running.waitFor("the status requests manual intervention", recoveryTimeoutMs, (seen) =>
     ["Ready", "Degraded", "Progressing"].every((type) => condition(seen, type)?.reason === "SeatConvicted"),
   );
-  assert(seatNow(running.observe())?.power === 0, "the key has power");
+  assert(seatNow(running.observe())?.power === power, "three seats were left, which tolerate no failure");
   await runCli("replace", seat);
   const ms = await running.waitFor(
     "another identity holds the seat, with its power",

@@ -52,6 +52,7 @@ async function runCheck(name: string, run: () => Promise<string>): Promise<void>
 
 const configurations = {
   Simplex: "SYMMETRY Symmetry\nINIT Init\nNEXT Next\nINVARIANT Safety\n",
+  BlockTime: "INIT Init\nNEXT Next\nINVARIANTS TimeIsBounded SomeCorrectLeaderIsAccepted\n",
   Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
   Coverage:
     "INIT Init\nNEXT Next\nINVARIANTS NoDegradationByByzantineVotes NothingWaitsForLong RecoveredRegionIsRequired\n",

@@ -2,7 +2,7 @@
 import { enumerateBlocks, type ModelInstance } from "./tla-model-instances.ts";
 
 export interface Check {
-  readonly model: "Simplex" | "Progress" | "Coverage";
+  readonly model: "Simplex" | "Progress" | "Coverage" | "BlockTime";
   readonly what: string;
   /** The rule that correct members break in this check. */
   readonly mutant?: string;
@@ -45,6 +45,19 @@ const powers: ModelInstance = {
   headers: enumerateBlocks([[["block", "rival"], ["block"]]]),
 };
 
+/** The faulty one of five has no power in the second epoch. */
+const conviction: ModelInstance = {
+  correct: ["m1", "m2", "m3", "m4"],
+  faulty: ["m5"],
+  powers: [
+    { ...equal, m5: 1 },
+    { ...equal, m5: 0 },
+  ],
+  quorums: [4, 3],
+  views: [1, 1],
+  headers: enumerateBlocks([[["block", "closing"]], [["block", "rival"]]]),
+};
+
 const mutantsOf = (
   model: Check["model"],
   world: ModelInstance | undefined,
@@ -55,6 +68,7 @@ export const checks: readonly Check[] = [
   { model: "Simplex", what: "two views with equivocating leaders", world: twoViews },
   { model: "Simplex", what: "members of different power", world: powers },
   { model: "Simplex", what: "two epochs, and what follows a closing block", world: twoEpochs },
+  { model: "Simplex", what: "a conviction closes the epoch and takes the member's power", world: conviction },
   ...mutantsOf("Simplex", twoViews, [
     "two-notarizes",
     "parent-without-notarization",
@@ -65,6 +79,13 @@ export const checks: readonly Check[] = [
   ]),
   ...mutantsOf("Simplex", { ...twoViews, quorums: [2] }, ["quorum-one-lower"]),
   ...mutantsOf("Simplex", twoEpochs, ["votes-name-no-epoch", "payments-behind-the-closing-block"]),
+  { model: "BlockTime", what: "a faulty leader dates its blocks as it likes" },
+  ...mutantsOf("BlockTime", undefined, [
+    "no-upper-bound",
+    "no-lower-bound",
+    "one-leader-widens-the-bounds",
+    "bounds-never-widen",
+  ]),
   { model: "Progress", what: "a payment becomes final" },
   ...mutantsOf("Progress", undefined, [
     "unfinished-blocks-give-no-reason",

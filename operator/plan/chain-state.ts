@@ -120,9 +120,10 @@ function withManagers({ members, ...set }: ValidatorSet, desired: Desired, { vol
   return { ...set, members: members.map((member) => ({ ...member, managed: isHere(member) })) };
 }
 
-/** The members whose power the chain has taken for equivocation. No other member is without power. */
-export const convictedIn = ({ current }: Chain): readonly SetMember[] =>
-  current.members.filter((member) => member.power === 0);
+/** Whether the chain has convicted the member of equivocation. No other member is without power. */
+export const hasEquivocated = ({ power, offender }: SetMember): boolean => power === 0 || offender === true;
+
+export const convictedIn = ({ current }: Chain): readonly SetMember[] => current.members.filter(hasEquivocated);
 
 /** Fresh reports with verified keys, each from the pod that runs now. */
 export function freshReports(snapshot: Snapshot, now: number): readonly Report[] {

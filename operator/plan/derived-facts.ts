@@ -3,7 +3,7 @@
  * timeouts.
  */
 import { blueName, greenName, isBlue, isGreen, isSuccessor } from "./blue-green/rollout-state.ts";
-import { type Chain, convictedIn, freshReports, isNodeReachable, readChain } from "./chain-state.ts";
+import { type Chain, convictedIn, freshReports, hasEquivocated, isNodeReachable, readChain } from "./chain-state.ts";
 import type { Desired } from "./desired-state.ts";
 import type { PublicKeys } from "./governance-transaction-types.ts";
 import type {
@@ -148,8 +148,8 @@ function collectIdentities(
     .toSorted((a, b) => byName(a.seat, b.seat) || a.generation - b.generation);
 }
 
-/** Whether the chain has taken the seat's power for equivocation. */
-export const isConvicted = ({ member }: Seat): boolean => member?.power === 0;
+/** Whether the chain has convicted the seat of equivocation. */
+export const isConvicted = ({ member }: Seat): boolean => member !== undefined && hasEquivocated(member);
 
 /** Whether the identity is not waited for any more. One that is merely to be replaced serves until then. */
 export const isGivenUp = ({ loss }: Identity): boolean => loss?.due === true && loss.reason !== "replaced";
@@ -290,7 +290,7 @@ function describeSeat(
 /**
  * Replaces lost identities one at a time: first the one that has a successor already, else the first by name.
  * Identities that still vote and are marked for replacement come last, because their power may not be affordable before
- * the others are back. Convicted seats have no power to lose, and change hands together.
+ * the others are back. Convicted seats follow `equivocator-key-replacement.ts`.
  */
 function limitToOneReplacement(seats: readonly Seat[]): readonly Seat[] {
   const orphans = seats.filter((seat) => seat.orphaned && !isConvicted(seat));

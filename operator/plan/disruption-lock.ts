@@ -218,7 +218,9 @@ const rules: readonly Rule[] = [
     const fault = Math.min(chain.fault, faultPower(next, desired.faultModel));
     const moved = movedPower(chain.current.members, next);
     // Power restored to a convicted seat is taken from no other member, and the chain does not count it as moved.
-    const restored = powerOf(next.filter(({ id }) => convictedIn(chain).some((member) => member.id === id)));
+    const restored = powerOf(
+      next.filter(({ id }) => convictedIn(chain).some((each) => each.id === id && each.power === 0)),
+    );
     if (moved - restored > fault)
       return { reason: "PowerChangeTooLarge", message: `It moves ${moved} power, above F = ${fault}.` };
     if (moved === 0) return undefined;

@@ -97,6 +97,26 @@ test.each([
   }
 });
 
+test.each([[["s-r1-0"]], [["s-r1-0", "s-r2-0"]]])(
+  "convicted seats that keep their power are replaced on request: %j",
+  (seats) => {
+    const scenario = scenarioOf(four, { ...four, replaced: seats.map((seat) => `${seat}-g1`) });
+    const world = convict(runningWorld(scenario));
+    const { current } = world.chain!;
+    const members = current.members.map((member) =>
+      seats.includes(member.id) ? { ...member, offender: true } : member,
+    );
+    world.chain!.current = { ...current, members };
+    const { conditions, claims, waits } = reported({ ...world, spec: 0 }, scenario);
+    expect(claims).toEqual([]);
+    expect(conditions).toMatchObject({ Ready: "False SeatConvicted", Degraded: "True SeatConvicted" });
+    expect(waits).toContain("still votes, but leads no view");
+    const after = runUntil(world, 1, scenario);
+    for (const seat of seats) expect(holder(after, seat)).toBe("g2 12");
+    expect(reported(after, scenario).conditions["Ready"]).toMatch(/^True/);
+  },
+);
+
 test("one replaced seat waits for another convicted one, which no next set could name without power", () => {
   const spec = specOf([2, 2, 2, 2], 8);
   const scenario = scenarioOf(spec, { ...spec, replaced: ["s-r0-1-g1"] });
@@ -117,7 +137,7 @@ test("another institution's convicted member is not dropped by a step of scaling
   expect(reported(convicted(scenario), scenario).claims).toHaveLength(1);
   const { claims, waits } = reported(convicted(scenario, "b"), scenario);
   expect(claims).toEqual([]);
-  expect(waits).toContain("GovernanceRequired: The chain took the power of b");
+  expect(waits).toContain("GovernanceRequired: The chain convicted b");
 });
 
 test("a lost seat's successor waits while the chain would refuse it, and holds up no convicted seat", () => {

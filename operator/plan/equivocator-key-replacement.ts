@@ -1,9 +1,9 @@
 /**
- * Plans for members whose power the chain has taken because they equivocated. Their keys may be stolen, so power comes
- * back only together with new ones, in one transaction: a member without power always counts as convicted.
+ * Plans for members that the chain has convicted of equivocation. Their keys may be stolen, so power and turns as leader
+ * come back only together with new ones, in one transaction: a member without power always counts as convicted.
  */
 import { type Chain, convictedIn } from "./chain-state.ts";
-import { type Facts, type Identity, isConvicted, type Seat } from "./derived-facts.ts";
+import type { Facts, Identity, Seat } from "./derived-facts.ts";
 import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
 import { movedPower } from "./membership-steps.ts";
 import type { SetMember } from "./observed-state-types.ts";
@@ -14,27 +14,37 @@ import { type Decision, wait } from "./sub-planner-decision-types.ts";
 export const seatConvicted = "SeatConvicted";
 
 /**
- * Gives the convicted seats to their successors, and removes those that the spec no longer asks for. All of them
- * change at once, because the chain accepts no set that names a member without power.
+ * Gives the convicted seats to their successors, and removes those that the spec no longer asks for.
  */
 export function planConvictions(facts: Facts): readonly Decision[] {
   const { chain, layout, seats } = facts;
   if (!chain || layout.kind === "refused") return [];
-  const convicted = convictedIn(chain);
+  const convicted = nextToReplace(facts, chain);
   if (convicted.length === 0) return [];
   const elsewhere = convicted.find(({ managed }) => !managed);
   if (elsewhere) {
-    const message = `The chain took the power of ${elsewhere.id} for equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`;
+    const message = `The chain convicted ${elsewhere.id} of equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`;
     return [wait("Membership", "GovernanceRequired", message)];
   }
-  const wanted = seats.filter((seat) => seat.plan && isConvicted(seat));
+  const wanted = seats.filter((seat) => seat.plan && convicted.some(({ id }) => id === seat.id));
   const blocked = wanted.flatMap((seat) => findBlocker(facts, chain, seat) ?? []);
   return blocked.length > 0 ? blocked : [waitIfChainBusy(facts, chain) ?? claimPowerRestoration(facts, chain, wanted)];
 }
 
+/**
+ * The convicted members of the next change. Those without power go together, because the chain accepts no set that
+ * names one. The others go one at a time, because their power counts as moved.
+ */
+function nextToReplace({ seats }: Facts, chain: Chain): readonly SetMember[] {
+  const convicted = convictedIn(chain);
+  const powerless = convicted.filter(({ power }) => power === 0);
+  const released = convicted.filter(({ id }) => seats.some((seat) => seat.id === id && seat.orphaned));
+  return powerless.length > 0 ? powerless : [...released, ...convicted].slice(0, 1);
+}
+
 /** Says what a person has to do about a convicted seat that is not being replaced yet. */
-export const describeConviction = ({ id }: Pick<Seat, "id">): string =>
-  `The chain took the power of ${id} for equivocation: its keys may be stolen. Keep its volume as evidence, then \`kubectl swarm replace ${id}\` gives it new keys and its power.`;
+export const describeConviction = ({ id, member }: Pick<Seat, "id" | "member">): string =>
+  `The chain convicted ${id} of equivocation: its keys may be stolen. It ${member?.power ? "still votes, but leads no view" : "has no power"}. Keep its volume as evidence, then \`kubectl swarm replace ${id}\` gives it new keys.`;
 
 /** The claim or wait that comes before a successor can take the seat; undefined when it can. */
 function findBlocker(facts: Facts, chain: Chain, seat: Seat): Decision | undefined {
@@ -45,7 +55,7 @@ function findBlocker(facts: Facts, chain: Chain, seat: Seat): Decision | undefin
 }
 
 function claimPowerRestoration(facts: Facts, chain: Chain, seats: readonly Seat[]): Decision {
-  const convicted = convictedIn(chain).map(({ id }) => id);
+  const convicted = nextToReplace(facts, chain).map(({ id }) => id);
   const what = convicted.join(", ");
   // When too few vote for any next set, the disruption lock's rules report it.
   const next = largestNextSet(facts, chain, seats, chain.available) ?? largestNextSet(facts, chain, seats, chain.total);
@@ -60,7 +70,7 @@ function claimPowerRestoration(facts: Facts, chain: Chain, seats: readonly Seat[
   );
   const outcomes = convicted.map((id) => {
     const successor = successors.get(id);
-    return successor ? `${id} goes to ${successor.name} and gets power back` : `${id} leaves the set`;
+    return successor ? `${id} goes to ${successor.name}` : `${id} leaves the set`;
   });
   return membershipClaim({
     topic: "Repair",
@@ -80,20 +90,22 @@ function claimPowerRestoration(facts: Facts, chain: Chain, seats: readonly Seat[
  * the others' `voting` power a quorum, and that the chain grants at once. Scaling adds the rest.
  */
 function largestNextSet(
-  { desired }: Facts,
+  facts: Facts,
   chain: Chain,
   seats: readonly Seat[],
   voting: number,
 ): readonly SetMember[] | undefined {
+  const { desired } = facts;
   const { members } = chain.current;
+  const convicted = nextToReplace(facts, chain);
   const maxPower = Math.max(1, ...seats.map(({ plan }) => plan?.power ?? 0));
   for (let limit = maxPower; limit >= 1; limit = Math.floor(limit / 2)) {
     const next = members.flatMap((member) => {
-      if (member.power > 0) return [member];
+      if (!convicted.includes(member)) return [member];
       const { plan, candidate } = seats.find(({ id }) => id === member.id) ?? {};
       if (!plan || !candidate?.keys) return [];
       const { blsKey, peerKey } = candidate.keys;
-      return [{ ...member, blsKey, peerKey, power: Math.min(plan.power, limit) }];
+      return [{ ...member, blsKey, peerKey, power: member.power || Math.min(plan.power, limit) }];
     });
     const quorum = powerOf(next) - faultPower(next, desired.faultModel);
     const restored = powerOf(next) - chain.total;

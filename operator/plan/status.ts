@@ -238,12 +238,12 @@ function genesisCondition({ snapshot, desired }: Facts): ConditionValue {
   );
 }
 
-/** Says that a seat here has lost its power; undefined when none has. */
+/** Says that a seat here is convicted; undefined when none is. */
 function convictionCondition({ seats }: Facts): ConditionValue | undefined {
   const convicted = seats.filter(isConvicted);
   const [seat] = [...convicted.filter(({ orphaned }) => !orphaned), ...convicted];
   if (!seat) return undefined;
-  const replaced = `The chain took the power of ${seat.id} for equivocation. It comes back with the seat's new identity.`;
+  const replaced = `The chain convicted ${seat.id} of equivocation. That ends with the seat's new identity.`;
   return yes(seatConvicted, seat.orphaned ? replaced : describeConviction(seat));
 }
 

@@ -1,6 +1,6 @@
 /** The tree of blocks above the finalized one, and what makes a proposal valid in it (rule 4). */
 import { isTimeCorroborated, maxBlockTime } from "./clock-skew.ts";
-import { closesInSequence } from "./governance-transaction-selection.ts";
+import { isInSequence, withinOrderQuota } from "./governance-transaction-selection.ts";
 import { isRegionPresent } from "./region-coverage.ts";
 import { executedAt, roundOf, type State } from "./state.ts";
 import type { Anchor, BatchReference, Block, Digest, Header, Height, Proposal, Time, View } from "./types.ts";
@@ -166,9 +166,11 @@ export function validateProposal(state: State, proposal: Proposal, time: Time): 
     const closes =
       body.governance.some((t) => t.closesEpoch) || header.height === anchor.height + parameters.epochBlocks;
     if (header.closing !== closes) return invalid("its closing flag is wrong");
-    const inSequence = closesInSequence(state, header.parent, body.governance);
+    const inSequence = isInSequence(state, header.parent, body.governance);
     if (inSequence === undefined) return { kind: "wait", for: "execution" };
-    if (!inSequence) return invalid("an out-of-sequence transaction would close the epoch");
+    if (!inSequence) return invalid("a transaction is out of sequence");
+    if (withinOrderQuota(state, header.parent, body.governance).length < body.governance.length)
+      return invalid("its leader has carried too many orders");
   }
 
   if (body.batches.length > parameters.maxBlockBatches) return invalid("too many batches");
@@ -182,6 +184,7 @@ export function validateProposal(state: State, proposal: Proposal, time: Time): 
     if (held && !sameReference(held, batch)) return invalid("a batch is not what its reference says");
   }
 
+  if (body.coverage.length > 1) return invalid("more than one change of coverage");
   for (const { kind, region } of body.coverage)
     if (kind === "degrade-region" && isRegionPresent(state.coverage, state.config, region))
       return invalid("it degrades a region that signs");

@@ -12,7 +12,9 @@ import {
 } from "./batch-index.ts";
 import { ancestry, isCarrier, parentByHash } from "./block-tree.ts";
 import { scheduleRelay } from "./certificate-relay.ts";
+import { clockOffsetMs, trackStall } from "./clock-skew.ts";
 import { dropGovernance } from "./governance-transaction-selection.ts";
+import { recordSigners } from "./member-activity.ts";
 import { observeView } from "./pacemaker.ts";
 import { lateViews } from "./parameters.ts";
 import {
@@ -88,6 +90,8 @@ export function applyCertificate(draft: Draft, certificate: Verified<Certificate
   const { view, block } = certificate;
   const round = roundOf(state, view);
   effects.push({ kind: "keep-certificate", certificate });
+  recordSigners(draft, certificate);
+  trackStall(draft, round, certificate.kind !== "nullify");
   switch (certificate.kind) {
     case "notarize":
       assertSameBlock(round.finalization, certificate);
@@ -192,7 +196,8 @@ export function enterView(draft: Draft, next: number): void {
   state.rounds = new Map([...state.rounds].filter(([view]) => view >= horizon && view <= next + earlyViews));
   pruneNullifiedRound(draft, toView(next - earlyViews));
   const { leader } = roundOf(state, state.view);
-  const event = { kind: "entered-view", view: state.view, leader, blocks: state.blocks.size } as const;
+  const clockOffset = clockOffsetMs(state, time);
+  const event = { kind: "entered-view", view: state.view, leader, blocks: state.blocks.size, clockOffset } as const;
   draft.effects.push({ kind: "clear-timer", timer: "idle" }, { kind: "observe", event });
 }
 

@@ -1,5 +1,6 @@
 /** Wrong clocks, whether one or several, keep no member from voting for long. */
 import { expect, test } from "vitest";
+import { clockOffsetMs } from "./clock-skew.ts";
 import { electLeader } from "./leader-election.ts";
 import { asVerified } from "./testing/cluster.ts";
 import {
@@ -14,6 +15,8 @@ import {
   self,
   startMember,
   type TestMember,
+  vote,
+  voteInput,
 } from "./testing/single-member-harness.ts";
 import { type Header, height, view } from "./types.ts";
 
@@ -49,20 +52,21 @@ test("a member with a slow clock follows the others once two of them have report
 test("peers take chain time far ahead only if it already was: a wrong clock and a Byzantine member may agree", () => {
   const far = wall + 3_600_000;
   const one = startMember();
-  expect(new Set(proposals(one, () => far))).toEqual(new Set(["nullify"]));
-  const first = block(13, { time: far });
-  one.feed({ kind: "blocks", blocks: [first], finalization: asVerified(certificate("finalize", 13, first)) });
-  const on = { height: height(2), parentView: view(13), parent: first.hash };
-  const castVotes = proposals(one, (at) => far + at * 1_000, { first: 14, on });
+  for (const leader of [0, 1, 0, 1]) expect(acceptsAge(one, others[leader]!, wall - far)).toBe(false);
+  const at = one.state().view;
+  const first = block(at, { time: far });
+  one.feed({ kind: "blocks", blocks: [first], finalization: asVerified(certificate("finalize", at, first)) });
+  const on = { height: height(2), parentView: view(at), parent: first.hash };
+  const castVotes = proposals(one, (each) => far + each * 10, { first: at + 1, on });
   expect(new Set(castVotes.slice(-5))).toEqual(new Set(["notarize"]));
 });
 
 test("a member whose clock is more than a minute behind finalizes what the others notarize", () => {
   const ahead = wall + 67_000;
   const one = startMember();
-  proposals(one, () => ahead);
-  const at = [13, 14].find((each) => electLeader(config, view(each)) !== self)!;
-  if (at > 13) nullify(one, 13);
+  for (const leader of others.slice(0, 2)) acceptsAge(one, leader, wall - ahead);
+  while (electLeader(config, one.state().view) !== others[0]) nullify(one, one.state().view);
+  const at = one.state().view;
   const next = block(at, { time: ahead });
   expect(casts(one.feed(propose(next)))).toEqual([]);
   const notarized = certified("notarize", at, next);
@@ -118,69 +122,80 @@ function ownTime(one: TestMember): number | undefined {
   return proposed?.kind === "propose" ? proposed.header.time : undefined;
 }
 
-test("after a pause, leaders whose blocks advance an old time by the minimum do not count as behind", () => {
+test("a leader dates its block by its own clock, however old the others' blocks are", () => {
   const one = startMember();
+  one.wait(60_000);
   proposals(one, () => wall);
-  one.wait(600_000);
-  const old = config.anchor.time + 1;
-  proposals(one, () => old, { first: 13 });
-  const last = block(25, { time: old });
-  one.feed({ kind: "blocks", blocks: [last], finalization: asVerified(certificate("finalize", 25, last)) });
-  for (let at = 26; electLeader(config, view(at)) !== self; at++) nullify(one, at);
-  expect(ownTime(one)).toBe(wall + 600_000);
-});
-
-test("one block from before an outage sets no leader back: members without a sample count as agreeing with the leader", () => {
-  const one = startMember();
-  one.wait(60_000);
-  const old = block(1, { time: wall });
-  one.feed(propose(old));
-  one.feed(certified("finalize", 1, old));
-  for (let at = 2; electLeader(config, view(at)) !== self; at++) nullify(one, at);
+  const last = block(13, { time: wall });
+  one.feed({ kind: "blocks", blocks: [last], finalization: asVerified(certificate("finalize", 13, last)) });
+  for (let at = 14; electLeader(config, view(at)) !== self; at++) nullify(one, at);
   expect(ownTime(one)).toBe(wall + 60_000);
 });
 
-test("blocks of past views that are resent after an outage set no leader back", () => {
-  const one = startMember();
-  one.wait(60_000);
-  let own = 26;
-  // A leader goes by its own clock in each sixteenth view anyhow.
-  while (electLeader(config, view(own)) !== self || own % 16 === 0) own++;
-  for (let at = 1; at < own; at++) nullify(one, at);
-  // Each of the others led one of these.
-  const old = Array.from({ length: 24 }, (_, i) => i + 1).filter((at) => electLeader(config, view(at)) !== self);
-  expect(new Set(old.map((at) => electLeader(config, view(at)))).size).toBe(3);
-  for (const at of old) one.feed(propose(block(at, { time: wall })));
-  expect(ownTime(one)).toBe(wall + 60_000);
-});
+const held = { kind: "batch-held", batch, creator: others[0] } as const;
+const paying = (at: number, time: number) => block(at, { time, body: { batches: [batch] } });
 
-/** Feeds so many blocks with this time of each other member, and only then the certificates that end their views. */
-function feedTimesFromAll(one: TestMember, time: number, times: number): void {
-  const sampleCounts = new Map(others.map((seat) => [seat, 0]));
-  let last = 0;
-  while (
-    Math.min(...sampleCounts.values()) < times ||
-    electLeader(config, view(last + 1)) !== self ||
-    (last + 1) % 16 === 0
-  ) {
-    const seat = electLeader(config, view(++last));
-    if ((sampleCounts.get(seat) ?? times) >= times) continue;
-    sampleCounts.set(seat, sampleCounts.get(seat)! + 1);
-    one.feed(propose(block(last, { time })));
-  }
-  for (let at = 1; at <= last; at++) nullify(one, at);
+/** Returns whether the member notarizes payments of this age in the leader's next view, which is then nullified. */
+function acceptsAge(one: TestMember, leader: number, age: number, now = wall): boolean {
+  while (electLeader(config, one.state().view) !== leader) nullify(one, one.state().view);
+  const at = one.state().view;
+  one.feed(held);
+  const votes = casts(one.feed(propose(paying(at, now - age))));
+  nullify(one, at);
+  return votes.includes(`notarize ${at}`);
 }
 
-test("a member that was away before an outage is not taken back by the last block of each of the others", () => {
-  const one = startMember();
-  one.wait(60_000);
-  feedTimesFromAll(one, wall, 1);
-  expect(ownTime(one)).toBe(wall + 60_000);
+test.each([
+  [500, true],
+  [501, false],
+  [-500, true],
+  [-501, false],
+])("payments in a block that is %i ms old are notarized: %s", (age, expected) => {
+  expect(acceptsAge(startMember(), others[0]!, age)).toBe(expected);
 });
 
-test("a leader with a fast clock follows the others once each has reported its time twice", () => {
+test("an old block is notarized if it is empty", () => {
+  expect(casts(startMember().feed(propose(block(1, { time: 2_000 }))))).toEqual(["notarize 1"]);
+});
+
+test("waiting for its payload does not age a block, but waiting for its view does", () => {
   const one = startMember();
-  one.wait(60_000);
-  feedTimesFromAll(one, wall, 2);
-  expect(ownTime(one)).toBe(wall);
+  one.feed(propose(paying(1, wall)));
+  const later = [2, 3, 4, 5].find((at) => electLeader(config, view(at)) !== self)!;
+  one.feed(propose(paying(later, wall)));
+  one.wait(900);
+  expect(casts(one.feed(held))).toEqual(["notarize 1"]);
+  for (let at = 1; at < later - 1; at++) nullify(one, at);
+  expect(casts(nullify(one, later - 1))).toEqual([`nullify ${later}`]);
+});
+
+test("one leader cannot get a member used to old blocks, but two can, while both run", () => {
+  const one = startMember();
+  for (let i = 0; i < 5; i++) expect(acceptsAge(one, others[0]!, 3_000)).toBe(false);
+  expect(clockOffsetMs(one.state(), { wall, monotonic: 0 })).toBeUndefined();
+  expect([1, 2].map(() => acceptsAge(one, others[1]!, 3_000))).toEqual([false, true]);
+  expect(clockOffsetMs(one.state(), { wall, monotonic: 0 })).toBe(3_000);
+  expect(acceptsAge(one, others[0]!, 6_501)).toBe(false);
+  one.wait(12_000);
+  one.feed(voteInput(others[0]!, vote("nullify", one.state().view, others[0]!, undefined)));
+  expect(acceptsAge(one, others[0]!, 3_000, wall + 12_000)).toBe(false);
+  expect(acceptsAge(one, others[0]!, 400, wall + 12_000)).toBe(true);
+});
+
+test("slow round trips widen the bound at once, unless only one member or one ping is slow", () => {
+  const one = startMember();
+  const accepted = [0, 0, 1, 1].map((peer) => {
+    one.feed({ kind: "round-trip", seat: others[peer]!, milliseconds: 2_000 });
+    return acceptsAge(one, others[0]!, 1_500);
+  });
+  expect(accepted).toEqual([false, false, false, true]);
+});
+
+test("the tolerated age doubles after a quorum of leaders failed, until payments are ordered", () => {
+  const one = startMember();
+  for (const leader of others) acceptsAge(one, leader, 0);
+  expect([1_001, 1_000].map((age) => acceptsAge(one, others[0]!, age))).toEqual([false, true]);
+  const at = one.state().view - 1;
+  one.feed(certified("notarize", at, paying(at, wall - 1_000)));
+  expect(acceptsAge(one, others[0]!, 1_000)).toBe(false);
 });

@@ -1,12 +1,14 @@
 /**
- * Corrects this member's clock by its peers'. Every block carries its leader's time. If members with more than F power
- * report a different time than the local clock, at least one of them is correct, so this member follows them. Otherwise
- * it would reject every block, or propose blocks that all others reject.
+ * Bounds a block's time in both directions (internals/consensus.md, Block time). The bounds are `maxClockDrift` around
+ * this member's clock, widened by as much as the blocks of leaders with more than F power are early or late here. One
+ * of those is correct, so the cause is the local clock, the network or the load, which no faulty leader can feign.
  */
 
+import { isOrder } from "./governance-transaction-header.ts";
 import type { ClockSample, Draft, State } from "./state.ts";
-import type { Header, SeatIndex, Time } from "./types.ts";
-import { highestCorroborated } from "./voting-power.ts";
+import type { Block, EpochConfig, Header, SeatIndex, Time } from "./types.ts";
+import type { Round } from "./view-state.ts";
+import { highestCorroborated, powerOf } from "./voting-power.ts";
 
 /**
  * Records a sample of the leader's clock. A block with the minimum time above its parent's only shows that the leader's
@@ -34,6 +36,16 @@ export function recordClockSample(
   if (reading) state.clocks = new Map(state.clocks).set(proposer, reading);
 }
 
+/** Returns the previous epoch's samples by the seats of the next. New keys may run on another machine. */
+export function carryOverClocks({ members, convicted }: EpochConfig, previous: State | undefined): State["clocks"] {
+  const clocks = new Map<SeatIndex, ClockSample>();
+  for (const [before, sample] of previous?.clocks ?? []) {
+    const seat = members.findIndex(({ peerKey }) => peerKey === previous?.config.members[before]?.peerKey);
+    if (seat >= 0 && !convicted?.includes(seat as SeatIndex)) clocks.set(seat as SeatIndex, sample);
+  }
+  return clocks;
+}
+
 /** How long a clock counts as ahead after its sample. */
 const sampleTtlMs = 60_000;
 
@@ -53,13 +65,20 @@ const maxFollowAheadMs = 60_000;
 /**
  * Returns the latest time that a block may carry, ms since the Unix epoch. A correct member with a wrong clock and a
  * Byzantine one exceed F power, and chain time never goes back. So peers alone move it ahead by `maxFollowAheadMs` at
- * most.
+ * most, unless too few members are left to contradict them.
  */
 export function maxBlockTime(state: State, time: Time): number {
   const { maxClockDrift } = state.config.parameters;
   const isBehindChain = state.finalized.time - time.wall > maxFollowAheadMs + 2 * maxClockDrift;
   const ahead = peersAheadMs(state, time);
-  return time.wall + (isBehindChain ? ahead : Math.min(ahead, maxFollowAheadMs)) + maxClockDrift;
+  const follows = ahead <= maxFollowAheadMs || isBehindChain || !isContradicted(state, time);
+  return time.wall + (follows ? ahead : maxFollowAheadMs) + maxClockDrift;
+}
+
+/** Returns whether running members with more than F power, this one included, do not report a time far ahead. */
+function isContradicted(state: State, time: Time): boolean {
+  const near = memberSkews(state, time).filter(({ value }) => value <= maxFollowAheadMs);
+  return near.reduce((sum, { power }) => sum + power, 0) > state.totals.fault;
 }
 
 /** Returns whether members with more than F power report such a time, in which case the local clock may be wrong. */
@@ -74,31 +93,80 @@ function peersAheadMs(state: State, time: Time): number {
   return by > config.parameters.maxClockDrift / 2 ? by : 0;
 }
 
-/** One view in so many has a leader that relies on its own clock. */
-const ownClockViews = 16;
-
-/**
- * Returns the time that a leader puts into its block: its own clock's, or the latest reported by members with more than
- * F power, itself included. The others accept it, because those that are behind follow the same power. If a leader
- * followed the slowest members, one slow clock and a Byzantine member would stop chain time.
- *
- * When clocks are corrected one by one, leaders would keep following each other, so a leader periodically uses its own
- * clock.
- */
-export function proposedTime(state: State, time: Time): number {
-  const { config, totals, view } = state;
-  const by = highestCorroborated(memberSkews(state, time), totals.fault) ?? 0;
-  const isAhead = by < -config.parameters.maxClockDrift / 2 && view % ownClockViews !== 0;
-  return Math.floor(time.wall + (isAhead ? by : 0));
+/** Returns by how many ms the blocks of others with more than F power are old when they arrive; at least 0. */
+function peersBehindMs(state: State, time: Time): number {
+  const ages = memberSkews(state, time).map(({ value, power }) => ({ value: -value, power }));
+  return Math.max(0, highestCorroborated(ages, state.totals.fault) ?? 0);
 }
 
 /**
- * Returns by how many ms each member's clock is ahead of the local one; 0 for members without a sample. The first block
- * after an outage may predate it: a leader with no other sample would use that time, and payments that have since
- * expired would settle.
+ * Returns by how many ms this clock is ahead of the times in the others' blocks as they arrive, negative if it is
+ * behind; undefined until leaders with more than F power have been sampled.
  */
-const memberSkews = ({ config, clocks }: State, time: Time) =>
-  config.members.map(({ power }, seat) => {
-    const sample = clocks.get(seat as SeatIndex);
-    return { value: sample ? currentSkewMs(sample, time) : 0, power };
+export function clockOffsetMs(state: State, time: Time): number | undefined {
+  if (powerOf(state.config, state.clocks.keys()) <= state.totals.fault) return undefined;
+  const ahead = highestCorroborated(memberSkews(state, time), state.totals.fault) ?? 0;
+  return ahead > 0 ? -ahead : peersBehindMs(state, time);
+}
+
+/** Returns whether the block carries anything that expires. Other blocks may be old: governance must stay possible. */
+const hasDeadlines = ({ body }: Block): boolean =>
+  body.batches.length > 0 || body.governance.some(({ bytes }) => isOrder(bytes));
+
+/**
+ * Returns whether the current view's block is too old for what it carries. Its age counts when it is here and its view
+ * has begun: fetching a large payload does not add to it, and a block that was sent ahead does not outlast an outage.
+ */
+export function isBackdated(state: State, { leader, proposalAt }: Round, block: Block, time: Time): boolean {
+  if (!hasDeadlines(block) || (leader === state.self && proposalAt !== undefined)) return false;
+  const { maxClockDrift, maxTimeout } = state.config.parameters;
+  const waited = Math.min(maxTimeout, time.monotonic - Math.max(proposalAt ?? 0, state.enteredAt));
+  const age = time.wall - waited - block.header.time;
+  const tolerance = Math.min(maxClockDrift * 2 ** state.stall.doublings, maxClockDrift + maxTimeout);
+  return age > tolerance && age > tolerance + correctDelayMs(state, time);
+}
+
+/**
+ * Returns how old a correct leader's block may be on arrival. Round trips show slow links and busy machines within
+ * seconds in a set of any size; only blocks show slow disks and a fast local clock. Delays that are out of bounds
+ * anyway count twice, because they vary.
+ */
+function correctDelayMs(state: State, time: Time): number {
+  const { maxClockDrift, maxTimeout } = state.config.parameters;
+  const oneWay = memberSkews(state, time).map(({ power }, seat) => {
+    return { value: (state.pacemaker.roundTrips.get(seat as SeatIndex)?.sustained ?? 0) / 2, power };
   });
+  const link = highestCorroborated(oneWay, state.totals.fault) ?? 0;
+  const delay = Math.max(link, peersBehindMs(state, time));
+  return link > maxClockDrift / 2 || delay > maxClockDrift ? delay + Math.min(delay, maxTimeout) : delay;
+}
+
+export const noStall: State["stall"] = { leaders: new Set(), doublings: 0 };
+
+/**
+ * Doubles the tolerated age each time that leaders with a quorum's power have failed to order payments, until one
+ * succeeds. Samples do not suffice where each leader's link to another needed member is slow.
+ */
+export function trackStall({ state }: Draft, { leader, proposal }: Round, isCertified: boolean): void {
+  if (!proposal || !hasDeadlines(proposal.block)) return;
+  const { doublings } = state.stall;
+  const leaders = new Set(state.stall.leaders).add(leader);
+  const counted = leaders.union(new Set(state.config.convicted));
+  if (isCertified) state.stall = noStall;
+  else if (powerOf(state.config, counted) < state.totals.quorum) state.stall = { leaders, doublings };
+  else state.stall = { ...noStall, doublings: doublings + 1 };
+}
+
+/**
+ * Returns by how many ms each running member's clock is ahead of the local one; 0 for members without a sample. A member
+ * that is gone, or silent for longer than a view can take, has no say: its last sample could support a faulty leader.
+ */
+function memberSkews({ config, clocks, activity, gone, self }: State, time: Time) {
+  const since = time.monotonic - config.parameters.idleInterval - config.parameters.maxTimeout;
+  return config.members.map(({ power }, seat) => {
+    const sample = clocks.get(seat as SeatIndex);
+    const isRunning =
+      seat === self || (!gone.has(seat as SeatIndex) && (activity.get(seat as SeatIndex)?.at ?? since) >= since);
+    return { value: sample ? currentSkewMs(sample, time) : 0, power: isRunning ? power : 0 };
+  });
+}

@@ -25,6 +25,11 @@ export function sequenceOf(transaction: Uint8Array): number | undefined {
   return Number.isSafeInteger(sequence) ? sequence : undefined;
 }
 
+/** Returns whether these bytes claim to be an order that an institution signed itself. */
+export function isOrder(transaction: Uint8Array): boolean {
+  return sameBytes(transaction.subarray(0, 4), governanceMagic) && authorities[transaction[6] ?? 0] === "institution";
+}
+
 /** Returns whether these bytes have the format of evidence, which takes the place of a transaction. */
 export function isEvidence(transaction: Uint8Array): boolean {
   return sameBytes(transaction.subarray(0, 4), evidenceMagic);

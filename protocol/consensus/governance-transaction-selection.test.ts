@@ -44,8 +44,8 @@ describe("a block that would end its epoch", () => {
     ["by a seat's, which has no number", [ofSeat], "notarize 1"],
   ])("%s", (_, governance, expected) => expect(reactionTo(governance, 7)).toEqual([expected]));
 
-  test("a block that closes nothing may carry a void transaction, which execution refuses", () =>
-    expect(reactionTo([fund(3), evidence], 7)).toEqual(["notarize 1"]));
+  test("a block that closes nothing must be in sequence too", () =>
+    expect(reactionTo([fund(3), evidence], 7)).toEqual(["nullify 1"]));
 });
 
 const proposals = (effects: readonly Effect[]) =>

@@ -5,8 +5,9 @@
 
 import { interleaveRoundRobin } from "./fair-interleaving.ts";
 import { addToPool, kindOf, type PendingTransaction } from "./governance-pool.ts";
-import { sameBytes, sequenceOf } from "./governance-transaction-header.ts";
-import { type Draft, ignoreInput, newestExecuted, type State } from "./state.ts";
+import { isOrder, sameBytes, sequenceOf } from "./governance-transaction-header.ts";
+import { lateViews } from "./parameters.ts";
+import { type Draft, ignoreInput, newestExecuted, roundOf, type State } from "./state.ts";
 import type { Block, Digest, GovernanceTransaction } from "./types.ts";
 
 export function poolGovernance(draft: Draft, next: PendingTransaction): void {
@@ -51,24 +52,53 @@ function sequenceAfter(state: State, tip: Digest): number | undefined {
 }
 
 /**
- * Returns whether every numbered transaction that would close the epoch is in sequence; undefined if not known yet.
- * Execution refuses one that is out of sequence: it would close the epoch for nothing, and could do so again in every
- * later epoch.
+ * Returns whether every numbered transaction is in sequence; undefined if not known yet. Execution refuses one that is
+ * not, and a leader could repeat it in each of its blocks: to fill audit trails, or to close epochs for nothing.
  */
-export function closesInSequence(
+export function isInSequence(
   state: State,
   parent: Digest,
   governance: readonly GovernanceTransaction[],
 ): boolean | undefined {
-  if (!governance.some(({ bytes, closesEpoch }) => closesEpoch && sequenceOf(bytes) !== undefined)) return true;
+  if (!governance.some(({ bytes }) => sequenceOf(bytes) !== undefined)) return true;
   let next = sequenceAfter(state, parent);
   if (next === undefined) return undefined;
-  for (const { bytes, closesEpoch } of governance) {
+  for (const { bytes } of governance) {
     const sequence = sequenceOf(bytes);
     if (sequence === next) next += 1;
-    else if (closesEpoch && sequence !== undefined) return false;
+    else if (sequence !== undefined) return false;
   }
   return true;
+}
+
+/**
+ * Bytes of institutions' orders after which a leader adds no more within `lateViews` views. Orders have no numbers, so
+ * a leader could repeat them, or sign any number with its own bank's key. Audit trails record each three times over.
+ */
+const orderQuotaBytes = 8 * 1024;
+
+/**
+ * Returns the transactions without those orders that exceed the quota of the current view's leader on this chain.
+ * Blocks that this member no longer holds count as empty.
+ */
+export function withinOrderQuota(
+  state: State,
+  parent: Digest,
+  governance: readonly GovernanceTransaction[],
+): readonly GovernanceTransaction[] {
+  if (!governance.some(({ bytes }) => isOrder(bytes))) return governance;
+  const { leader } = roundOf(state, state.view);
+  let used = 0;
+  let block = state.blocks.get(parent);
+  for (; block && block.header.view > state.view - lateViews; block = state.blocks.get(block.header.parent))
+    for (const { bytes } of block.body.governance)
+      if (block.header.proposer === leader && isOrder(bytes)) used += bytes.length;
+  return governance.filter(({ bytes }) => {
+    if (!isOrder(bytes)) return true;
+    const fits = used < orderQuotaBytes;
+    used += bytes.length;
+    return fits;
+  });
 }
 
 /**
@@ -94,9 +124,8 @@ export function selectGovernance(
   let next = sequenceAfter(state, parent);
   let bytes = 0;
   const selected: GovernanceTransaction[] = [];
-  for (const transaction of sortByPriority(
-    state.governance.filter(({ transaction }) => !contains(ordered, transaction)),
-  )) {
+  const waiting = sortByPriority(state.governance.filter(({ transaction }) => !contains(ordered, transaction)));
+  for (const transaction of withinOrderQuota(state, parent, waiting)) {
     const sequence = sequenceOf(transaction.bytes);
     if (sequence !== undefined && sequence !== next) continue;
     // One that is too large for the rest of this block does not hold up those behind it.

@@ -90,7 +90,7 @@ describe("a leader's block", () => {
     const often = { ...config, parameters: { ...config.parameters, checkpointInterval: 2 } };
     const one = startMember(often);
     const chain = [block(1)];
-    for (let v = 2; v <= 4; v++) chain.push(childOf(chain.at(-1)!, { time: 2_000 + v }));
+    for (let v = 2; v <= 4; v++) chain.push(childOf(chain.at(-1)!, { time: 100_000 + v }));
     for (const next of chain) {
       one.feed(propose(next));
       one.feed(certified("finalize", next.header.view, next));
@@ -114,7 +114,7 @@ test.each([
   ["leaves those that may have expired to the next one after a long pause", 3_000, 0, 0],
   ["does so again if that one is refused, too", 3_000, 1, 0],
   ["does so however often a faulty leader's blocks are refused in between", 3_000, 3, 0],
-])("a block that follows a refused one advances chain time by the minimum, and %s", (_, pause, empty, payments) => {
+])("a block that follows a refused one has its leader's time, and %s", (_, pause, empty, payments) => {
   const one = startMember();
   let last = block(1, { time: 100_000 });
   const finalize = (of: Block) => {
@@ -138,7 +138,7 @@ test.each([
   const batch = { digest: hashOf("a payment"), payments: 1, bytes: 300, zone: "" };
   const effects = one.feed({ kind: "batch-held", batch, creator: others[0] });
   const proposed = effects.find((effect) => effect.kind === "propose");
-  expect(proposed?.header.time).toBe(last.header.time + 1);
+  expect(proposed?.header.time).toBe(100_000 + pause);
   expect(proposed?.body.batches).toHaveLength(payments);
 });
 

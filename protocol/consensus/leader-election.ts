@@ -26,11 +26,17 @@ function drawLeader(config: EpochConfig, view: View): SeatIndex {
   const drawn = new DataView(sha256(seed).buffer);
   // 48 bits over a total power far below 2^24: the bias of the remainder is under one in sixteen million.
   const point = drawn.getUint32(0, true) * 0x10000 + drawn.getUint16(4, true);
-  const total = config.members.reduce((sum, member) => sum + member.power, 0);
-  let rest = point % total;
-  for (const [index, member] of config.members.entries()) {
-    rest -= member.power;
+  const weights = leaderWeights(config);
+  let rest = point % weights.reduce((sum, weight) => sum + weight, 0);
+  for (const [index, weight] of weights.entries()) {
+    rest -= weight;
     if (rest < 0) return seatIndex(index);
   }
   throw new Error("the draw fell outside the power line");
+}
+
+/** Returns each seat's share of the views. Convicted seats have none, unless no other is left to order their repair. */
+function leaderWeights({ members, convicted }: EpochConfig): readonly number[] {
+  const weights = members.map(({ power }, seat) => (convicted?.includes(seatIndex(seat)) ? 0 : power));
+  return weights.some((weight) => weight > 0) ? weights : members.map(({ power }) => power);
 }

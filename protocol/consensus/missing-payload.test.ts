@@ -37,7 +37,7 @@ describe("rule 3: a region that signs counts as having all payments up to the bl
     expect(casts(one.feed({ kind: "executed", ...executed, lacking }))).toEqual(expected);
   });
 
-  const second = block(2, { height: height(2), parentView: view(1), parent: first.hash, time: 3_000 });
+  const second = block(2, { height: height(2), parentView: view(1), parent: first.hash, time: 100_100 });
 
   /** Proposes and notarizes these blocks of views from 1 on. Returns how the member votes. */
   const notarized = (one: TestMember, blocks: readonly Block[]) =>
@@ -65,7 +65,7 @@ describe("rule 3: a region that signs counts as having all payments up to the bl
     expect(tick()).toEqual([]);
     one.wait(1);
     expect(tick()).toEqual(["finalize 2"]);
-    const third = block(3, { height: height(3), parentView: view(2), parent: second.hash, time: 4_000 });
+    const third = block(3, { height: height(3), parentView: view(2), parent: second.hash, time: 100_200 });
     expect(notarized(one, [third])).toEqual(["notarize 3", "finalize 3"]);
   });
 

@@ -15,8 +15,14 @@ export interface Smoothed {
   readonly deviation: number;
 }
 
+interface RoundTrip extends Smoothed {
+  readonly last: number;
+  /** The shorter of the last two samples. One alone may span an outage. */
+  readonly sustained: number;
+}
+
 export interface Pacemaker {
-  readonly roundTrips: ReadonlyMap<SeatIndex, Smoothed>;
+  readonly roundTrips: ReadonlyMap<SeatIndex, RoundTrip>;
   /** Time from entering a view with something to propose to its notarization. */
   readonly viewDuration: Smoothed | undefined;
   /** Weights of the quantile regression over `features`. */
@@ -35,7 +41,9 @@ export function smooth(previous: Smoothed | undefined, sample: number): Smoothed
 
 export function observeRoundTrip(pacemaker: Pacemaker, seat: SeatIndex, milliseconds: number): Pacemaker {
   const roundTrips = new Map(pacemaker.roundTrips);
-  roundTrips.set(seat, smooth(roundTrips.get(seat), milliseconds));
+  const known = roundTrips.get(seat);
+  const sustained = Math.min(known?.last ?? 0, milliseconds);
+  roundTrips.set(seat, { ...smooth(known, milliseconds), last: milliseconds, sustained });
   return { ...pacemaker, roundTrips };
 }
 

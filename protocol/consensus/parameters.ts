@@ -54,7 +54,7 @@ export const parameterTable: readonly ParameterRow[] = [
     range: [100, 60_000],
     unit: "ms",
     scope: "governed",
-    help: "How far a proposal's time may be ahead of a validator's clock.",
+    help: "How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it.",
   },
   {
     name: "maxBlockBatches",
@@ -135,7 +135,7 @@ export const defaultParameters: Parameters = {
   maxTimeout: 10_000,
   idleInterval: 1_000,
   settleInterval: 200,
-  maxClockDrift: 5_000,
+  maxClockDrift: 500,
   maxBlockBatches: 256,
   hintTimeout: 50,
   maxExecutionLag: 64,

@@ -3,11 +3,10 @@
 import { selectBatches, unorderedBatches } from "./batch-index.ts";
 import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
 import { fetchBlock, fetchViews } from "./certificate-handling.ts";
-import { proposedTime } from "./clock-skew.ts";
 import { selectGovernance } from "./governance-transaction-selection.ts";
 import { isRegionPresent, requiredRegion } from "./region-coverage.ts";
 import { type Draft, maySign, newestExecuted, roundOf, type State, updateRound } from "./state.ts";
-import type { Block, Body, CoverageChange, Header, Time } from "./types.ts";
+import type { Block, Body, CoverageChange, Header } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";
 import { currentTimeout, isOverdue } from "./view-timers.ts";
 
@@ -31,9 +30,9 @@ export function proposeCurrent(draft: Draft): void {
 
   const pair = selectStateRoot(state, parent);
   const lagging = parent.height - pair.rootHeight > state.config.parameters.maxExecutionLag;
-  const refused = wasRefused(state);
-  const withoutPayments = lagging || (refused && isParentTimeStale(state, parent, time));
-  const body = parent.closing ? emptyBody : fillBody(state, parent, chain.blocks, withoutPayments, time.monotonic);
+  // Members may disagree about the time. A block without payments may be old, and gives them another sample.
+  const isStalled = wasRefused(state) && time.wall - parent.time > stalledAfterMs;
+  const body = parent.closing ? emptyBody : fillBody(state, parent, chain.blocks, lagging || isStalled, time.monotonic);
   const wanted = body.batches.length > 0 || body.governance.length > 0 || body.coverage.length > 0;
   if (!wanted) {
     const wait = payloadWaitMs(state, parent, lagging, time.monotonic);
@@ -56,8 +55,7 @@ export function proposeCurrent(draft: Draft): void {
     height,
     parentView: parent.view,
     parent: parent.hash,
-    // The last block may have been refused for its time, so use a time that every member accepts, whatever its clock.
-    time: refused ? parent.time + 1 : Math.max(parent.time + 1, proposedTime(state, time)),
+    time: Math.max(parent.time + 1, Math.floor(time.wall)),
     proposer: round.leader,
     closing,
     ...pair,
@@ -79,16 +77,8 @@ function wasRefused(state: State): boolean {
   return last?.proposal !== undefined && last.nullification !== undefined && last.notarization === undefined;
 }
 
-/** How far a block that follows a refused one may lag the clock and still include payments. */
-const maxTimeLagMs = 2_000;
-
-/**
- * Returns whether payments may have expired since this parent's time, so that they would settle after their deadlines.
- * They wait for a block with its leader's time, however many are refused: a faulty leader can have its own refused as
- * often as it leads. If a quorum needs a member whose clock is far behind, that member orders them.
- */
-const isParentTimeStale = (state: State, parent: Parent, time: Time): boolean =>
-  proposedTime(state, time) - parent.time > maxTimeLagMs;
+/** Age of the parent from which a refused block is followed by one without payments. */
+const stalledAfterMs = 2_000;
 
 const emptyBody: Body = { batches: [], governance: [], coverage: [] };
 

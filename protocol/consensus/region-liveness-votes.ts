@@ -1,5 +1,6 @@
 /** Casts votes on regions and handles those of other members (internals/consensus.md, Coverage). */
 import { rebroadcastFinalization } from "./certificate-handling.ts";
+import { isVouchedFor, recordActivity } from "./member-activity.ts";
 import {
   isRegionPresent,
   regionBallots,
@@ -12,7 +13,6 @@ import { type Draft, ignoreInput, maySign, newestExecuted } from "./state.ts";
 import type { Input, RegionBallot, RegionVote, SeatIndex } from "./types.ts";
 import { view } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
-import { recordActivity } from "./voting-rules.ts";
 
 /** Suspects the regions that went silent and sights those that came back. */
 export function castRegionBallots(draft: Draft): void {
@@ -49,7 +49,7 @@ function receiveRegionVote(draft: Draft, from: SeatIndex, vote: RegionVote): voi
   if (vote.epoch !== state.config.epoch) return ignoreInput(draft, "vote-of-another-epoch");
   if (vote.signer !== from || !state.config.members[vote.signer]) return ignoreInput(draft, "vote-not-by-its-sender");
   // The vote shows that its member is alive, but not in which view.
-  recordActivity(draft, from, view(0));
+  if (isVouchedFor(state, from, draft.time.monotonic)) recordActivity(draft, from, view(0));
   if (vote.modeSeq !== newestExecuted(state)?.coverage.modeSeq)
     return ignoreInput(draft, "region-vote-of-another-mode");
   const region = requiredRegion(state.config, vote.region);

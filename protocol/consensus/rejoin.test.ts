@@ -46,7 +46,7 @@ test("a member that knows the parent asks only for later certificates", () => {
   while (electLeader(config, view(last + 1)) === self) last++;
   const certificates = [...earlier, certificate("nullify", last, undefined)].map(asVerified);
   one.feed({ kind: "views", certificates });
-  const child = block(last + 1, { parent: parent.hash, parentView: view(5), height: height(2), time: 3_000 });
+  const child = block(last + 1, { parent: parent.hash, parentView: view(5), height: height(2), time: 100_100 });
   expect(one.feed(propose(child))).toContainEqual(expect.objectContaining({ kind: "fetch-views", above: 6 }));
 });
 
@@ -105,7 +105,7 @@ const record = { votes: [], statements: [], proposals: [], blocks: [], certifica
 
 test("a member continues from a block that a later one made final, and signs finalize in neither's place", () => {
   const first = block(1);
-  const third = block(3, { height: height(2), parentView: view(1), parent: first.hash, time: 3_000 });
+  const third = block(3, { height: height(2), parentView: view(1), parent: first.hash, time: 100_100 });
   const finalization = asVerified(certificate("finalize", 3, third));
   const { executed } = startMember().state();
   const finalized = { block: first, finalization };

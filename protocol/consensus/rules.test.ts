@@ -28,7 +28,7 @@ describe("rule 1: at most one notarize", () => {
   test("a second proposal of the leader is evidence, and the view is given up", () => {
     const one = startMember();
     expect(casts(one.feed(propose(block(1))))).toEqual(["notarize 1"]);
-    const effects = one.feed(propose(block(1, { time: 2_001 })));
+    const effects = one.feed(propose(block(1, { time: 100_001 })));
     expect(effects.map((effect) => effect.kind)).toEqual(["report-evidence", "cast"]);
     expect(casts(effects)).toEqual(["nullify 1"]);
   });
@@ -77,7 +77,7 @@ describe("rules 3 and 4: what a vote rests on", () => {
       one.feed({ kind: "batch-held", batch, creator: undefined });
       one.feed(propose(first));
       for (const kind of ["notarize", "finalize"] as const) one.feed(certified(kind, 1, first));
-      const parent = { height: height(2), parentView: view(1), parent: first.hash, time: 3_000 };
+      const parent = { height: height(2), parentView: view(1), parent: first.hash, time: 100_100 };
       return one.feed(propose(block(2, { ...parent, body: { batches } })));
     };
     expect(casts(second([]))).toEqual(["notarize 2"]);
@@ -147,7 +147,7 @@ describe("votes", () => {
   test("switching sides is evidence once both signatures are verified, and cannot buy a quorum", () => {
     const one = startMember();
     const first = vote("notarize", 1, a, block(1));
-    const second = vote("notarize", 1, a, block(1, { time: 2_002 }));
+    const second = vote("notarize", 1, a, block(1, { time: 100_002 }));
     one.feed(voteInput(a, first));
     expect(one.feed(voteInput(a, second))).toEqual([
       { kind: "verify-vote", vote: first },
@@ -161,7 +161,7 @@ describe("votes", () => {
 
   test("a forged vote before it hides no double vote", () => {
     const one = startMember();
-    const [forged, first, second] = [1, 2, 3].map((n) => vote("notarize", 1, a, block(1, { time: 2_000 + n })));
+    const [forged, first, second] = [1, 2, 3].map((n) => vote("notarize", 1, a, block(1, { time: 100_000 + n })));
     for (const each of [forged!, first!]) one.feed(voteInput(a, each));
     one.feed({ kind: "vote-refused", vote: forged! });
     for (const each of [first!, second!]) one.feed(voteInput(a, each));
@@ -206,7 +206,7 @@ describe("finalize votes beyond the quorum", () => {
     expect(assembled(one.feed({ kind: "timer", timer: "gather", view: view(1) }))).toEqual([3]);
     expect(one.state().lateness.get(c)).toBe(Number.POSITIVE_INFINITY);
     one.feed({ kind: "assembled", certificate: asVerified(certificate("finalize", 1, first, [self, a, b])) });
-    const second = block(2, { height: height(2), parentView: view(1), parent: first.hash, time: 2_001 });
+    const second = block(2, { height: height(2), parentView: view(1), parent: first.hash, time: 100_001 });
     one.feed(propose(second));
     one.feed(certified("notarize", 2, second));
     const votes = [self, a, b].map((seat) => voteInput(seat, vote("finalize", 2, seat, second)));
@@ -218,7 +218,7 @@ describe("finalize votes beyond the quorum", () => {
 });
 
 describe("fetched blocks", () => {
-  const second = block(2, { parent: first.hash, parentView: view(1), height: height(2), time: 3_000 });
+  const second = block(2, { parent: first.hash, parentView: view(1), height: height(2), time: 100_100 });
   const blocks = [first, second];
 
   test("that lead to nothing certified are not kept", () => {
@@ -304,7 +304,7 @@ describe("roots", () => {
   test("old ones are forgotten, whichever a faulty leader's blocks name", () => {
     const one = finalFirst();
     one.feed(certified("nullify", 99, undefined));
-    const above = { height: height(2), parentView: view(1), parent: first.hash, time: 2_001 };
+    const above = { height: height(2), parentView: view(1), parent: first.hash, time: 100_001 };
     const next = block(100, { ...above, rootHeight: height(1), root: hashOf("mine") });
     one.feed(propose(next));
     one.feed(certified("finalize", 100, next));
@@ -332,7 +332,7 @@ describe("epochs", () => {
     });
     expect(casts(one.feed(propose(closing)))).toEqual(["notarize 1"]);
     one.feed(certified("notarize", 1, closing));
-    const after = { parentView: view(1), parent: closing.hash, time: 2_001 };
+    const after = { parentView: view(1), parent: closing.hash, time: 100_001 };
     const payment = { digest: hashOf("late"), payments: 1, bytes: 300, zone: "" };
     const full = block(2, { ...after, closing: true, body: { batches: [payment] } });
     expect(casts(one.feed(propose(full)))).toEqual(["nullify 2"]);

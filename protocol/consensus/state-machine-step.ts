@@ -17,9 +17,10 @@ import {
   reevaluateCoverage,
 } from "./certificate-handling.ts";
 import { onShareTimer } from "./certificate-relay.ts";
-import { recordClockSample } from "./clock-skew.ts";
+import { carryOverClocks, noStall, recordClockSample } from "./clock-skew.ts";
 import { dropGovernance, poolGovernance } from "./governance-transaction-selection.ts";
 import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
+import { onActivityVerified, recordActivity } from "./member-activity.ts";
 import { initialPacemaker, observeRoundTrip } from "./pacemaker.ts";
 import { lateViews } from "./parameters.ts";
 import { proposeCurrent } from "./propose.ts";
@@ -53,6 +54,7 @@ import type { Round } from "./view-state.ts";
 import { onResendTimer, onViewTimer, rebroadcastRecent, updateViewTimers } from "./view-timers.ts";
 import { computeThresholds } from "./voting-power.ts";
 import {
+  dropForgedVote,
   dropVotes,
   finalizeNotarized,
   notarizeCurrent,
@@ -60,7 +62,6 @@ import {
   onConflictingVoteRefused,
   onConflictingVoteVerified,
   receiveVote,
-  recordActivity,
 } from "./voting-rules.ts";
 
 export interface Step {
@@ -117,7 +118,9 @@ export function startEpoch(
     refutedAt: undefined,
     activity: new Map(),
     gone: new Set(),
-    clocks: new Map(),
+    verifiedAt: new Map(),
+    clocks: carryOverClocks(config, previous),
+    stall: { ...noStall, doublings: previous?.stall.doublings ?? 0 },
     diskHealthy: previous?.diskHealthy ?? true,
     quarantined: previous?.quarantined ?? false,
     busyFrom: undefined,
@@ -179,6 +182,10 @@ function handleInput(draft: Draft, input: Input): void {
       return onConflictingVoteVerified(draft, input.vote);
     case "vote-refused":
       return onConflictingVoteRefused(draft, input.vote);
+    case "activity-verified":
+      return onActivityVerified(draft, input.vote);
+    case "activity-refused":
+      return dropForgedVote(draft, input.vote);
     case "batch-held":
       return onBatchHeld(draft, input.batch, input.creator);
     case "batch-partial":
@@ -194,14 +201,7 @@ function handleInput(draft: Draft, input: Input): void {
     case "executed":
       return onExecuted(draft, input);
     case "timer":
-      // `gather` belongs to no single view and only makes the rules run.
-      if (input.timer === "gather") return;
-      if (input.timer === "share") return onShareTimer(draft);
-      if (input.view !== state.view) return ignoreInput(draft, "timer-of-another-view");
-      if (input.timer === "view") onViewTimer(draft);
-      else if (input.timer === "idle") state.idleDeadline = undefined;
-      else onResendTimer(draft);
-      return;
+      return onTimer(draft, input);
     case "round-trip":
       if (!state.config.members[input.seat]) return ignoreInput(draft, "not-a-member");
       state.pacemaker = observeRoundTrip(state.pacemaker, input.seat, input.milliseconds);
@@ -219,6 +219,16 @@ function handleInput(draft: Draft, input: Input): void {
     default:
       input satisfies never;
   }
+}
+
+function onTimer(draft: Draft, { timer, view }: Extract<Input, { kind: "timer" }>): void {
+  // `gather` belongs to no single view and only makes the rules run.
+  if (timer === "gather") return;
+  if (timer === "share") return onShareTimer(draft);
+  if (view !== draft.state.view) return ignoreInput(draft, "timer-of-another-view");
+  if (timer === "view") onViewTimer(draft);
+  else if (timer === "idle") draft.state.idleDeadline = undefined;
+  else onResendTimer(draft);
 }
 
 function start(draft: Draft): void {
@@ -271,7 +281,7 @@ function receiveProposal(draft: Draft, from: SeatIndex, proposal: Verified<Propo
     return;
   }
   if (first) return ignoreInput(draft, "proposal-duplicate");
-  updateRound(draft, header.view, { proposal });
+  updateRound(draft, header.view, { proposal, proposalAt: draft.time.monotonic });
   recordClockSample(draft, header, parentByHash(state, header.parent)?.time);
   state.blocks = new Map(state.blocks).set(proposal.block.hash, proposal.block);
   if (from === state.self)

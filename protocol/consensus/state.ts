@@ -138,10 +138,17 @@ export interface State {
   readonly refutedAt: number | undefined;
   /** What each member signed last. */
   readonly activity: ReadonlyMap<SeatIndex, MemberActivity>;
+  /** Monotonic time when a fresh signature of each member was last verified (`member-activity.ts`). */
+  readonly verifiedAt: ReadonlyMap<SeatIndex, number>;
   /** Members that no peer reaches, as the network reports. */
   readonly gone: ReadonlySet<SeatIndex>;
   /** Each leader's clock, according to its newest block. */
   readonly clocks: ReadonlyMap<SeatIndex, ClockSample>;
+  /**
+   * Since payments were last ordered: how often leaders with a quorum's power have failed to, and which have failed
+   * since (`clock-skew.ts`).
+   */
+  readonly stall: { readonly leaders: ReadonlySet<SeatIndex>; readonly doublings: number };
   readonly diskHealthy: boolean;
   readonly quarantined: boolean;
   /** Monotonic time since when the view's leader has had reason to propose; undefined while the swarm may idle. */

@@ -52,7 +52,7 @@ export interface Parameters {
   readonly idleInterval: number;
   /** Milliseconds until an empty block follows while a final block still waits for coverage. */
   readonly settleInterval: number;
-  /** A proposal's time may be at most this far ahead of the validator's clock. */
+  /** A proposal's time may be this far ahead of the validator's clock or, with payments, behind. */
   readonly maxClockDrift: number;
   readonly maxBlockBatches: number;
   /** A leader proposes a batch after this long even without hints from more than F power. */
@@ -106,6 +106,8 @@ export interface EpochConfig {
   readonly parameters: Parameters;
   /** True if peer keys sign notarize and nullify votes, which only members see. Otherwise BLS keys sign all votes. */
   readonly peerVotes?: boolean;
+  /** Seats that equivocated and still have power. They lead no view. Absent if there are none. */
+  readonly convicted?: readonly SeatIndex[];
   /** Seeds `leader(epoch, view)`. */
   readonly beacon: Digest;
   /** Number of views in earlier epochs whose leaders were drawn from the same beacon; absent if none. */
@@ -132,7 +134,7 @@ export interface CoverageChange {
 /** A signed governance transaction. The ledger reads its content (`ledger/governance-transaction.ts`). */
 export interface GovernanceTransaction {
   readonly bytes: Uint8Array;
-  /** True when it changes the validator set or governed parameters: the block that carries it closes its epoch. */
+  /** True for evidence and for changes of the validator set or governed parameters: its block closes the epoch. */
   readonly closesEpoch: boolean;
 }
 
@@ -300,6 +302,9 @@ export type Input =
   /** Answers `verify-vote`: a vote that may be evidence. */
   | { readonly kind: "vote-verified"; readonly vote: Verified<Vote> }
   | { readonly kind: "vote-refused"; readonly vote: Vote }
+  /** Answers `verify-activity`. */
+  | { readonly kind: "activity-refused"; readonly vote: Vote }
+  | { readonly kind: "activity-verified"; readonly vote: Verified<Vote> }
   /**
    * The batch is durable here, with its private part if this member is in its zone, unless that part is lost. `creator`:
    * absent if fetched.
@@ -380,6 +385,8 @@ export type Effect =
   | { readonly kind: "extend"; readonly certificate: Verified<Certificate>; readonly votes: readonly Vote[] }
   | { readonly kind: "verify-certificate"; readonly from: SeatIndex | undefined; readonly certificate: Certificate }
   | { readonly kind: "verify-vote"; readonly vote: Vote }
+  /** Verify a vote before it counts as a sign of life. */
+  | { readonly kind: "verify-activity"; readonly vote: Vote }
   /** Store the certificate. The core doesn't wait for it, because a certificate can be collected again. */
   | { readonly kind: "keep-certificate"; readonly certificate: Verified<Certificate> }
   | { readonly kind: "broadcast"; readonly message: Broadcast }
@@ -408,8 +415,14 @@ export type Effect =
   | { readonly kind: "observe"; readonly event: Observation };
 
 export type Observation =
-  /** `blocks`: number of blocks in memory. */
-  | { readonly kind: "entered-view"; readonly view: View; readonly leader: SeatIndex; readonly blocks: number }
+  /** `blocks`: number of blocks in memory. `clockOffset`: see `clockOffsetMs`. */
+  | {
+      readonly kind: "entered-view";
+      readonly view: View;
+      readonly leader: SeatIndex;
+      readonly blocks: number;
+      readonly clockOffset?: number | undefined;
+    }
   | { readonly kind: "proposed"; readonly view: View; readonly block: Digest }
   | { readonly kind: "notarized"; readonly view: View; readonly block: Digest }
   | { readonly kind: "nullified"; readonly view: View }

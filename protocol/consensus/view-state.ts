@@ -24,6 +24,8 @@ export interface Round {
   readonly view: View;
   readonly leader: SeatIndex;
   readonly proposal: Verified<Proposal> | undefined;
+  /** Monotonic time at which the proposal arrived; absent for one from before a restart. */
+  readonly proposalAt?: number;
   readonly own: OwnVotes;
   /** The first reason to give up on the view; undefined while there is none. */
   readonly giveUp: NullifyReason | undefined;

@@ -3,12 +3,13 @@
 import { dueSince } from "./batch-index.ts";
 import { justifiedParent, type Parent } from "./block-tree.ts";
 import { selectGovernance } from "./governance-transaction-selection.ts";
+import { isLeaderSilent } from "./member-activity.ts";
 import { viewTimeout } from "./pacemaker.ts";
 import { type Draft, maySign, roundOf, type State } from "./state.ts";
 import type { Broadcast, View } from "./types.ts";
 import { view as toView } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
-import { abandonView, isLeaderSilent } from "./voting-rules.ts";
+import { abandonView } from "./voting-rules.ts";
 
 /**
  * Returns the current view's timeout in milliseconds. It doubles with each view since the last finalization, nullified

@@ -3,6 +3,8 @@
 import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } from "./batch-index.ts";
 import { ancestry, validateProposal } from "./block-tree.ts";
 import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificate-handling.ts";
+import { isBackdated } from "./clock-skew.ts";
+import { recordVoteActivity } from "./member-activity.ts";
 import { lateViews } from "./parameters.ts";
 import { addsCoverage } from "./region-coverage.ts";
 import { type Draft, earlyViews, ignoreInput, maySign, roundOf, type State, updateRound } from "./state.ts";
@@ -42,6 +44,8 @@ export function notarizeCurrent(draft: Draft): void {
   // batches, and its next blocks repeat the old one too. So they are fetched, and other leaders can order them.
   const fresh = withoutRepeated(state, proposal.block);
   if (!isPayloadHeld(state, fresh)) return fetchMissingBatches(draft, fresh, [round.leader]);
+  // Checked last, so that batches which only a leader with a slow clock holds reach the other leaders.
+  if (isBackdated(state, round, proposal.block, time)) return abandonView(draft, state.view, "invalid-proposal");
   if (fresh === proposal.block) castVote(draft, "notarize", state.view, proposal.block);
 }
 
@@ -125,7 +129,7 @@ export function receiveVote(draft: Draft, from: SeatIndex, vote: Vote): void {
   const { state } = draft;
   if (vote.epoch !== state.config.epoch) return ignoreInput(draft, "vote-of-another-epoch");
   if (vote.signer !== from || !state.config.members[vote.signer]) return ignoreInput(draft, "vote-not-by-its-sender");
-  recordActivity(draft, from, vote.view);
+  recordVoteActivity(draft, vote);
   if (vote.view > state.view + earlyViews) return ignoreInput(draft, "vote-too-early");
   const tooLate =
     vote.kind === "finalize" ? vote.view < state.finalized.view - lateViews : vote.view <= state.finalized.view;
@@ -206,40 +210,8 @@ export function dropVotes(
   assembleIfQuorum(draft, ballot);
 }
 
-/** Records that the member signed something now, and the newest view that it signed for. */
-export function recordActivity(draft: Draft, from: SeatIndex, view: View): void {
-  const { state, time } = draft;
-  const last = state.activity.get(from);
-  // A member that receives nothing, or whose messages arrive only through a faulty member, votes in views long past.
-  const isCurrent = view + state.config.parameters.silentViews >= state.view;
-  if (isCurrent && last && from !== state.self) resetTimeoutOnRejoin(draft, last.currentAt);
-  const newest = last !== undefined && last.view > view ? last.view : view;
-  const currentAt = isCurrent || !last ? time.monotonic : last.currentAt;
-  state.activity = new Map(state.activity).set(from, { at: time.monotonic, view: newest, currentAt });
-}
-
-/**
- * Resets the timeout and the view's clock when a member returns: the timeout had grown because of its absence. The
- * member must have been away for most of the time since the last finalization. So a member that comes and goes can do
- * this ever more rarely, and timeouts still grow as long as a slow network needs.
- */
-function resetTimeoutOnRejoin({ state, time }: Draft, lastCurrentAt: number): void {
-  const doubled = state.view - Math.max(state.finalized.view, state.pacedFrom) > 2;
-  if (!doubled || time.monotonic - lastCurrentAt < 0.75 * (time.monotonic - state.finalAt)) return;
-  state.pacedFrom = state.view;
-  state.enteredAt = time.monotonic;
-  state.busyFrom = undefined;
-  state.viewDeadline = undefined;
-  state.resends = undefined;
-}
-
-/**
- * Returns whether the current view's leader is known to be silent: it signed nothing for `silentViews` views and for a
- * timeout.
- */
-export function isLeaderSilent(state: State, now: number, timeout: number): boolean {
-  const { leader } = roundOf(state, state.view);
-  const last = state.activity.get(leader);
-  if (leader === state.self || last === undefined) return false;
-  return state.view - last.view > state.config.parameters.silentViews && now - last.at > timeout;
+/** Drops a vote whose signature is bad, if it is the one that was recorded. */
+export function dropForgedVote(draft: Draft, vote: Vote): void {
+  if (draft.state.rounds.get(vote.view)?.votes[vote.kind].get(vote.signer) === vote)
+    dropVotes(draft, vote, [vote.signer]);
 }

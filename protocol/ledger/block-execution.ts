@@ -1,7 +1,7 @@
 /** Executes final blocks in order on accounts and chain state, and computes the state root after each. */
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
-import { epoch, height as toHeight, zeroDigest } from "../consensus/types.ts";
+import { epoch, seatIndex, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { type Accounts, createAccounts } from "./accounts.ts";
 import type { CertifiedComponents } from "./chain-report-verification.ts";
 import { type ChainState, changeCoverage, initialChainState } from "./chain-state.ts";
@@ -227,7 +227,8 @@ function addReceiptsRoot(keys: ExecutedKeys, root: Uint8Array, height: number): 
 const maxPeerVoters = 16;
 
 function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"]): EpochConfig {
-  const { members, faultModel, requiredRegions, parameters } = state.set;
+  const { members, faultModel, requiredRegions, parameters, offenders } = state.set;
+  const convicted = members.flatMap(({ id }, seat) => (offenders.includes(id) ? [seatIndex(seat)] : []));
   const { current: beacon, drawn } = state.beacon;
   const peerVotes = members.length <= maxPeerVoters;
   return {
@@ -237,6 +238,7 @@ function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"]): Epo
     faultModel,
     coverage: { requiredRegions },
     parameters,
+    ...(convicted.length > 0 && { convicted }),
     ...(peerVotes && { peerVotes }),
     beacon,
     ...(drawn > 0 && { drawn }),

@@ -48,7 +48,7 @@ export interface ValidatorSet {
   readonly epoch: number;
   /** The newest BLS and peer keys that were in a set. None may return, except to a seat's predecessor. */
   readonly usedKeys: readonly string[];
-  /** Seats proven to have equivocated in this epoch. They lose their power in the next. */
+  /** Seats proven to have equivocated that still have power (`slashOffenders`). They lead no view. */
   readonly offenders: readonly string[];
   /** Processes without a vote that may connect to the members. */
   readonly learners: readonly Learner[];

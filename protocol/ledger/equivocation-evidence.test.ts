@@ -16,7 +16,7 @@ import { type TestChain, testChain } from "./testing/chain.ts";
 import { slashOffenders } from "./validator-set-changes.ts";
 
 const seeded = (name: string) => sha256(new TextEncoder().encode(name));
-const seats = Array.from({ length: 4 }, (_, i) => ({
+const seats = Array.from({ length: 5 }, (_, i) => ({
   bls: blsSigner(seeded(`bls ${i}`)),
   peer: ed25519Signer(seeded(`peer ${i}`)),
 }));
@@ -24,10 +24,10 @@ const governor = ed25519Signer(seeded("governance"));
 
 function chainOf(powers: readonly number[] = [1, 1, 1, 1]): TestChain {
   const changes = {
-    members: seats.map(({ bls, peer }, i) => ({
+    members: seats.slice(0, powers.length).map(({ bls, peer }, i) => ({
       id: `seat-${i}`,
       power: powers[i] ?? 1,
-      region: ["eu-west", "us-east", "ap-south", "eu-north"][i] ?? "",
+      region: ["eu-west", "us-east", "ap-south", "eu-north"][i % 4] ?? "",
       blsKey: bytesToHex(bls.publicKey),
       peerKey: bytesToHex(peer.publicKey),
       proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
@@ -92,17 +92,17 @@ const kinds: Record<string, (chain: TestChain) => Evidence> = {
 
 describe("evidence in a block", () => {
   test.each(Object.keys(kinds))("%s take the seat's power, with the epoch", (name) => {
-    const chain = chainOf();
+    const chain = chainOf([1, 1, 1, 1, 1]);
     const evidence = evidenceTransaction(chain.chainId, memberOf(chain, 3), kinds[name]!(chain))!;
-    expect(evidence.closesEpoch).toBe(false);
+    expect(evidence.closesEpoch).toBe(true);
+    expect(chain.ledger.isAdmissibleInBlock({ ...evidence, closesEpoch: false })).toBe(false);
     expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(true);
     const before = chain.ledger.executed.root;
-    expect(chain.execute([], { governance: [evidence] }).governance).toMatchObject([{ granted: true }]);
+    expect(chain.execute([], { governance: [evidence] }, { closing: true }).governance).toMatchObject([
+      { granted: true },
+    ]);
     expect(chain.ledger.executed.root).not.toBe(before);
-    expect(powers(chain)).toEqual([1, 1, 1, 1]);
-    expect(chain.ledger.state.set.offenders).toEqual(["seat-3"]);
-    chain.execute([], {}, { closing: true });
-    expect(powers(chain)).toEqual([1, 1, 1, 0]);
+    expect(powers(chain)).toEqual([1, 1, 1, 0, 1]);
     expect(chain.ledger.epochConfig.members[3]?.power).toBe(0);
     expect(chain.ledger.state.set.offenders).toEqual([]);
   });
@@ -113,12 +113,12 @@ describe("evidence in a block", () => {
     const more = votes(vote(chainId, "notarize", a, 9), vote(chainId, "notarize", b, 9));
     const member = memberOf(chain, 3);
     const [one, other] = [doubleVote(chain), more].map((evidence) => evidenceTransaction(chainId, member, evidence));
-    chain.execute([], { governance: [one!] });
+    chain.execute([], { governance: [one!] }, { closing: true });
     const again = chain.execute([], { governance: [one!, other!] });
     const refusal = { granted: false, reason: "it was proven before" };
     expect(again.governance).toMatchObject([refusal, refusal]);
-    // The evidence is still valid in a proposal, because members that have executed less cannot know.
-    expect(chain.ledger.isAdmissibleInBlock(other!)).toBe(true);
+    // Otherwise a leader could end every epoch with it.
+    expect(chain.ledger.isAdmissibleInBlock(other!)).toBe(false);
   });
 
   test("of compatible votes, with a wrong or bad signature, or of another chain proves nothing", () => {
@@ -153,7 +153,7 @@ describe("evidence in a block", () => {
     expect(bytes.length).toBe(368);
     for (let at = 0; at < bytes.length; at += 3) {
       const flipped = bytes.map((byte, i) => (i === at ? byte ^ (1 << (at % 8)) : byte));
-      expect(chain.ledger.isAdmissibleInBlock({ bytes: flipped, closesEpoch: false }), `byte ${at}`).toBe(false);
+      expect(chain.ledger.isAdmissibleInBlock({ bytes: flipped, closesEpoch: true }), `byte ${at}`).toBe(false);
     }
     expect(parseEvidence(bytes.subarray(0, 367)).kind).toBe("refused");
     expect(parseEvidence(Uint8Array.of(...bytes, 0)).kind).toBe("refused");
@@ -166,17 +166,17 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const { bytes } = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
     expect(bytesToHex(sha256(bytes))).toMatchInlineSnapshot(
-      `"d28340b1d7a5ecd7010fb24ff791df9b748da7edf11ef9ac5b8eea1c87d11974"`,
+      `"90c78bb4339fd2b59d19b16ab17fc2fd86bed068b2bf89bbb65e0be2ba00ba10"`,
     );
   });
 });
 
-describe("a seat that lost its power", () => {
+describe("a convicted seat", () => {
   const rotated = blsSigner(seeded("bls new"));
   const peer = ed25519Signer(seeded("peer new"));
 
-  test("gets it back by governance, under new keys, from one set to the next", () => {
-    const chain = chainOf();
+  test.each([4, 5])("of %i is reinstated by governance, under new keys", (count) => {
+    const chain = chainOf(Array(count).fill(1));
     chain.execute([], { governance: [evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!] });
     chain.execute([], {}, { closing: true });
     const members = chain.ledger.state.set.members.map((member, i) => ({
@@ -193,19 +193,20 @@ describe("a seat that lost its power", () => {
     const restore = buildTransaction(chain.chainId, 0, { kind: "set-members", members }, [{ key: 0, sign }]);
     const block = chain.execute([], { governance: [restore] }, { closing: true });
     expect(block.governance).toMatchObject([{ granted: true, reason: "" }]);
-    expect(chain.ledger.epochConfig.members.map((member) => member.power)).toEqual([1, 1, 1, 1]);
+    expect(chain.ledger.epochConfig.members.map((member) => member.power)).toEqual(Array(count).fill(1));
+    expect(chain.ledger.epochConfig.convicted).toBeUndefined();
   });
 
   test("waits for the epoch after when a change of the set moves F power already", () => {
-    const chain = chainOf([3, 3, 3, 1]);
+    const chain = chainOf([4, 4, 4, 1, 1]);
     const { set } = chain.ledger.state;
-    // F is 3, and the block that ends the epoch gives another seat new keys.
+    // F is 4, and the block that ends the epoch gives another seat new keys.
     const members = set.members.with(0, { ...set.members[0]!, blsKey: "ab".repeat(48) });
     const next = slashOffenders({ ...set, members, offenders: ["seat-3"] }, set);
-    expect(next.members.map((member) => member.power)).toEqual([3, 3, 3, 1].map(power));
+    expect(next.members.map((member) => member.power)).toEqual([4, 4, 4, 1, 1].map(power));
     expect(next.offenders).toEqual(["seat-3"]);
     const after = slashOffenders(next, next);
-    expect(after.members.map((member) => member.power)).toEqual([3, 3, 3, 0]);
+    expect(after.members.map((member) => member.power)).toEqual([4, 4, 4, 0, 1]);
     expect(after.offenders).toEqual([]);
   });
 });
@@ -232,10 +233,12 @@ test("evidence against the keys that a seat has just given up still counts", () 
   expect(restartLedger(chain).isAdmissibleInBlock(evidence)).toBe(true);
   expect(chain.execute([], { governance: [evidence] }).governance[0]?.reason).toBe("");
   chain.execute([], {}, { closing: true });
-  expect(powers(chain)).toEqual([1, 1, 1, 0]);
+  // Nor does a rotation end the conviction.
+  rotate(3);
+  expect(restartLedger(chain).epochConfig.convicted).toEqual([3]);
   while (chain.ledger.executed.height < 70) chain.execute([]);
   chain.execute([], {}, { closing: true });
-  expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(false);
+  expect(chain.ledger.state.set.rotated).toBeUndefined();
 });
 
 test("evidence of votes by a peer key counts", () => {

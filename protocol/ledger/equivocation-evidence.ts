@@ -78,7 +78,7 @@ export function buildEvidence(
   if (!areContradictory(first, second)) return undefined;
   const { epoch: at, view: viewNumber } = first;
   const bytes = encodeEvidence({ chainId, epoch: at, view: viewNumber, blsKey, statements: sortPair(first, second) });
-  return { bytes, closesEpoch: false };
+  return { bytes, closesEpoch: true };
 }
 
 export function statementOfProposal({ block: { hash, header }, signature }: Proposal): Statement {

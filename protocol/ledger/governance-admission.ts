@@ -3,6 +3,7 @@
  * epoch: keys, seats and owners change only with its last block, so all members agree, however far they have executed.
  * For pools and clients the executed state also shows what no block can grant any more.
  */
+import { hexToBytes } from "@noble/hashes/utils.js";
 import { isEvidence } from "../consensus/governance-transaction-header.ts";
 import type { GovernanceTransaction } from "../consensus/types.ts";
 import type { Accounts } from "./accounts.ts";
@@ -25,7 +26,7 @@ export type AdmissionStatus =
 export interface GovernanceAdmission {
   /**
    * Returns whether a block at this height of the current epoch may carry the transaction. The result is the same on
-   * every member in that epoch.
+   * every member in that epoch, except for an order under a key that not all of them have executed yet.
    */
   isAdmissibleInBlock(transaction: GovernanceTransaction, height?: number): boolean;
   /** Returns whether a block can still grant the transaction, as far as this member has executed. */
@@ -48,10 +49,10 @@ export function createGovernanceAdmission(options: GovernanceAdmissionOptions): 
   function checkAdmissible(transaction: GovernanceTransaction, versions: readonly number[]): string {
     const now = state();
     if (isEvidence(transaction.bytes)) {
-      if (transaction.closesEpoch) return "evidence closes no epoch";
+      if (!transaction.closesEpoch) return "evidence closes its epoch";
       const evidence = parseEvidence(transaction.bytes);
-      // Evidence stays valid if it was proven before, because members may have executed more or less.
       if (evidence.kind === "refused") return malformedReason;
+      if (isSlashedOrRemoved(evidence.value.blsKey, now.set)) return supersededReason;
       return checkEvidence(evidence.value, { chainId: now.chainId, ...now.set }, crypto);
     }
     const parsed = parseTransaction(transaction.bytes);
@@ -92,7 +93,8 @@ export function createGovernanceAdmission(options: GovernanceAdmissionOptions): 
 
   return {
     isAdmissibleInBlock: (transaction, at = height() + 1) =>
-      checkAdmissible(transaction, [versionAt(state().governance.protocol, at)]) === "",
+      checkAdmissible(transaction, [versionAt(state().governance.protocol, at)]) === "" &&
+      !isUnsignedOrder(transaction, state(), crypto),
     admissionStatus(transaction) {
       const now = state();
       if (isObsoleteTransaction(transaction.bytes, now)) return { kind: "void", reason: supersededReason };
@@ -110,6 +112,28 @@ export function createGovernanceAdmission(options: GovernanceAdmissionOptions): 
       return reason === "" ? { kind: "waits", chargedTo } : { kind: "void", reason };
     },
   };
+}
+
+/**
+ * Returns whether this is an institution's order without that institution's signature. Its previous key counts too,
+ * because the leader may have executed less than this member. Execution decides whether the order is still valid.
+ */
+function isUnsignedOrder(
+  { bytes }: GovernanceTransaction,
+  { institutions }: ChainState,
+  crypto: EvidenceCrypto,
+): boolean {
+  const parsed = parseTransaction(bytes);
+  if (parsed.kind === "refused" || parsed.value.authority !== "institution") return false;
+  const {
+    action,
+    signedBytes,
+    signatures: [only],
+  } = parsed.value;
+  const institution = institutions.find(({ bic }) => "bic" in action && bic === action.bic);
+  return ![institution, institution?.retired?.at(-1)].some(
+    (holder) => holder && only && crypto.verifyEd25519(hexToBytes(holder.key), signedBytes, only.signature),
+  );
 }
 
 const malformedReason = "not a governance transaction";

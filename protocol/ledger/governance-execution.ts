@@ -68,7 +68,7 @@ export function executeGovernance(
   return granted.kind === "refused" ? toResult(granted.reason, advanced) : toResult("", granted.state);
 }
 
-/** Records a proven offender, which loses its power with the epoch. Returns the reason if it is refused. */
+/** Records a proven offender, for the epoch that follows this block. Returns the reason if it is refused. */
 function applyEvidence(
   state: ChainState,
   bytes: Uint8Array,

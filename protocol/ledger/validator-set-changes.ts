@@ -65,6 +65,7 @@ export function setMembers(
     owners: ownersOf(action.members, set.owners),
     usedKeys: [...set.usedKeys, ...fresh.flatMap((member) => [member.blsKey, member.peerKey])],
     // A seat's new holder is not accountable for its former holder.
+    offenders: set.offenders.filter((id) => !fresh.some((member) => member.id === id)),
     rotated: set.rotated?.filter(({ id }) => !fresh.some((member) => member.id === id)),
   });
 }
@@ -164,9 +165,9 @@ function checkSeatAndEpoch(set: ValidatorSet, action: { readonly epoch: number; 
 }
 
 /**
- * Returns the next epoch's set, in which proven offenders have no power. Offenders for whom one change would move too
- * much power wait for the epoch after. `before`: the set of the ending epoch. An offender keeps its seat: its owner may
- * give it new keys, and governance new power.
+ * Returns the next epoch's set, in which proven offenders have no power. An offender keeps its power for another epoch
+ * if one change would move more than F, or if the rest could not lose a seat: three of four have F = 0. `before`: the
+ * set of the ending epoch. An offender keeps its seat, and only `set-members` ends the conviction.
  */
 export function slashOffenders(set: ValidatorSet, before: ValidatorSet): ValidatorSet {
   let { members } = set;
@@ -174,8 +175,8 @@ export function slashOffenders(set: ValidatorSet, before: ValidatorSet): Validat
   const { fault } = computeThresholds(before.members, before.faultModel);
   for (const offender of set.offenders) {
     const without = members.map((member) => (member.id === offender ? { ...member, power: power(0) } : member));
-    const powerless = computeThresholds(without, set.faultModel).total === 0;
-    if (powerless || movedPower(before.members, without) > Math.max(fault, movedPower(before.members, members)))
+    const isNeeded = !isRotatable(without, set.faultModel);
+    if (isNeeded || movedPower(before.members, without) > Math.max(fault, movedPower(before.members, members)))
       waiting.push(offender);
     else members = without;
   }

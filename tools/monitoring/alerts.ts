@@ -175,6 +175,15 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
       "One payment in a hundred takes {{ $value | humanizeDuration }} or longer from acceptance to settlement.",
   },
   {
+    alert: "ValidatorClockSkewed",
+    severity: "warning",
+    // A positive offset includes the delay of blocks, for which the default `maxClockDrift` leaves another 250 ms.
+    expr: `max by (swarm, seat) (${of("consensus_clock_offset_seconds")} > 0.5 or ${of("consensus_clock_offset_seconds")} < -0.25)`,
+    forMinutes: 10,
+    summary: `The clock of {{ $labels.seat }} of ${swarm} disagrees with the times of blocks`,
+    description: "Its clock is wrong, or blocks reach it late. Deadlines may be off by more than a second.",
+  },
+  {
     alert: "SwarmRolloutHalted",
     severity: "warning",
     expr: condition("RolloutHealthy"),

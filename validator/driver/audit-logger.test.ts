@@ -54,8 +54,7 @@ test("in a flood of certificates only the first and the genuine ones are logged"
     ).toBeUndefined();
   const first = logged.length;
   expect(first).toBeLessThan(20);
-  for (const genuine of [flood[0]!, flood[200]!, flood[200]!, { ...emptyCertificate }])
-    auditLogger.logCertificate(genuine);
+  for (const genuine of [flood[0]!, flood[200]!, flood[200]!, { ...emptyCertificate }]) auditLogger.logUsed(genuine);
   expect(logged.slice(first).map(({ content }) => content[0])).toEqual([200]);
 });
 
@@ -65,7 +64,7 @@ test("large messages are logged only once the core accepts them", () => {
   for (const certificate of large)
     auditLogger.logReceived("learner", { kind: "certificate", certificate }, new Uint8Array(10 * 1024));
   expect(logged.length).toBe(1);
-  auditLogger.logCertificate(large[9]!);
+  auditLogger.logUsed(large[9]!);
   expect(logged.length).toBe(2);
 });
 

@@ -1,8 +1,8 @@
 /**
  * Writes this validator's audit trail (docs/operations/audit.md): every consensus message sent or received, the
  * payments of its own batches, and governance changes. A message is logged before it is acted on, so its record is
- * durable with the vote that relies on it. No peer can flood the trail: per member and view, the first messages are
- * logged unless they are large, and others only if the core accepts them; the rest are counted.
+ * durable with the vote that relies on it. No peer can flood the trail: beyond a small quota its messages are logged
+ * only if this validator relies on them, and otherwise counted.
  */
 import type { AuditRecord } from "../../protocol/audit/record.ts";
 import { createActionRecord } from "../../protocol/audit/record.ts";
@@ -24,11 +24,11 @@ export interface AuditLogger {
   logSent(bytes: Uint8Array): void;
   /**
    * Logs a received message. If the sender is over its quota, returns a function that logs it, to be called if the core
-   * accepts the message. Certificates wait for `logCertificate`, because any peer can forge any number.
+   * accepts the message. Certificates and proposals wait for `logUsed`: they may be forged, or large and invalid.
    */
   logReceived(from: PeerName, message: Gossip, bytes: Uint8Array): (() => void) | undefined;
-  /** Logs a certificate that the core uses, if it was received and is not logged yet. */
-  logCertificate(certificate: Certificate): void;
+  /** Logs the message with a verified certificate, or with a block that is voted for or final, unless it is logged. */
+  logUsed(content: Certificate | Block): void;
   /** At startup, logs what the process sent before it crashed, because those records may be missing. */
   logRecovered(state: State, signingGuard: Pick<SigningGuard, "votes">): void;
   /** Logs a batch built here from clients' messages. */
@@ -47,8 +47,15 @@ export interface AuditLoggerOptions {
 
 /** Messages logged unconditionally per member and view: a proposal, three votes, three certificates, each twice. */
 const maxMessagesPerView = 14;
-/** Their maximum total size. Only a proposal can honestly be larger, and the core accepts that. */
-const maxBytesPerView = 16 * 1024;
+/**
+ * Bytes by which a member's quota grows with each view: about what a correct member sends, and less than half of what
+ * the trail of a swarm of four grows by. Learners only relay certificates, and share a quarter of that.
+ */
+const quotaBytesPerView = 1024;
+/** Largest quota, and largest debt. */
+const maxQuotaBytes = 16 * 1024;
+/** Approximate bytes that a trail stores with each record. */
+const recordOverheadBytes = 96;
 const uetrLength = 16;
 
 /** Messages from one sender. */
@@ -57,8 +64,6 @@ interface Tally {
   readonly party: string;
   received: number;
   logged: number;
-  /** Bytes logged unconditionally. */
-  bytes: number;
 }
 
 export function createAuditLogger({ clock, store: { trail }, membership, state }: AuditLoggerOptions): AuditLogger {
@@ -66,25 +71,21 @@ export function createAuditLogger({ clock, store: { trail }, membership, state }
     return {
       logSent() {},
       logReceived: () => undefined,
-      logCertificate() {},
+      logUsed() {},
       logRecovered() {},
       logBatch() {},
       logGovernance() {},
       logHandover() {},
     };
-  /** Deferred logging of certificates that exceeded their sender's quota. */
-  const deferred = new WeakMap<Certificate, () => void>();
+  /** Deferred logging of messages that exceeded their sender's quota. */
+  const deferred = new WeakMap<Certificate | Block, () => void>();
+  const quotaOf = createQuotas({ membership, state });
   const append = (record: Omit<AuditRecord, "time">) => trail.logRecord({ ...record, time: clock.now().wall });
 
   const tallyOf = createTallies({ membership, state }, ({ party, received, logged }, view) => {
     const act = { act: "more-messages", view, count: received - logged };
     if (received > logged) trail.logRecord(createActionRecord(clock.now().wall, party, act));
   });
-
-  function appendReceived(tally: Tally, content: Uint8Array): void {
-    tally.logged += 1;
-    append({ kind: "message", direction: "received", party: tally.party, content });
-  }
 
   const logSent = (content: Uint8Array) => append({ kind: "message", direction: "sent", party: "", content });
 
@@ -103,19 +104,21 @@ export function createAuditLogger({ clock, store: { trail }, membership, state }
       if (view === undefined) return undefined;
       const tally = tallyOf(from, view);
       tally.received += 1;
-      if (tally.received <= maxMessagesPerView && tally.bytes + bytes.length <= maxBytesPerView) {
-        tally.bytes += bytes.length;
-        appendReceived(tally, bytes);
-        return undefined;
-      }
-      const logLater = () => appendReceived(tally, bytes);
-      if (message.kind !== "certificate") return logLater;
-      deferred.set(message.certificate, logLater);
+      const [quota, cost] = [quotaOf(from), bytes.length + recordOverheadBytes];
+      const log = () => {
+        tally.logged += 1;
+        quota.bytes = Math.max(-maxQuotaBytes, quota.bytes - cost);
+        append({ kind: "message", direction: "received", party: tally.party, content: bytes });
+      };
+      if (tally.received <= maxMessagesPerView && cost <= quota.bytes) log();
+      else if (message.kind === "certificate") deferred.set(message.certificate, log);
+      else if (message.kind === "proposal") deferred.set(message.proposal.block, log);
+      else return log;
       return undefined;
     },
-    logCertificate(certificate) {
-      deferred.get(certificate)?.();
-      deferred.delete(certificate);
+    logUsed(content) {
+      deferred.get(content)?.();
+      deferred.delete(content);
     },
     logBatch(batch) {
       append({ kind: "batch", direction: "done", party: "", content: encodeBatchRecord(batch) });
@@ -130,6 +133,21 @@ export function createAuditLogger({ clock, store: { trail }, membership, state }
     logHandover(epoch, handover) {
       trail.logRecord(createActionRecord(clock.now().wall, "", { act: "handover", epoch, proof: toHex(handover) }));
     },
+  };
+}
+
+/** Returns a function that gives a sender's quota, refilled for the views since its last message. */
+function createQuotas({ membership, state }: Pick<AuditLoggerOptions, "membership" | "state">) {
+  const quotas = new Map<number | undefined, { bytes: number; view: number }>();
+  return (from: PeerName): { bytes: number } => {
+    const [seat, { view }] = [membership().seatOf(from), state()];
+    const quota = quotas.get(seat) ?? { bytes: maxQuotaBytes, view };
+    quotas.set(seat, quota);
+    // Views count from 1 in each epoch.
+    const views = view < quota.view ? view : view - quota.view;
+    quota.bytes = Math.min(maxQuotaBytes, quota.bytes + (views * quotaBytesPerView) / (seat === undefined ? 4 : 1));
+    quota.view = view;
+    return quota;
   };
 }
 
@@ -158,7 +176,7 @@ function createTallies(
     if (!tally) {
       const seat = membership().seatOf(from);
       const party = (seat === undefined ? undefined : membership().config.members[seat]?.id) ?? from;
-      tally = { party, received: 0, logged: 0, bytes: 0 };
+      tally = { party, received: 0, logged: 0 };
       ofView.set(from, tally);
     }
     return tally;

@@ -25,6 +25,7 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
   return (effect) => {
     switch (effect.kind) {
       case "cast":
+        if (effect.block) options.auditLogger.logUsed(effect.block);
         return outbox.cast(effect);
       case "cast-region":
         return outbox.castRegion(effect.ballot);
@@ -34,10 +35,11 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
       case "assemble-region":
       case "extend":
       case "verify-certificate":
+      case "verify-activity":
       case "verify-vote":
         return options.verify(effect);
       case "keep-certificate":
-        options.auditLogger.logCertificate(effect.certificate);
+        options.auditLogger.logUsed(effect.certificate);
         options.equivocationDetector.certified(effect.certificate);
         options.staleStateCheck.certified(effect.certificate);
         return commits.storeCertificate(effect.certificate);
@@ -54,6 +56,7 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
       case "fetch-views":
         return void options.fetchViews(effect).catch(options.onFatal);
       case "commit":
+        options.auditLogger.logUsed(effect.block);
         return commits.commit(effect.block, effect.finalization);
       case "settle":
         options.settlement.settle(effect.height, effect.finalization);

@@ -187,12 +187,13 @@ test("a seat proven to equivocate has no power from the next epoch on, and settl
   const parameters = { epochBlocks: 12, idleInterval: 50, suspectAfter: 200, suspectBlocks: 5 };
   const swarm = await startSwarm({
     seed: 33,
+    members: 5,
     parameters,
     twins: [3],
     // An honest twin retires when it sees the other's signature in a certificate, possibly before they ever disagree.
-    signingGuard: (node, guard) => (node < 3 ? guard : { ...guard, lacks: () => false }),
+    signingGuard: (node, guard) => (node !== 3 && node !== 5 ? guard : { ...guard, lacks: () => false }),
     // With another clock the twins' proposals differ.
-    clock: (node) => ({ offset: node === 4 ? 300 : 0 }),
+    clock: (node) => ({ offset: node === 5 ? 300 : 0 }),
   });
   const powers = (i: number) =>
     swarm
@@ -209,17 +210,17 @@ test("a seat proven to equivocate has no power from the next epoch on, and settl
   }
   await swarm.until(() => offenders().size > 0, 20_000);
   expect([...offenders()]).toEqual(["seat-3"]);
-  await swarm.until(() => [0, 1, 2].every((i) => powers(i).join() === "1,1,1,0"), 30_000);
-  expect([0, 1, 2].map((i) => swarm.driver(i).services.directory().faultPower)).toEqual([0, 0, 0]);
+  await swarm.until(() => [0, 1, 2].every((i) => powers(i).join() === "1,1,1,0,1"), 30_000);
+  expect([0, 1, 2].map((i) => swarm.driver(i).services.directory().faultPower)).toEqual([1, 1, 1]);
   swarm.crash(3);
-  swarm.crash(4);
+  swarm.crash(5);
   await submitUntilAccepted(swarm, 0, "after");
   await swarm.until(() => [0, 1, 2].every((i) => swarm.settled(i) >= 16), 30_000);
   await expectSameRoots(swarm, [0, 1, 2]);
   // A member that restarts replays to the same state.
   swarm.crash(1);
   await swarm.start(1);
-  await swarm.until(() => powers(1).join() === "1,1,1,0", 10_000);
+  await swarm.until(() => powers(1).join() === "1,1,1,0,1", 10_000);
   await submitUntilSettled(swarm, 1, "again");
   await expectSameRoots(swarm, [0, 1, 2]);
 });

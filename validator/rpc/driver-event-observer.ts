@@ -129,6 +129,7 @@ function observeConsensus(
   switch (event.kind) {
     case "entered-view":
       metrics.set("consensus_blocks_in_memory", {}, event.blocks);
+      metrics.set("consensus_clock_offset_seconds", {}, (event.clockOffset ?? Number.NaN) / 1000);
       return metrics.set("consensus_view", {}, event.view);
     case "nullified":
       return metrics.count("consensus_nullifications_total", {});

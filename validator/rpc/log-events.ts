@@ -131,7 +131,7 @@ export const logEvents = {
   equivocation: {
     level: "error",
     fields: ["peer", "evidence"],
-    help: "The member signed two things that contradict each other. Keep the evidence. The member loses its voting power at the next epoch.",
+    help: "The member signed two things that contradict each other. Keep the evidence. The epoch ends; from the next the member leads no view, and has no power if the others can spare it.",
   },
   "signing-refused": {
     level: "error",

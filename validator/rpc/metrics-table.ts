@@ -70,6 +70,13 @@ export const metricTable = {
     owner: "consensus",
     help: "Blocks in memory: those of the newest views, and more while this validator catches up.",
   },
+  consensus_clock_offset_seconds: {
+    type: "gauge",
+    labels: {},
+    unit: "seconds",
+    owner: "consensus",
+    help: "How far this validator's clock is ahead of the times in other leaders' blocks when they arrive, so including their delay. Negative if it is behind; NaN while unknown.",
+  },
   consensus_timeouts_total: {
     type: "counter",
     labels: {},

@@ -72,7 +72,9 @@ export function createRecorder(
     if (message.kind === "vote") recordVote(node, from, message.vote);
     else if (message.kind === "certificate") recordCertificate(node, message.certificate);
     else if (message.kind === "proposal") {
-      blocks.set(message.proposal.block.hash, message.proposal.block);
+      const { block } = message.proposal;
+      if (!blocks.has(block.hash)) record({ kind: "saw-block", node, block: block.hash });
+      blocks.set(block.hash, block);
       if (message.proposal.finalization) recordCertificate(node, message.proposal.finalization);
     }
   }

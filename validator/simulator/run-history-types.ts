@@ -4,6 +4,7 @@
  */
 import type { Ballot, Block, Digest, SeatIndex } from "../../protocol/consensus/types.ts";
 import type { Electorate } from "./epoch-voting-power.ts";
+import type { SimClockOptions } from "./ports/sim-clock.ts";
 
 export interface SettledMessage {
   /** messageHash in hexadecimal. */
@@ -19,6 +20,8 @@ export type Fact = { readonly at: number } & (
   | { readonly kind: "sent-proposal"; readonly node: number; readonly block: Digest }
   /** The member's driver made the block and is about to write it down. It may send it much later, after a restart. */
   | { readonly kind: "made-block"; readonly node: number; readonly block: Digest }
+  /** The member is the first correct one to receive a faulty leader's block. */
+  | { readonly kind: "saw-block"; readonly node: number; readonly block: Digest }
   /** A genuine vote (one signer) or certificate reached the member. */
   | {
       readonly kind: "reached";
@@ -94,6 +97,8 @@ export interface History {
   /** Hash of the block from which epoch 0 starts. */
   readonly anchor: Digest;
   readonly correct: readonly number[];
+  /** Errors of the members' clocks, apart from steps. */
+  readonly clocks: readonly SimClockOptions[];
   readonly openings: readonly bigint[];
   /** Every block that any member proposed or served. */
   readonly blocks: ReadonlyMap<Digest, Block>;

@@ -54,6 +54,8 @@ function describeFact(fact: Fact): string {
       return `${fact.node} proposes ${shortHash(fact.block)}`;
     case "made-block":
       return `${fact.node} makes ${shortHash(fact.block)}`;
+    case "saw-block":
+      return `${fact.node} sees ${shortHash(fact.block)}`;
     case "reached": {
       const { kind, epoch, view, block } = fact.ballot;
       return `${fact.node} hears ${kind} ${epoch}/${view} ${shortHash(block)} by ${fact.signers.join(" ")}`;

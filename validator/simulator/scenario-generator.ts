@@ -74,7 +74,7 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
     regions: drawRegions(count, createRandom(seed ^ 0x4e61)),
     zone: drawZone({ powers, faulty }, createRandom(seed ^ 0x20e5)),
     divided: random() < 0.5,
-    clocks: powers.map(() => ({ offset: 2_000 * (random() - 0.5), rate: 1 + 0.02 * (random() - 0.5) })),
+    clocks: drawClocks(count, createRandom(seed ^ 0xc10c)() < 0.2, random),
     syncDelays: powers.map(() => draw([0, 0, 2, 10, 40])),
     parameters: {
       timeoutPolicy: draw(["jacobson", "jacobson", "ema", "learned"]),
@@ -96,6 +96,15 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
   if (newcomer === undefined || random() < 0.7) return { ...scenario, newcomer, aged: false };
   const parameters = { ...scenario.parameters, epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 };
   return { ...scenario, parameters, segmentBytes: 1 << 14, newcomer, aged: true };
+}
+
+/** Draws clocks as the documentation demands them or, if `areWrong`, up to 1 s and 1 % off. */
+function drawClocks(count: number, areWrong: boolean, random: () => number): readonly SimClockOptions[] {
+  const [offsets, rates] = areWrong ? [2_000, 0.02] : [250, 0.0002];
+  return Array.from({ length: count }, () => ({
+    offset: offsets * (random() - 0.5),
+    rate: 1 + rates * (random() - 0.5),
+  }));
 }
 
 /** Draws powers, usually unequal. No member gets more than F, because losing it could otherwise stop the swarm. */

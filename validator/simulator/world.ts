@@ -258,6 +258,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       electorates: recorder.electorates,
       anchor: swarm.genesisConfig.anchor.hash,
       correct,
+      clocks: scenario.clocks,
       openings: swarm.openings,
       blocks: recorder.blocks,
       submitted: clients.submitted,

@@ -48,7 +48,16 @@ function buildSets(
       members: members.map(({ id, power, region, zones, blsKey, peerKey }) => {
         const seat = owners[id];
         const managed = seat === undefined || seat.owner === operatorKey || seat.delegate === operatorKey;
-        return { id, power, region, zones, blsKey, peerKey, managed };
+        return {
+          id,
+          power,
+          region,
+          zones,
+          blsKey,
+          peerKey,
+          managed,
+          ...(set.offenders.includes(id) && { offender: true }),
+        };
       }),
       learners: learners.map(({ id, peerKey }) => ({ id, peerKey })),
       parameters: { ...parameters },

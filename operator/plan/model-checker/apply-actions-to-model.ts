@@ -219,6 +219,7 @@ export function execute(chain: ModelChain): ValidatorSet | undefined {
           zones,
           ...keys,
           managed: current.members.find((member) => member.id === id)?.managed ?? true,
+          ...(current.members.some(({ blsKey, offender }) => offender && blsKey === keys.blsKey) && { offender: true }),
         }),
       );
       return withoutSeatedLearners({ ...next, members, requiredRegions: body.requiredRegions });

@@ -188,6 +188,7 @@ export function createCluster(options: ClusterOptions): Cluster {
       case "assemble":
       case "extend":
       case "verify-certificate":
+      case "verify-activity":
       case "verify-vote":
         return later(node, fakeVerify(config, effect));
       case "broadcast":
@@ -342,11 +343,13 @@ function toInput(from: SeatIndex, message: Broadcast): Input {
   return { kind: "proposal", from, proposal: asVerified(message.proposal) };
 }
 
-type VerifierEffect = Extract<Effect, { kind: "assemble" | "extend" | "verify-certificate" | "verify-vote" }>;
+type VerifierEffect = Extract<Effect, { kind: "assemble" | "extend" | `verify-${string}` }>;
 
 /** Answers in place of `crypto/`: an empty signature is genuine. */
 function fakeVerify({ members, faultModel }: EpochConfig, effect: VerifierEffect): Input {
   const isGenuine = ({ signature }: Vote | Certificate) => signature.length === 0;
+  if (effect.kind === "verify-activity")
+    return { kind: isGenuine(effect.vote) ? "activity-verified" : "activity-refused", vote: asVerified(effect.vote) };
   if (effect.kind === "verify-vote") {
     const { vote } = effect;
     return isGenuine(vote) ? { kind: "vote-verified", vote: asVerified(vote) } : { kind: "vote-refused", vote };

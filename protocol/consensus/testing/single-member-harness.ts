@@ -30,7 +30,10 @@ export function createMember(self: SeatIndex, epochConfig: EpochConfig = config,
   const feed = (input: Input): readonly Effect[] => {
     const result = step(state, input, { monotonic, wall: wall + monotonic });
     state = result.state;
-    return result.effects.filter(
+    const effects = result.effects.flatMap((effect) =>
+      effect.kind === "verify-activity" ? feed({ kind: "activity-verified", vote: asVerified(effect.vote) }) : [effect],
+    );
+    return effects.filter(
       (effect) => effect.kind !== "observe" && effect.kind !== "set-timer" && effect.kind !== "clear-timer",
     );
   };
@@ -78,7 +81,7 @@ export function block(
     height: height(1),
     parentView: view(0),
     parent: config.anchor.hash,
-    time: 2_000,
+    time: 100_000,
     proposer: electLeader(config, view(at)),
     closing: false,
     rootHeight: height(0),

@@ -83,6 +83,8 @@ function createInterpreter(): (line: string) => readonly string[] {
       }
       case "verify-certificate":
         return { kind: "certificate-verified", certificate: asVerified(effect.certificate) };
+      case "verify-activity":
+        return { kind: "activity-verified", vote: asVerified(effect.vote) };
       case "verify-vote":
         return { kind: "vote-verified", vote: asVerified(effect.vote) };
       case "set-timer":
@@ -159,7 +161,7 @@ function createInterpreter(): (line: string) => readonly string[] {
     const parent = parentName === undefined ? undefined : blockOf(parentName);
     const made = block(at, {
       body: { batches: (content ?? "").split(", ").filter(Boolean).map(batchOf) },
-      time: 1_000 + 100 * at + name.length,
+      time: 100_000 + 20 * at + name.length,
       ...(parent && { height: height(parent.header.height + 1), parentView: parent.header.view, parent: parent.hash }),
     });
     blocks.set(name, made);

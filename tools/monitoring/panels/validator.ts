@@ -51,6 +51,14 @@ export const validator: Dashboard = {
       queries: [{ expr: `quantile by (peer) (0.5, ${of("peer_rtt_seconds")})`, legend: "{{peer}}" }],
     },
     {
+      title: "Clock offset",
+      description: "Each validator's clock minus the times in other leaders' blocks when they arrive.",
+      view: "lines",
+      unit: "s",
+      runbook: "ValidatorClockSkewed",
+      queries: [{ expr: `max by (seat) (${of("consensus_clock_offset_seconds")})`, legend: "{{seat}}" }],
+    },
+    {
       title: "Consensus messages by path",
       description:
         "Received per second. Proposals use gossipsub; votes use direct streams unless spec.consensus.gossip is all.",

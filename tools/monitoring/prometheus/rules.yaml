@@ -135,6 +135,15 @@ groups:
           summary: Payments of {{ $labels.swarm }} settle slowly
           description: One payment in a hundred takes {{ $value | humanizeDuration }} or longer from acceptance to settlement.
           runbook_url: /d/swarm-runbooks#settlementslow
+      - alert: ValidatorClockSkewed
+        expr: max by (swarm, seat) (consensus_clock_offset_seconds > 0.5 or consensus_clock_offset_seconds < -0.25)
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The clock of {{ $labels.seat }} of {{ $labels.swarm }} disagrees with the times of blocks
+          description: Its clock is wrong, or blocks reach it late. Deadlines may be off by more than a second.
+          runbook_url: /d/swarm-runbooks#validatorclockskewed
       - alert: SwarmRolloutHalted
         expr: max by (swarm) (operator_swarm_condition{condition="RolloutHealthy",status="False"})
         for: 15m

@@ -55,20 +55,15 @@ const offenders = (swarm: Swarm) =>
   );
 
 test.each(Object.entries(equivocations))(
-  "a member that %s, and sends each member only one version, is detected and loses its power",
+  "a member that %s, and sends each member only one version, is detected and convicted",
   async (name, misbehave) => {
-    const options = { seed: 51, parameters: { idleInterval: 50, epochBlocks: 16 } };
+    const options = { seed: 51, parameters: { idleInterval: 50 } };
     const swarm = createByzantineSwarm(byzantine, { name, misbehave }, options);
     await swarm.startAll();
     for (let i = 0; i < 3; i++) await submitUntilAccepted(swarm, i, `m${i}`);
     await swarm.until(() => offenders(swarm).length > 0, 5_000);
-    const powers = () =>
-      swarm
-        .driver(0)
-        .services.directory()
-        .members.map(({ power }) => power);
-    await swarm.until(() => powers()[byzantine] === 0, 10_000);
-    expect(powers()).toEqual([1, 1, 1, 0]);
+    // Nothing but evidence ends this epoch.
+    await swarm.until(() => swarm.status(0).epoch === 1, 10_000);
     expect(new Set(offenders(swarm))).toEqual(new Set(["seat-3"]));
   },
 );

@@ -1,5 +1,6 @@
 /** Turns gossip into the core's inputs: decodes it, finds the sender's seat, checks signatures the core relies on. */
 import { decodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
+import { isVouchedFor } from "../../../protocol/consensus/member-activity.ts";
 import { proposalIgnoreReason } from "../../../protocol/consensus/state-machine-step.ts";
 import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { verifyProposal } from "../../../protocol/crypto/proposal-verification.ts";
@@ -52,7 +53,8 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
     }
     switch (message.kind) {
       case "vote":
-        return handleVote(options, from, seat, message, bytes);
+        handleVote(options, from, seat, message, bytes);
+        return observeVote(options, from, seat, message);
       case "region-vote":
         return handleRegionVote(options, from, seat, message, bytes);
       case "certificate": {
@@ -97,11 +99,9 @@ function handleVote(
   message: GossipOf<"vote">,
   bytes: Uint8Array,
 ): void {
-  const { membership, observe, penalize, equivocationDetector, auditLogger, feed } = options;
+  const { membership, penalize, equivocationDetector, auditLogger, feed } = options;
   const { config } = membership();
-  const { kind, epoch, view, block, signer } = message.vote;
-  const member = signer === seat && epoch === config.epoch ? config.members[seat]?.id : undefined;
-  observe({ kind: "vote-received", from, seat: member, vote: kind, epoch, view, block });
+  const { epoch, signer } = message.vote;
   if (seat === undefined) return;
   // The vote of an epoch that has ended here no longer counts, but is still compared with others.
   if (epoch !== config.epoch) return equivocationDetector.receiveRelayed(from, message.vote);
@@ -109,6 +109,19 @@ function handleVote(
   const logAccepted = auditLogger.logReceived(from, message, bytes);
   equivocationDetector.receiveDirect(from, message.vote);
   feed({ kind: "vote", from: seat, vote: message.vote }, logAccepted);
+}
+
+/** Reports a vote that the core has seen. It is credited to its member only if it counts as a sign of life. */
+function observeVote(
+  { clock, state, observe }: GossipRouterOptions,
+  from: PeerName,
+  seat: SeatIndex | undefined,
+  { vote: { kind, epoch, view, block, signer } }: GossipOf<"vote">,
+): void {
+  const { config } = state();
+  const counts = signer === seat && epoch === config.epoch && isVouchedFor(state(), signer, clock.now().monotonic);
+  const member = counts ? config.members[signer]?.id : undefined;
+  observe({ kind: "vote-received", from, seat: member, vote: kind, epoch, view, block });
 }
 
 function handleRegionVote(
@@ -143,14 +156,14 @@ async function handleProposal(
   if (check.kind === "forged") return penalize(from, check.reason);
   // The epoch may have ended meanwhile.
   if (header.epoch !== membership().config.epoch) return;
-  const logAccepted = auditLogger.logReceived(from, message, bytes);
+  auditLogger.logReceived(from, message, bytes);
   if (check.kind === "invalid") {
     equivocationDetector.receiveDirect(from, received);
     const { proposer, view } = header;
-    return feed({ kind: "invalid-proposal", from: proposer, view, reason: check.reason }, logAccepted);
+    return feed({ kind: "invalid-proposal", from: proposer, view, reason: check.reason });
   }
   equivocationDetector.receiveDirect(from, check.proposal);
-  feed({ kind: "proposal", from: seat, proposal: check.proposal }, logAccepted);
+  feed({ kind: "proposal", from: seat, proposal: check.proposal });
 }
 
 function epochOf(message: Gossip): number | undefined {

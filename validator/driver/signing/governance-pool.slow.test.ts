@@ -45,7 +45,7 @@ test("a pending transaction of a replaced governance set is void, and blocks no 
   expect(await submit(swarm, fund)).toMatchObject({ kind: "refused" });
 });
 
-test("pending evidence against a seat's replaced keys is void, and blocks no leader", async () => {
+test("pending evidence against a seat's replaced keys convicts the seat, and blocks no leader", async () => {
   const swarm = await startSwarm({ seed: 42, parameters, learners: 1 });
   const evidence = evidenceAgainst(swarm, 3);
   const rotate = swarm.governance(0, seatRotation(swarm, 3, swarm.signersOf(4)));
@@ -56,10 +56,10 @@ test("pending evidence against a seat's replaced keys is void, and blocks no lea
   port.send(swarm.nodes[1]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
   port.send(swarm.nodes[2]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
   const nodes = [0, 1, 2, 4];
-  await swarm.until(() => nodes.every((node) => swarm.status(node).epoch === 1), 5_000);
+  await swarm.until(() => nodes.every((node) => swarm.status(node).epoch === 2), 5_000);
   await submitUntilAccepted(swarm, 1, "after");
   await swarm.until(allSettled(swarm, 10, nodes), 1_000);
-  await untilEachHasLed(swarm, nodes);
+  await untilEachHasLed(swarm, [0, 1, 2]);
   expect(refusals(swarm, nodes)).toEqual([]);
   expect(await submit(swarm, evidence)).toMatchObject({ kind: "refused" });
 });

@@ -131,7 +131,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
     epochChanged: retryDeferred,
     async reloadEvidence() {
       const keys = accountableKeys(ledger().state.set).map(({ blsKey }) => blsKey);
-      for (const bytes of await evidence.loadAgainst(keys)) addTransaction({ bytes, closesEpoch: false });
+      for (const bytes of await evidence.loadAgainst(keys)) addTransaction({ bytes, closesEpoch: true });
     },
   };
 }
@@ -173,7 +173,7 @@ function createCooldowns() {
 
 /** Returns whether a block with the transaction closes its epoch; undefined if the bytes are no transaction. */
 function closesEpochOf(transaction: Uint8Array): boolean | undefined {
-  if (isEvidence(transaction)) return parseEvidence(transaction).kind === "ok" ? false : undefined;
+  if (isEvidence(transaction)) return parseEvidence(transaction).kind === "ok" ? true : undefined;
   const parsed = parseTransaction(transaction);
   return parsed.kind === "ok" ? closesEpoch(parsed.value.action) : undefined;
 }

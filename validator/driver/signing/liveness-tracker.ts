@@ -14,20 +14,20 @@ export interface LivenessTracker {
   epochChanged(previous: State): void;
 }
 
-type LivenessState = Pick<State, "config" | "view" | "rounds">;
+type LivenessState = Pick<State, "config" | "view" | "rounds" | "activity">;
 
 export function createLivenessTracker(): LivenessTracker {
   /** Number of views since each member's last vote at the end of the previous epoch. */
   let before: ReadonlyMap<string, number> = new Map();
 
-  function ages({ config, view, rounds }: LivenessState): ReadonlyMap<string, number> {
+  function ages({ config, view, rounds, activity }: LivenessState): ReadonlyMap<string, number> {
     const found = new Map<string, number>();
     // Views count from 1 in each epoch.
     for (const [id, age] of before) if (age + view - 1 <= livenessWindowViews) found.set(id, age + view - 1);
     for (const round of rounds.values()) {
       const age = Math.max(0, view - round.view);
       if (age > livenessWindowViews) continue;
-      for (const seat of votersIn(round)) {
+      for (const seat of votersIn(round, activity)) {
         const id = config.members[seat]?.id;
         if (id !== undefined) found.set(id, Math.min(age, found.get(id) ?? age));
       }
@@ -43,8 +43,11 @@ export function createLivenessTracker(): LivenessTracker {
   };
 }
 
-/** Returns the seats with a vote in the view, received alone or in a certificate. */
-function* votersIn({ votes, notarization, nullification, finalization }: Round): Generator<SeatIndex> {
-  for (const slot of Object.values(votes)) yield* slot.keys();
+/** Returns the seats with a vote in the view, in a certificate, or alone if it counted as a sign of life. */
+function* votersIn(
+  { view, votes, notarization, nullification, finalization }: Round,
+  activity: State["activity"],
+): Generator<SeatIndex> {
+  for (const slot of Object.values(votes)) yield* slot.keys().filter((seat) => (activity.get(seat)?.view ?? 0) >= view);
   for (const certificate of [notarization, nullification, finalization]) yield* certificate?.signers ?? [];
 }

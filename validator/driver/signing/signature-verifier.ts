@@ -11,7 +11,7 @@ import { measureStage } from "./stage-timing.ts";
 
 export type VerifyEffect = Extract<
   Effect,
-  { kind: "assemble" | "assemble-region" | "extend" | "verify-certificate" | "verify-vote" }
+  { kind: "assemble" | "assemble-region" | "extend" | "verify-certificate" | "verify-vote" | "verify-activity" }
 >;
 
 export interface VerifierOptions extends Pick<DriverContext, "clock" | "observe" | "keys" | "feed"> {
@@ -50,6 +50,12 @@ export function createVerifier(options: VerifierOptions): (effect: VerifyEffect)
         if (verified) return { kind: "certificate-verified", certificate: verified };
         if (from !== undefined) penalize(from, "a certificate that does not verify");
         return { kind: "certificate-refused", from, certificate };
+      }
+      case "verify-activity": {
+        const verified = verifyVote(keys(), effect.vote);
+        if (verified) return { kind: "activity-verified", vote: verified };
+        penalizeSigners([effect.vote.signer]);
+        return { kind: "activity-refused", vote: effect.vote };
       }
       case "verify-vote": {
         const verified = verifyVote(keys(), effect.vote);

@@ -29,3 +29,12 @@ export function createByzantineSwarm(byzantine: number, strategy: Strategy, opti
   const swarm: Swarm = createSwarm({ ...options, port: createByzantinePort(() => swarm, byzantine, strategy) });
   return swarm;
 }
+
+/** Starts a swarm whose seat 3 misbehaves, and does not retire when it meets a signature that its driver never made. */
+export async function startWithAttacker(misbehave: Strategy["misbehave"], options: SwarmOptions): Promise<Swarm> {
+  const signingGuard: SwarmOptions["signingGuard"] = (node, guard) =>
+    node === 3 ? { ...guard, lacks: () => false } : guard;
+  const swarm = createByzantineSwarm(3, { name: "attacker", misbehave }, { ...options, signingGuard });
+  await swarm.startAll();
+  return swarm;
+}

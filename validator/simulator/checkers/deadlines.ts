@@ -1,37 +1,52 @@
-/** Checks that no payment settles after its deadline. Members only know the chain's time, which may be an old one. */
+/** Checks blocks' times and payments' deadlines against real time, whoever the leader was. */
 import type { Digest } from "../../../protocol/consensus/types.ts";
+import { simEpochMs } from "../ports/sim-clock.ts";
 import { type History, shortHash, type Violation } from "../run-history-types.ts";
 
-/**
- * How far a block's time may be behind when its leader makes it, ms. Clocks are slow by 1 s and 1 %, so by a few
- * seconds after a long outage, and a block after a refused one has a time of up to 2 s before.
- */
-const maxLagMs = 10_000;
+const maxAheadMs = 1_000;
+/** More than ahead: members add the delay of correct leaders' blocks, and tolerate more after all of those failed. */
+const maxBehindMs = 2_500;
 
 /**
- * No payment settles whose deadline had passed in real time when its block was made. A backward clock step extends the
- * tolerance for the rest of the run, because members remember their peers' clock samples. Blocks that a strategy made
- * are exempt: a faulty leader chooses the time.
+ * No final block is dated ahead, none with payments is backdated, and no payment settles whose deadline had passed
+ * when its block was first seen. The bounds grow by the worst clock's error, and by each step for the rest of the run:
+ * a wrong clock and a faulty member together can exceed F power.
  */
-export function checkDeadlines({ facts, submitted }: History): readonly Violation[] {
+export function checkDeadlines({ facts, submitted, blocks, clocks }: History): readonly Violation[] {
   const made = new Map<Digest, number>();
-  const blocks = new Map<number, Digest>();
-  let allowed = maxLagMs;
+  const final = new Map<number, Digest>();
+  const violations: Violation[] = [];
+  let steps = 0;
+  const errorAt = (at: number) =>
+    steps + Math.max(0, ...clocks.map(({ offset = 0, rate = 1 }) => Math.abs(offset) + Math.abs(rate - 1) * at));
   for (const fact of facts) {
-    if (fact.kind === "made-block" && !made.has(fact.block)) made.set(fact.block, fact.at);
-    else if (fact.kind === "final") blocks.set(fact.height, fact.block);
-    else if (fact.kind === "clock-step") allowed += Math.max(0, -fact.milliseconds);
+    const check = (rule: string, ms: number, limit: number, what: string) => {
+      if (ms > limit + errorAt(fact.at))
+        violations.push({ rule, detail: `${what} by ${ms.toFixed(0)} ms`, at: fact.at });
+    };
+    if (fact.kind === "clock-step") steps += Math.abs(fact.milliseconds);
+    else if (fact.kind === "made-block" || fact.kind === "saw-block")
+      made.set(fact.block, made.get(fact.block) ?? fact.at);
+    else if (fact.kind === "final" && !final.has(fact.height)) {
+      final.set(fact.height, fact.block);
+      const block = blocks.get(fact.block);
+      if (!block) continue;
+      const dated = block.header.time - simEpochMs;
+      check("block time", dated - fact.at, maxAheadMs, `block ${fact.height} is ahead`);
+      if (block.body.batches.length > 0)
+        check("block time", (made.get(fact.block) ?? dated) - dated, maxBehindMs, `block ${fact.height} is backdated`);
+    } else if (fact.kind === "settled") {
+      const block = final.get(fact.height);
+      const at = block === undefined ? undefined : made.get(block);
+      for (const { hash, codes } of fact.messages)
+        if (at !== undefined && codes.includes(0))
+          check(
+            "deadline",
+            at - (submitted.get(hash)?.deadline ?? at),
+            maxBehindMs,
+            `message ${shortHash(hash)} is late`,
+          );
+    }
   }
-  return facts.flatMap((fact) => {
-    if (fact.kind !== "settled") return [];
-    const block = blocks.get(fact.height);
-    const at = block === undefined ? undefined : made.get(block);
-    if (at === undefined) return [];
-    return fact.messages.flatMap(({ hash, codes }) => {
-      const late = at - (submitted.get(hash)?.deadline ?? at);
-      if (!codes.includes(0) || late <= allowed) return [];
-      const detail = `block ${fact.height} was made ${late.toFixed(0)} ms after the deadline of message ${shortHash(hash)}`;
-      return [{ rule: "deadline", detail, at: fact.at }];
-    });
-  });
+  return violations;
 }

@@ -1,4 +1,5 @@
 /** Checks that power changes hands only by agreement, a little at a time, and never away from a correct member. */
+import { faultPower } from "../epoch-voting-power.ts";
 import type { History, Violation } from "../run-history-types.ts";
 
 /** All correct members have one set in an epoch. The next removes at most F power, only from proven offenders. */
@@ -14,6 +15,7 @@ export function checkElectorates({ facts, electorates, correct }: History): read
     const lost = (before?.powers ?? []).map((units, seat) => Math.max(0, units - (powers[seat] ?? 0)));
     const moved = lost.reduce((sum, units) => sum + units, 0);
     if (before && moved > before.fault) breaks(`epoch ${epoch} moves ${moved} power, F is ${before.fault}`);
+    if (moved > 0 && Math.max(...powers) > faultPower(powers)) breaks(`epoch ${epoch} can no longer lose any one seat`);
     const wronged = correct.find((seat) => (lost[seat] ?? 0) > 0);
     if (wronged !== undefined) breaks(`${wronged} lost power with epoch ${epoch} and did nothing wrong`);
   }

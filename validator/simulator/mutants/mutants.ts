@@ -3,6 +3,7 @@
 import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import { batchMutants } from "./batch-mutants.ts";
 import { peerMutants } from "./peer-mutants.ts";
+import { singleMemberMutants } from "./single-member-mutants.ts";
 import type { Mutant, ScenarioMutant } from "./types.ts";
 
 /** Changes with which the core forgets a rule of what it may sign. */
@@ -209,6 +210,7 @@ export const mutants: readonly Mutant[] = [
     violates: ["durable before sent"],
   },
   ...batchMutants,
+  ...singleMemberMutants,
   {
     name: "quarantine on a mere proposal",
     breaks: "Execution: one faulty leader makes correct members doubt their own state",

@@ -70,6 +70,7 @@ export function history(events: readonly Event[], more: Partial<History> = {}): 
     electorates: new Map([[0, electorateOf([1, 1, 1, 1])]]),
     anchor,
     correct: [0, 1, 2],
+    clocks: [],
     openings: [100n, 100n],
     blocks: new Map([first, second, rival, skipping].map((made) => [made.hash, made])),
     submitted: new Map([

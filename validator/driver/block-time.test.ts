@@ -1,0 +1,93 @@
+/** One leader cannot move a deadline, and the rule that prevents it stops no payment of a slow or ill-timed swarm. */
+import { expect, test } from "vitest";
+import { electLeader } from "../../protocol/consensus/leader-election.ts";
+import { type BatchReference, view } from "../../protocol/consensus/types.ts";
+import { alterProposal, substituteProposals } from "../simulator/strategies/strategy.ts";
+import { startWithAttacker } from "./testing/byzantine.ts";
+import { type Swarm, startSwarm } from "./testing/swarm.ts";
+import { allSettled, submitUntilSettled } from "./testing/swarm-helpers.ts";
+
+const sealedBatches = (swarm: Swarm): readonly BatchReference[] =>
+  swarm.nodes[0]!.events.filter((event) => event.kind === "batch-sealed").map(({ digest, payments, bytes }) => ({
+    digest,
+    payments,
+    bytes,
+    zone: "",
+  }));
+
+test.each([1_000, 30_000])(
+  "a leader that backdates its block after an outage pays nothing %i ms late",
+  async (late) => {
+    let [old, attacks] = [0, 0];
+    const swarm: Swarm = await startWithAttacker(
+      (member) => ({
+        onSend: substituteProposals(member, (proposal) => {
+          if (old === 0 || swarm.status(3).blockTime !== old) return undefined;
+          attacks += 1;
+          return alterProposal(member, proposal, { time: old + 1 }, { batches: sealedBatches(swarm) });
+        }),
+      }),
+      { seed: 1 },
+    );
+    const leads = (ahead: number) => electLeader(swarm.genesisConfig, view(swarm.status(0).view + ahead)) === 3;
+    await swarm.until(() => !leads(0) && leads(1) && swarm.status(0).finalizedHeight > 2, 60_000);
+    await swarm.world.runFor(100);
+    old = swarm.status(0).blockTime;
+    swarm.network.tap(() => undefined);
+    const sent = swarm.submit(0, swarm.message({ id: "instant", life: 1_000 }));
+    await swarm.world.runFor(1_000 + late);
+    expect([sent.result?.kind, attacks]).toEqual(["accepted", 0]);
+    swarm.network.tap((_from, _to, bytes) => bytes);
+    await swarm.until(() => swarm.status(0).queuedPayments === 0, 10_000);
+    await submitUntilSettled(swarm, 0, "after");
+    expect(attacks).toBeGreaterThan(0);
+    expect(swarm.settled(0)).toBe(10);
+  },
+);
+
+test("a leader that dates its blocks ahead expires no payment with a second to live", async () => {
+  let attacks = 0;
+  const swarm = await startWithAttacker(
+    (member) => ({
+      onSend: substituteProposals(member, (proposal) => {
+        attacks += 1;
+        return alterProposal(member, proposal, { time: proposal.block.header.time + 1_001 });
+      }),
+    }),
+    { seed: 1 },
+  );
+  for (let sent = 1; attacks < 3 && sent < 60; sent++) {
+    swarm.submit(0, swarm.message({ id: `m${sent}`, life: 1_000 }));
+    await swarm.world.until(allSettled(swarm, sent, [0]), 2_000);
+    expect(swarm.settled(0)).toBe(sent);
+  }
+  expect(attacks).toBeGreaterThan(1);
+});
+
+function delay({ network, nodes }: Swarm, links: readonly string[], ms: number): void {
+  for (const [from, to] of links)
+    network.link(nodes[Number(from)]!.name, nodes[Number(to)]!.name, { delay: [ms, 1.2 * ms] });
+}
+
+test.each<[string, number, (swarm: Swarm) => void]>([
+  ["every link takes two seconds", 180_000, (swarm) => delay(swarm, ["01", "02", "10", "12", "20", "21"], 2_000)],
+  ["each leader has one slow link", 120_000, (swarm) => delay(swarm, ["01", "12", "20"], 800)],
+  [
+    "every disk takes a second",
+    180_000,
+    ({ nodes }) => {
+      for (const node of nodes) node.syncDelay = 1_000;
+    },
+  ],
+  ["a clock is 30 s fast", 40_000, ({ nodes }) => nodes[2]!.clock.stepWall(30_000)],
+  ["a clock is an hour slow", 40_000, ({ nodes }) => nodes[2]!.clock.stepWall(-3_600_000)],
+])("payments settle while a member is down and %s", async (_, limitMs, impair) => {
+  const swarm = await startSwarm({ seed: 1, regions: ["one", "one", "one", "one"] });
+  await submitUntilSettled(swarm, 0, "before", 1);
+  swarm.crash(3);
+  impair(swarm);
+  for (const sent of [2, 3]) {
+    swarm.submit(0, swarm.message({ id: `m${sent}` }));
+    expect(await swarm.world.until(allSettled(swarm, sent, [0, 1, 2]), limitMs)).toBe(true);
+  }
+});

@@ -1,0 +1,119 @@
+/** Mutants of the rules that limit one member: on block time, governance in blocks, convictions and signs of life. */
+import type { Mutant } from "./types.ts";
+
+export const singleMemberMutants: readonly Mutant[] = [
+  {
+    name: "backdated payments",
+    breaks: "Block time: no lower bound",
+    edits: [
+      { file: "protocol/consensus/clock-skew.ts", search: "return age > tolerance &&", replace: "return false &&" },
+    ],
+    test: { file: "validator/driver/block-time.test.ts", title: "backdates its block" },
+  },
+  {
+    name: "postdated blocks",
+    breaks: "Block time: the upper bound is five seconds",
+    edits: [
+      {
+        file: "protocol/consensus/clock-skew.ts",
+        search: ": maxFollowAheadMs) + maxClockDrift",
+        replace: ": maxFollowAheadMs) + 5_000",
+      },
+    ],
+    test: { file: "validator/driver/block-time.test.ts", title: "dates its blocks ahead" },
+  },
+  {
+    name: "one late leader believed",
+    breaks: "Block time: one leader widens the lower bound",
+    edits: [{ file: "protocol/consensus/clock-skew.ts", search: "(ages, state.totals.fault)", replace: "(ages, 0)" }],
+    test: { file: "protocol/consensus/clock-skew.test.ts", title: "used to old blocks" },
+  },
+  {
+    name: "lower bound never widens",
+    breaks: "Block time: a fast clock stops payments",
+    edits: [
+      {
+        file: "protocol/consensus/clock-skew.ts",
+        search: "tolerance + correctDelayMs(state, time)",
+        replace: "tolerance",
+      },
+    ],
+    test: { file: "validator/driver/block-time.test.ts", title: "while a member is down" },
+  },
+  {
+    name: "tolerated age never doubles",
+    breaks: "Block time: uneven links stop payments",
+    edits: [{ file: "protocol/consensus/clock-skew.ts", search: "doublings: doublings + 1", replace: "doublings" }],
+    test: { file: "protocol/consensus/clock-skew.test.ts", title: "tolerated age doubles" },
+  },
+  {
+    name: "unsigned orders carried",
+    breaks: "Governance in blocks: a bank's signature is not checked",
+    edits: [
+      {
+        file: "protocol/ledger/governance-admission.ts",
+        search: 'parsed.value.authority !== "institution") return false',
+        replace: "true) return false",
+      },
+    ],
+    test: { file: "validator/driver/trail-flooding.test.ts", title: "with one unsigned order" },
+  },
+  {
+    name: "orders without a quota",
+    breaks: "Governance in blocks: a leader repeats orders at will",
+    edits: [
+      {
+        file: "protocol/consensus/governance-transaction-selection.ts",
+        search: "used < orderQuotaBytes",
+        replace: "true",
+      },
+    ],
+    test: { file: "validator/driver/trail-flooding.test.ts", title: "that repeat a signed order" },
+  },
+  {
+    name: "trail without a quota",
+    breaks: "a member's useless messages are all recorded",
+    edits: [{ file: "validator/driver/audit-logger.ts", search: " && cost <= quota.bytes", replace: "" }],
+    test: { file: "validator/driver/trail-flooding.test.ts", title: "useless certificates" },
+  },
+  {
+    name: "convicted member leads",
+    breaks: "Convictions: the draw ignores them",
+    edits: [{ file: "protocol/consensus/leader-election.ts", search: "? 0 : power", replace: "? power : power" }],
+    test: { file: "validator/driver/conviction.test.ts", title: "that equivocates" },
+  },
+  {
+    name: "conviction leaves no tolerance",
+    breaks: "Convictions: three seats of four are left",
+    edits: [{ file: "protocol/ledger/validator-set-changes.ts", search: "if (isNeeded || ", replace: "if (" }],
+    test: { file: "validator/driver/conviction.test.ts", title: "that equivocates" },
+  },
+  {
+    name: "evidence repeated",
+    breaks: "Convictions: old evidence ends further epochs",
+    edits: [
+      {
+        file: "protocol/ledger/governance-admission.ts",
+        search: "if (isSlashedOrRemoved(evidence.value.blsKey, now.set))",
+        replace: "if (false)",
+      },
+    ],
+    test: { file: "protocol/ledger/equivocation-evidence.test.ts", title: "counts once" },
+  },
+  {
+    name: "forged votes count as life",
+    breaks: "Signs of life: no signature is needed",
+    edits: [
+      { file: "protocol/consensus/member-activity.ts", search: "return seat === self ||", replace: "return true ||" },
+    ],
+    test: { file: "validator/driver/signs-of-life.test.ts", title: "forged votes" },
+  },
+  {
+    name: "future votes count as life",
+    breaks: "Signs of life: one vote lasts until its view",
+    edits: [
+      { file: "protocol/consensus/member-activity.ts", search: "Math.min(view, state.view + 1)", replace: "view" },
+    ],
+    test: { file: "validator/driver/signs-of-life.test.ts", title: "views far ahead" },
+  },
+];

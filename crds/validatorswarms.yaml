@@ -1735,7 +1735,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     institutions:
-                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone."
+                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone or second reference."
                       type: array
                       default: []
                       maxItems: 500
@@ -1758,6 +1758,13 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches('^[A-Z][A-Z0-9-]{0,31}$')
                                 message: Must be upper-case, such as EU.
+                          secondReference:
+                            description: "Element that identifies the institution's payments beside their UETR: `EndToEndId` for Pix, `none` if it reuses both. After a change, earlier payments are recognised only by a UETR of their own. Default: `TxId`."
+                            type: string
+                            enum:
+                              - TxId
+                              - EndToEndId
+                              - none
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - bic

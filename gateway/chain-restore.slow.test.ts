@@ -49,7 +49,7 @@ test("a payment that the restored ledger has is refused as a duplicate, under it
   await pay(2, 2);
   await restore();
   const again = await it.post(fileOf(1));
-  expect([again.status, /<Cd>(\w+)</.exec(await again.text())?.[1]]).toEqual([422, "DU01"]);
+  expect([again.status, /<Cd>(\w+)</.exec(await again.text())?.[1]]).toEqual([422, "DU03"]);
   await it.post(writeFile({ messageId: "OTHER", payments: [{ uetr: uetrAt(1) }] }));
   await it.settle();
   expect(await it.statusOf("OTHER")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU03" } }] });

@@ -282,7 +282,7 @@ test("a retry completes a partly submitted file, although its first part has set
 
 test("a bank has one large message in flight at a time, and its other payments overtake them", async () => {
   const held = Promise.withResolvers<undefined>();
-  const isLarge = (message: Uint8Array) => message.length > 100_000;
+  const isLarge = (message: Uint8Array) => message.length > 200_000;
   it.swarm.scriptAll({ submit: (message) => (isLarge(message) ? held.promise : undefined) });
   const payments = Array.from({ length: 5_000 }, () => ({ after: "" }));
   const files = ["LARGE-1", "LARGE-2"].map((messageId, file) =>

@@ -57,14 +57,15 @@ export async function openGateway(baseConfig: GatewayConfig, log: Logger, now = 
   const keyring = createKeyring();
   const bics = config.institutions.map(({ bic }) => bic);
   const newBics = await findNewInstitutions(config.dataDir, bics);
-  for (const { bic, keyFile, zone, webhook } of config.institutions) {
+  for (const { bic, keyFile, zone, webhook, secondReference } of config.institutions) {
     const watched = await watchKeyFile(keyFile, keyring, log);
     if (watched.kind === "invalid") {
       closeKeys(institutions, keyring);
       return watched;
     }
     const feeds = await openFeeds(records, bic, config.limits.feedBytes);
-    institutions.set(bic, { ...feeds, bic, keys: watched.keys, zone, webhook, isNew: newBics.includes(bic) });
+    const isNew = newBics.includes(bic);
+    institutions.set(bic, { ...feeds, bic, keys: watched.keys, zone, webhook, secondReference, isNew });
   }
   const delegateKeys = config.delegateKeyFile ? await watchKeyFile(config.delegateKeyFile, keyring, log) : undefined;
   // An invalid delegate key stops no payments: each institution's own key signs them instead.

@@ -219,40 +219,6 @@ test("a file with a corrected account is a duplicate at another gateway, too, on
   expect(await it.statusOf("FILE-2")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU01" } }] });
 });
 
-test("a payment submitted with and without a UETR is paid once, whichever gateway saw it first", async () => {
-  const [withIt, without] = [{ uetr: uetrAt(1) }, { uetr: undefined }];
-  const send = async (messageId: string, payment: object): Promise<string> => {
-    const answer = await it.post(writeFile({ messageId, payments: [payment] }));
-    return /<Cd>(\w+)</.exec(await answer.text())?.[1] ?? String(answer.status);
-  };
-  expect(await send("FILE-1", { ...withIt, transactionId: "A" })).toBe("202");
-  expect(await send("FILE-2", { ...without, transactionId: "B" })).toBe("202");
-  await it.settle();
-  await it.stop();
-  for (const [round, dataDir] of ["data", "other"].entries()) {
-    for (const time of ["first", "again"]) {
-      await it.start({ dataDir: join(it.folder, dataDir) });
-      await until(() => it.settledHeight() === it.swarm.blocks.length);
-      if (time === "again") break;
-      // The gateway knows its own files only from its journal.
-      await it.post(
-        writeFile({ messageId: `OWN-${round}`, payments: [{ uetr: uetrAt(8 + round), transactionId: "C" }] }),
-      );
-      await it.settle();
-      await it.stop();
-    }
-    expect(await send(`AGAIN-1-${round}`, { ...without, transactionId: "A" })).toBe("202");
-    expect(await send(`AGAIN-2-${round}`, { uetr: uetrAt(2), transactionId: "B" })).toBe("DU03");
-    // Two payments with different UETRs are two, whatever their TxId.
-    expect(await send(`OTHER-${round}`, { uetr: uetrAt(3 + round), transactionId: "A" })).toBe("202");
-    await it.settle();
-    expect(await it.statusOf(`AGAIN-1-${round}`)).toMatchObject({ payments: [{ reason: { code: "DU03" } }] });
-    expect(await it.statusOf(`OTHER-${round}`)).toMatchObject({ status: "ACSC" });
-    await it.stop();
-  }
-  await it.start();
-});
-
 test("a payment that another gateway sent in time is not called late while it may still settle", async () => {
   await it.post(writeFile());
   await it.stop();
@@ -327,8 +293,9 @@ test("a file that another gateway has settled gets that outcome, however late it
 
   await it.stop();
   const days = 3 * 24 * 60 * 60 * 1000;
+  it.swarm.pass(Date.now() + days);
   await it.start({ dataDir: join(it.folder, "third") }, undefined, () => Date.now() + days);
-  await until(() => it.settledHeight() === 1);
+  await until(() => it.settledHeight() === 2);
   expect((await it.post(writeFile(file))).status).toBe(202);
   expect(await it.statusOf()).toMatchObject({ payments: [{ status: "ACSC" }, { status: "RJCT", reason }] });
   // The first payment was made, the second was not.
@@ -336,7 +303,7 @@ test("a file that another gateway has settled gets that outcome, however late it
   expect([...late.matchAll(/<Cd>(\w+)</g)].map(([, code]) => code)).toEqual(["DU03", "DT05"]);
 
   const other = await it.post(writeFile({ payments: [{}, { amount: "7.00" }], messageId: "FILE-1" }));
-  expect(await other.text()).toContain("<Cd>DU01</Cd>");
+  expect([other.status, await other.text()]).toEqual([422, expect.stringMatching(/DU03.*DT05/)]);
 });
 
 /**
@@ -385,7 +352,7 @@ test("a new gateway starts at the oldest block that validators retain", async ()
   expect(await it.statusOf("FILE-2")).toMatchObject({ status: "ACSC" });
 });
 
-test("a payment in a pruned block is settled for its sender, and hidden from all others", async () => {
+test("a payment in a pruned block is settled for its two parties, and hidden from all others", async () => {
   await it.post(writeFile());
   await it.settle();
   await it.stop();
@@ -393,11 +360,8 @@ test("a payment in a pruned block is settled for its sender, and hidden from all
   await it.start({ dataDir: join(it.folder, "new") });
   const getPayment = (bic?: string) => it.get(`/payments/${uetrAt(1)}`, bic);
   expect(await (await getPayment()).json()).toMatchObject({ uetr: uetrAt(1), status: "ACSC", heights: [1] });
-  for (const bic of ["QSWDSESSXXX", "QSWCSGSGXXX"]) {
-    const answer = await getPayment(bic);
-    expect(answer.status).toBe(404);
-    expect(await answer.json()).toMatchObject({ detail: expect.stringContaining("validators still keep") });
-  }
+  expect(await (await getPayment("QSWDSESSXXX")).json()).toMatchObject({ status: "ACSC", from: "QSWADEFFXXX" });
+  expect((await getPayment("QSWCSGSGXXX")).status).toBe(404);
   // The same payment under another message id is still known to have been made.
   const copy = writeFile({ messageId: "FILE-2", payments: [{ amount: "1.00" }] });
   const again = await it.post(copy, undefined, "?dry-run");

@@ -71,7 +71,9 @@ const statusSchema = z.object({
   messageId: z.string().optional(),
   status: z.string(),
   reasons: z.array(reasonSchema).default([]),
-  payments: z.array(z.object({ status: z.string(), reason: reasonSchema.optional() })).default([]),
+  payments: z
+    .array(z.object({ uetr: z.string().optional(), status: z.string(), reason: reasonSchema.optional() }))
+    .default([]),
   heights: z.array(z.number()).default([]),
 });
 

@@ -89,7 +89,9 @@ async function sendFile(
 }
 
 function printStatus(read: ParsedFile, status: FileStatus, milliseconds: number | undefined, output: Output): void {
-  const payments = read.kind === "file" ? read.payments : [];
+  const written = read.kind === "file" ? read.payments : [];
+  // Only the gateway knows from which element this bank's missing UETRs are derived.
+  const payments = written.map((payment, i) => ({ ...payment, uetr: status.payments[i]?.uetr ?? payment.uetr }));
   if (output.json) {
     writeJson(output, {
       messageId: status.messageId ?? "",

@@ -63,7 +63,7 @@ export function startPayments(options: PaymentsOptions): Payments {
     const uetrs = Array.from({ length: paymentsPerFile }, () => randomUUID());
     const now = new Date().toISOString();
     const date = now.slice(0, 10);
-    const payments = uetrs.map((uetr, i) => ({ uetr, amount: "1.00", transactionId: `${i}`, date, debtorAgent: from }));
+    const payments = uetrs.map((uetr) => ({ uetr, amount: "1.00", date, debtorAgent: from }));
     const body = writeFile({ messageId, creationTime: now, instructingAgent: from, payments });
     const until = scaledNow() + submitTimeoutMs;
     for (let attempt = n; scaledNow() < until; attempt++) {

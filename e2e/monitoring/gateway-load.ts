@@ -12,7 +12,7 @@ export function sendFiles(devnet: Devnet): () => Promise<void> {
   let stopped = false;
   const sending = (async () => {
     for (let n = 0; !stopped; n++) {
-      const payments = [{ uetr: randomUUID() }, { uetr: randomUUID(), currency: "XTS", transactionId: "TX-2" }];
+      const payments = [{ uetr: randomUUID() }, { uetr: randomUUID(), currency: "XTS" }];
       const file = writeFile({ messageId: `MONITORED-${n}`, payments });
       await submitFile(devnet.view.endpoints.gateway, "QSWADEFFXXX", Buffer.from(file));
       await delay(intervalMs);

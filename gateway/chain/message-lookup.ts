@@ -1,7 +1,6 @@
 /** Quorum reads of messages that another gateway of the institution submitted, to replay their outcome. */
 
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageKey } from "../../protocol/codec/payment-message.ts";
 import {
   type MessageOutcome,
   GetMessageResponse_State as State,
@@ -25,7 +24,7 @@ type PriorSubmission =
   /** The same payments, with one reason byte for each; empty when all settled. */
   | { readonly kind: "settled"; readonly height: number; readonly reasons: Uint8Array }
   | { readonly kind: "other" }
-  /** Something settled under the id, in a block that validators no longer keep. */
+  /** Something settled under the id, and validators no longer serve it. */
   | { readonly kind: "forgotten" }
   /** The message has not settled yet, or too few validators agree on it. */
   | { readonly kind: "unknown" };
@@ -39,31 +38,28 @@ export async function findPriorSubmission(
   { key, paid }: Pick<UnsignedMessage, "key" | "paid">,
   acceptedHash?: Uint8Array,
 ): Promise<PriorSubmission> {
-  const { validators, directory, institution, timeoutMs } = scope;
+  const { validators, timeoutMs } = scope;
   const agreed = await readMessageOutcome(scope, key);
-  if (agreed === undefined) {
-    const isPruned = await quorumRead(validators, directory, prunedQuery(institution, key, timeoutMs), String);
-    return { kind: isPruned ? "forgotten" : "unknown" };
-  }
+  if (agreed === undefined) return { kind: (await readPrunedMessage(scope, key)) ? "forgotten" : "unknown" };
   const { height, outcome } = agreed;
   // A fully rejected message leaves its id free for another, which may still settle.
   if (acceptedHash && outcome.settled === 0 && !bytesEqual(outcome.message, acceptedHash)) return { kind: "unknown" };
   const opened = await fetchMessage(validators, outcome, height, timeoutMs);
-  if (opened === undefined) return { kind: "unknown" };
+  if (opened === undefined) return { kind: outcome.settled > 0 ? "forgotten" : "unknown" };
   const isSame = paymentsDigest(opened.message.records, opened.items) === paid;
   return isSame ? { kind: "settled", height: Number(height), reasons: outcome.reasons } : { kind: "other" };
 }
 
-const prunedQuery =
-  (institution: number, messageKey: Uint8Array, timeoutMs: number) =>
-  async ({ getMessage }: Validator["client"]): Promise<true | undefined> => {
-    const { state, outcome } = await getMessage({ institution, messageKey }, { timeoutMs });
-    return state === State.SETTLED && outcome === undefined ? true : undefined;
+/** Quorum read of a message whose block is gone: at least one of its payments settled, and `rejected` did not. */
+export function readPrunedMessage(
+  { validators, directory, institution, timeoutMs }: LookupScope,
+  messageKey: Uint8Array,
+): Promise<{ readonly height: bigint; readonly rejected: number } | undefined> {
+  const query = async ({ getMessage }: Validator["client"]) => {
+    const { state, height, outcome, rejected } = await getMessage({ institution, messageKey }, { timeoutMs });
+    return state === State.SETTLED && outcome === undefined ? { height, rejected } : undefined;
   };
-
-/** True when the first message of a file with this id has settled. */
-export async function isFileSettled(scope: LookupScope, messageId: string): Promise<boolean> {
-  return (await readMessageOutcome(scope, messageKey(messageId, 1))) !== undefined;
+  return quorumRead(validators, directory, query, ({ height, rejected }) => `${height}/${rejected}`);
 }
 
 /** Outcome of a message, and the height of its block. */
@@ -84,25 +80,6 @@ export async function readMessageOutcome(
   const identityOf = ({ height, outcome: { message, reasons } }: SettledOutcome) =>
     [height, toHex(message), toHex(reasons)].join("/");
   return quorumRead(validators, directory, query, identityOf);
-}
-
-/**
- * Quorum read of whether a payment settled before its `deadline` (ms since the Unix epoch); undefined while it still
- * may.
- */
-export function readSettledByDeadline(
-  { validators, directory, institution, timeoutMs }: LookupScope,
-  uetr: Uint8Array,
-  deadline: number,
-): Promise<boolean | undefined> {
-  const query = async ({ getAccounts, getPayment }: Validator["client"]): Promise<boolean | undefined> => {
-    // The order matters: once the chain is past the deadline, everything that settled before it can be found.
-    const { time } = await getAccounts({ institution }, { timeoutMs });
-    const { state, reason } = await getPayment({ institution, uetr }, { timeoutMs });
-    if (state === State.SETTLED && reason === 0) return true;
-    return state === State.ORDERED || Number(time) < deadline ? undefined : false;
-  };
-  return quorumRead(validators, directory, query, String);
 }
 
 /** Quorum read of whether validators have the message, in a block or not; undefined without a quorum. */

@@ -31,6 +31,8 @@ export interface Directory extends Participants {
   readonly zones: readonly string[];
   /** How far ahead of block time a message may expire, ms. */
   readonly expiryWindow: number;
+  /** How long the ledger remembers a settled payment at least, ms. */
+  readonly duplicateWindow: number;
   /** Voting power by seat. */
   readonly powers: ReadonlyMap<string, number>;
   /** Residency zones by seat: a payment of a zone goes to validators of that zone only. */
@@ -103,6 +105,7 @@ function identityOf(response: GetDirectoryResponse): string {
     response.members.map((one) => [one.seat, String(one.power), one.zones]),
     String(response.faultPower),
     String(response.expiryWindow),
+    String(response.duplicateWindow),
     response.restored && [toHex(response.restored.chainId), String(response.restored.height)],
   ]);
 }
@@ -136,6 +139,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     accounts,
     zones: response.zones,
     expiryWindow: Number(response.expiryWindow),
+    duplicateWindow: Number(response.duplicateWindow),
     powers: new Map(response.members.map(({ seat, power }) => [seat, Number(power)])),
     zonesOf: new Map(response.members.map(({ seat, zones }) => [seat, zones])),
     faultPower: Number(response.faultPower),

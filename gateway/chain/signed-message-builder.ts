@@ -22,6 +22,7 @@ import {
 } from "../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
+import { endOfDate } from "../iso20022/field-validation.ts";
 import type { CreditTransfer, Transaction, Version } from "../iso20022/pacs008-types.ts";
 import type { Payment } from "../iso20022/pacs008-validation.ts";
 import { writePrivateFields } from "../iso20022/private-fields.ts";
@@ -133,6 +134,7 @@ function* buildPart(
     items.push(item);
     writeRecord(records, at, {
       uetr: uuidToBytes(payment.uetr),
+      reference: payment.reference === undefined ? undefined : uuidToBytes(payment.reference),
       debtor: payment.debtorAccount,
       creditor: payment.creditorAccount,
       amount: Number(payment.amount),
@@ -143,6 +145,9 @@ function* buildPart(
     });
     yield;
   }
+  // A payment that is refused for its date must not settle afterwards through an earlier attempt.
+  const firstDate = payments.reduce((first, { valueDate }) => Math.min(first, valueDate), Number.POSITIVE_INFINITY);
+  const latest = Math.min(options.expiry, endOfDate(firstDate));
   const fields = {
     kind: creditTransfer,
     institution: options.institution,
@@ -150,7 +155,7 @@ function* buildPart(
     atomic: options.atomic,
     messageKey: key,
     chainId: Buffer.from(options.directory.chainId).toString("hex") as Digest,
-    expiry: payments.reduce((first, { expiry = first }) => Math.min(first, expiry), options.expiry),
+    expiry: payments.reduce((first, { expiry = first }) => Math.min(first, expiry), latest),
     privateRoot: merkleRoot(leaves),
   };
   const message = buildUnsigned(fields, records);

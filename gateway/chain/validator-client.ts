@@ -195,6 +195,9 @@ export async function submitWithFailover(
   if (executed !== undefined) return executed;
   const [first] = refusals;
   if (first !== undefined && refusals.length === validators.length) return first;
+  // Validators say this of a settled message whose block is gone, which the caller can verify like any used id.
+  const duplicate = refusals.find(({ code }) => code === "DU03");
+  if (duplicate !== undefined && !isBundle(message)) return { ...duplicate, code: "DU01" };
   return busy.length === 0 ? { kind: "unavailable", reason } : { kind: "busy", retryAfterMs: Math.min(...busy) };
 }
 

@@ -5,13 +5,14 @@
  */
 
 import type { Logger } from "pino";
+import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { MessageOutcome, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { paymentsDigest } from "../chain/signed-message-builder.ts";
 import type { Validator } from "../chain/validator-client.ts";
-import { reportVersionFor, writeStatusReport } from "../iso20022/pacs002-status-writer.ts";
+import { reportVersionFor, type StatusReport, writeStatusReport } from "../iso20022/pacs002-status-writer.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
@@ -19,6 +20,7 @@ import { type FilePart, stateOf } from "../store/file-states.ts";
 import type { AppliedBlock, SettledMessage, Store } from "../store/idempotency-store.ts";
 import type { FileRecord, ForeignMessage } from "../store/journal-record-types.ts";
 import { isPaid, type MessageState } from "../store/message-state.ts";
+import { reviewReport } from "../submission/idempotency.ts";
 import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
 import { reconcileExpired, reconcileMessage } from "../submission/reconciliation.ts";
 import { buildStatusReport } from "../submission/status-report-builder.ts";
@@ -30,6 +32,8 @@ import type { PendingReports, UnsettledMessage } from "./pending-reports.ts";
 
 /** Maximum backlog of a feed, in blocks plus their messages, before block processing pauses. */
 const MAX_BACKLOG = 100_000;
+/** Delay before validators are asked again. */
+const RETRY_MS = 250;
 
 export interface Feeds {
   /** Settled payments to the institution. */
@@ -92,7 +96,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
   failed.promise.catch(() => {});
   const fetcher = createMessageFetcher({
     ...options,
-    retryMs: 250,
+    retryMs: RETRY_MS,
     onLost(message) {
       metrics.deliveries.inc({ kind: "undeliverable" });
       log.error({ message }, "no validator has the settled message any more: it was not delivered");
@@ -205,7 +209,9 @@ async function deliver(context: DispatchContext, feed: Feed, creditor: number, b
 /** Reports a message's outcome to its sender: the same entry at every gateway, whichever accepted the file. */
 async function report(context: DispatchContext, feed: Feed, at: ChainPosition, file: FileRecord, state: MessageState) {
   if (context.signal.aborted) throw new StoppedError();
-  const status = await runCooperatively(buildStatusReport(file, { parts: [state] }, "now"));
+  const built = await runCooperatively(buildStatusReport(file, { parts: [state] }, "now"));
+  const status =
+    state.kind === "expired" ? await reviewExpiry(context, { ...file, received: state.time }, built) : built;
   const kind = "pacs.002";
   const added = await feed.add({
     kind,
@@ -219,6 +225,18 @@ async function report(context: DispatchContext, feed: Feed, at: ChainPosition, f
     xml: writeStatusReport(status),
   });
   if (added) context.metrics.deliveries.inc({ kind });
+}
+
+/** The ledger never judged an expired message, whose payments may be copies of settled ones. Waits for a verdict. */
+async function reviewExpiry(context: DispatchContext, file: FileRecord, report: StatusReport): Promise<StatusReport> {
+  const { validators, store, submitTimeoutMs: timeoutMs, signal } = context;
+  for (; !signal.aborted; await sleep(RETRY_MS, signal)) {
+    const directory = context.directory();
+    const scope = directory && { validators, directory, institution: file.institution, timeoutMs, store };
+    const reviewed = scope && (await reviewReport(scope, file, report));
+    if (reviewed !== undefined) return reviewed;
+  }
+  throw new StoppedError();
 }
 
 async function reportSettled(context: DispatchContext, feed: Feed, block: SettledBlock, sent: Outcomes) {

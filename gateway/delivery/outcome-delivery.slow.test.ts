@@ -236,7 +236,7 @@ test("a pruned message is never reported as expired: it may have settled while t
   await it.post(writeFile());
   await it.stop();
   it.swarm.settle();
-  it.swarm.pass(Date.now() + 2 * 24 * 60 * 60 * 1000);
+  it.swarm.pass(Date.now() + 6 * 24 * 60 * 60 * 1000);
   it.swarm.keptFrom = 2;
   it.swarm.scriptAll({ message: () => ({ state: State.UNKNOWN }) });
   await it.start();

@@ -1,28 +1,87 @@
 /** Answers status requests (pacs.028) with the current pacs.002. */
 import type { IncomingMessage } from "node:http";
-import { type HttpResponse, type ReserveCapacity, rejectResponse, wantsJson } from "../runtime/http-responses.ts";
-import type { GatewayContext } from "./handler-context.ts";
-import { getFileStatus, getPaymentStatus } from "./status-query-handlers.ts";
+import { keysOf, withoutPlaceholder } from "../iso20022/payment-keys.ts";
+import { type HttpResponse, problem, rejectResponse } from "../runtime/http-responses.ts";
+import { matchesQuery, type PaymentQuery, type RecentPayment } from "../store/recent-payments.ts";
+import { wasSettled } from "../submission/idempotency.ts";
+import { rebuildFile } from "../submission/rebuild-file-from-chain.ts";
+import {
+  getFileStatus,
+  getPaymentStatus,
+  getRefusalStatus,
+  type StatusQuery,
+  TRY_AGAIN,
+} from "./status-query-handlers.ts";
 
-/** Answers the institution with this index. `references` are those of the request, by element name. */
+/** Maximum attempts of one payment that are compared. */
+const MAX_ATTEMPTS = 1_000;
+
+/** Reasons in admi.002, by HTTP status. */
+const REJECT_REASONS: Readonly<Record<number, string>> = {
+  400: "NOTFOUND",
+  404: "NOTFOUND",
+  410: "NOLONGERKNOWN",
+  422: "NOTSUPPORTED",
+};
+
+/** `references` are those of the request, by element name. */
 export async function handleStatusRequest(
-  gateway: GatewayContext,
-  institution: number,
+  query: StatusQuery,
   references: ReadonlyMap<string, string>,
   request: IncomingMessage,
-  reserveCapacity: ReserveCapacity,
 ): Promise<HttpResponse> {
-  const xml = !wantsJson(request);
-  const reject = (status: number, reason: string, description: string): HttpResponse =>
-    rejectResponse(status, { reference: references.get("MsgId"), reason, description, time: Date.now() }, request);
+  const answer = await findStatus(query, references);
+  const reason = REJECT_REASONS[answer.status];
+  if (reason === undefined) return answer;
+  const reject = { reference: references.get("MsgId"), reason, description: answer.detail ?? "", time: Date.now() };
+  return rejectResponse(answer.status, reject, request);
+}
+
+async function findStatus(query: StatusQuery, references: ReadonlyMap<string, string>): Promise<HttpResponse> {
+  const names = ["OrgnlMsgId", "OrgnlUETR", "OrgnlTxId", "OrgnlEndToEndId", "OrgnlInstrId", "DbtrAgt"];
+  const values = names.map((name) => withoutPlaceholder(references.get(name)));
+  const [messageId, uetr, transactionId, endToEndId, instructionId, debtorAgent] = values;
+  const payment = { uetr, transactionId, endToEndId, instructionId, debtorAgent };
+  const isSingle = references.get("TxInf") !== "";
+  if (isSingle && uetr) return getPaymentStatus(query, { ...payment, ...keysOf(query.bank, payment) });
+  if (isSingle && (transactionId || endToEndId || instructionId)) return search(query, { ...payment, messageId });
   // A request for several payments of one file gets the file's report.
-  const [uetr, messageId] = [references.get("OrgnlUETR"), references.get("OrgnlMsgId")];
-  if (!uetr && !messageId)
-    return reject(422, "NOTSUPPORTED", "ask for one payment by its OrgnlUETR, or for one file by its OrgnlMsgId");
-  const answer = uetr
-    ? await getPaymentStatus(gateway, institution, uetr, xml, reserveCapacity)
-    : await getFileStatus(gateway, institution, messageId ?? "", xml, reserveCapacity);
-  // Any other status says nothing of whether there is such a payment or file.
-  if (answer.status !== 400 && answer.status !== 404) return answer;
-  return reject(answer.status, "NOTFOUND", "no payment or file of yours with these references is known here");
+  if (messageId) return getFileStatus(query, messageId);
+  return problem(422, "ask for one payment by its references, or for one file by its OrgnlMsgId");
+}
+
+/** Finds a payment without its UETR: among recent payments, then in its file, then by its second reference. */
+async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpResponse> {
+  const { store, institution, bank } = query;
+  const recent: readonly RecentPayment[] = [
+    ...(await store.search("submitted", institution, wanted, MAX_ATTEMPTS)),
+    ...(await store.search("refused", institution, wanted, MAX_ATTEMPTS)),
+  ];
+  const attempts = (recent.length > 0 ? recent : await searchFile(query, wanted)).map((one) => keysOf(bank, one));
+  if (attempts.length === 0) return searchLedger(query, wanted);
+  const keyed = attempts.filter(({ uetr }) => uetr !== undefined);
+  if (keyed.length === 0) return getRefusalStatus(query, recent.slice(0, 1));
+  if (new Set(keyed.map(({ uetr, reference }) => reference ?? uetr)).size > 1)
+    return problem(422, "several payments have these references: add OrgnlUETR, OrgnlMsgId or the debtor's agent");
+  // Attempts of one payment may have different UETRs. At most one of them has settled.
+  const byUetr = keyed.map(({ uetr }) => ({ uetr, since: 0 }));
+  const verdicts = await wasSettled(query, byUetr);
+  return verdicts ? getPaymentStatus(query, keyed[verdicts.indexOf("settled")] ?? keyed[0]!) : TRY_AGAIN;
+}
+
+async function searchFile(query: StatusQuery, { messageId, ...wanted }: PaymentQuery) {
+  const file = messageId === undefined ? undefined : await rebuildFile(query, messageId, query.reserveCapacity);
+  const payments = typeof file === "object" ? file.record.payments : [];
+  return payments.filter((payment) => matchesQuery(wanted, payment)).slice(0, MAX_ATTEMPTS);
+}
+
+/** Never answers "not found": the key depends on the debtor's agent, and other references are no keys at all. */
+async function searchLedger(query: StatusQuery, { messageId: _, ...wanted }: PaymentQuery): Promise<HttpResponse> {
+  const { directory, institution, bank } = query;
+  // The receiver of a payment names its sender by the debtor's agent.
+  const { bic } = directory.institutions.get(directory.agent(wanted.debtorAgent ?? "") ?? institution) ?? bank;
+  const { reference } = keysOf({ ...bank, bic }, wanted);
+  const answer = reference === undefined ? undefined : await getPaymentStatus(query, { ...wanted, reference });
+  if (answer !== undefined && answer.status !== 404) return answer;
+  return problem(410, "the payment was never sent, or is no longer known by these references: ask by its OrgnlUETR");
 }

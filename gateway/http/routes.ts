@@ -34,7 +34,7 @@ import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { PROBES } from "./probes.ts";
 import { createQuotas, type Quotas } from "./quotas.ts";
 import * as schemas from "./schemas.ts";
-import { getFileStatus, getPaymentStatus, isEarlierChainCursor } from "./status-query-handlers.ts";
+import { getFileStatus, getPaymentStatus, isEarlierChainCursor, runStatusQuery } from "./status-query-handlers.ts";
 import { type Exchange, handleFileUpload, withConnectionClose } from "./upload.ts";
 
 const INVALID_PATH = problem(400, "the path is not valid");
@@ -118,14 +118,12 @@ function addInstitutionRoutes(
     return serve(reply, (exchange) => handleFileUpload(exchange, options));
   });
   app.get("/messages/:messageId", { schema: schemas.getFile }, ({ params, raw }, reply) =>
-    serve(reply, ({ caller, reserveCapacity }) =>
-      getFileStatus(gateway, caller.index, params.messageId, wantsXml(raw), reserveCapacity),
+    serve(reply, (exchange) =>
+      runStatusQuery(exchange, wantsXml(raw), (query) => getFileStatus(query, params.messageId)),
     ),
   );
   app.get("/payments/:uetr", { schema: schemas.getPayment }, ({ params, raw }, reply) =>
-    serve(reply, ({ caller, reserveCapacity }) =>
-      getPaymentStatus(gateway, caller.index, params.uetr, wantsXml(raw), reserveCapacity),
-    ),
+    serve(reply, (exchange) => runStatusQuery(exchange, wantsXml(raw), (query) => getPaymentStatus(query, params))),
   );
   app.get("/accounts", { schema: schemas.listAccounts }, (_, reply) =>
     serve(reply, ({ caller }) => getAccountsResponse(gateway, caller.index)),

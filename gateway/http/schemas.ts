@@ -43,7 +43,7 @@ const statusReport = z
 
 const ledgerStatus = z
   .object({
-    uetr: z.string(),
+    uetr: text("Absent if a pacs.028 did not name it").optional(),
     status: status.extract(["ACSC", "RJCT"]),
     reason: reason.optional(),
     heights,
@@ -137,6 +137,11 @@ const lookupErrors = {
   404: describeProblem("Not found among the caller's records"),
   429: describeProblem("The caller's quota or the validators' queues are full", retryAfter),
 };
+const statusErrors = {
+  ...lookupErrors,
+  404: describeProblem("It has never settled, and this gateway has no record of it"),
+  410: describeProblem("It has not settled within the duplicate window; what came before is no longer known"),
+};
 
 export const submitFile = {
   operationId: "submitFile",
@@ -162,6 +167,7 @@ export const submitFile = {
     }),
     400: describeResponse("The request is invalid; admi.002 for a pacs.028", rejection),
     404: describeResponse("admi.002: the pacs.028 refers to an unknown payment or file", rejection),
+    410: describeResponse("admi.002: whether the subject of the pacs.028 has settled is no longer known", rejection),
     415: describeProblem("The body is not uncompressed XML"),
     422: describeResponse("pacs.002 RJCT; admi.002 if not a payment order", { ...fileReport, ...rejection }, repeated),
   },
@@ -170,15 +176,15 @@ export const submitFile = {
 export const getFile = {
   operationId: "getFileStatus",
   summary: "Status of a file",
-  params: z.object({ messageId: text("MsgId of the file") }),
-  response: { ...lookupErrors, 200: describeResponse("pacs.002", fileReport) },
+  params: z.object({ messageId: text("MsgId of the file, or its BizMsgIdr if that is NONREF") }),
+  response: { ...statusErrors, 200: describeResponse("pacs.002", fileReport) },
 };
 
 export const getPayment = {
   operationId: "getPaymentStatus",
   summary: "Status of a payment that the caller sent or received",
   params: z.object({ uetr: text("UETR of the payment") }),
-  response: { ...lookupErrors, 200: describeResponse("pacs.002", paymentReport) },
+  response: { ...statusErrors, 200: describeResponse("pacs.002", paymentReport) },
 };
 
 export const listAccounts = {

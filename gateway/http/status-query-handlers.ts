@@ -1,14 +1,13 @@
-/** Status queries: of a file by message id, and of a payment by UETR. */
+/** Status queries: of a file by message id, and of a payment by its keys. */
 import { createHash } from "node:crypto";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Directory } from "../chain/participant-directory.ts";
-import { type AgreedPayment, readReceivedPayment, readSentPayment } from "../chain/payment-lookup.ts";
+import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
 import { quorumRead } from "../chain/quorum-read.ts";
-import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import { readFromAny, type Validator } from "../chain/validator-client.ts";
 import { lastCursorOfBlock } from "../delivery/feed.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
-import { normalizeUuid, uuidToBytes } from "../iso20022/uetr.ts";
+import { type KeyProfile, keysOf } from "../iso20022/payment-keys.ts";
+import { normalizeUuid } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -19,124 +18,210 @@ import {
   xmlReport,
 } from "../runtime/http-responses.ts";
 import type { FileState } from "../store/file-states.ts";
-import type { FileRecord } from "../store/journal-record-types.ts";
-import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
+import type { Store } from "../store/idempotency-store.ts";
+import type { FilePayment, FileRecord } from "../store/journal-record-types.ts";
+import { matchesQuery, type RecentPayment } from "../store/recent-payments.ts";
+import {
+  type IdempotencyScope,
+  NO_VERDICT,
+  OVERRIDING_REASONS,
+  reviewReport,
+  wasSettled,
+} from "../submission/idempotency.ts";
+import {
+  EMPTY_RECORD,
+  type RebuiltFile,
+  rebuildFile,
+  rebuildSettledMessage,
+} from "../submission/rebuild-file-from-chain.ts";
 import { reconcileAbandoned } from "../submission/reconciliation.ts";
 import { buildStatusReport, groupStatus } from "../submission/status-report-builder.ts";
+import type { Caller } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
 
 /** Maximum messages of a file that are looked up at validators per query. */
 const MAX_LOOKUPS = 8;
 const QUERY_TIMEOUT_MS = 2_000;
 
-/** Returns the status of a file that the institution sent. */
-export async function getFileStatus(
-  gateway: GatewayContext,
-  institution: number,
-  messageId: string,
-  xml: boolean,
-  reserveCapacity: ReserveCapacity,
-): Promise<HttpResponse> {
-  const own = await reportFromStore(gateway, institution, messageId, reserveCapacity);
-  if (own === "full") return TOO_MANY_UNREAD;
-  if (own === undefined) {
-    const response = await fileStatusFromChain(gateway, institution, messageId, xml, reserveCapacity);
-    return response.status === 404 && gateway.store.isOpen(institution, messageId) ? NOT_ACCEPTED_YET : response;
-  }
-  return xml ? xmlReport(200, own.report) : jsonReport(200, own.report, settledAt(own.state));
+/** One institution's request for a status. */
+export interface StatusQuery extends IdempotencyScope {
+  readonly store: Store;
+  readonly bank: KeyProfile;
+  readonly xml: boolean;
+  readonly reserveCapacity: ReserveCapacity;
 }
 
+interface StatusRequest {
+  readonly gateway: GatewayContext;
+  readonly caller: Caller & { readonly kind: "institution" };
+  readonly reserveCapacity: ReserveCapacity;
+}
+
+export async function runStatusQuery(
+  { gateway, caller: { index: institution, institution: bank }, reserveCapacity }: StatusRequest,
+  xml: boolean,
+  handle: (query: StatusQuery) => Promise<HttpResponse>,
+): Promise<HttpResponse> {
+  const { validators, store } = gateway;
+  const directory = gateway.directory();
+  if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
+  return handle({ validators, directory, institution, timeoutMs: QUERY_TIMEOUT_MS, store, bank, xml, reserveCapacity });
+}
+
+export const TRY_AGAIN = retryLater(503, 1000, NO_VERDICT);
 const TOO_MANY_UNREAD = retryLater(429, 1000, "too many answers have not been read");
 /** Replaces a 404 for a file that is in the store: its sender might pay again under another message id. */
 const NOT_ACCEPTED_YET = retryLater(503, 1000, "the file has come, but is not accepted yet: send it again, unchanged");
 
-/** Returns the current report on a file in this gateway's store; `full` without capacity for its payments. */
-async function reportFromStore(
-  gateway: GatewayContext,
-  institution: number,
-  messageId: string,
-  reserveCapacity: ReserveCapacity,
-): Promise<{ readonly state: FileState; readonly report: StatusReport } | "full" | undefined> {
-  const found = await gateway.store.find(institution, messageId);
-  const state =
-    found && (await reconcileAbandoned({ ...gateway, submitTimeoutMs: QUERY_TIMEOUT_MS }, found, Date.now()));
+/** A file or one of its payments, with a report whose rejections are not reviewed yet. */
+interface Found extends Pick<RebuiltFile, "record" | "parts"> {
+  readonly report: StatusReport;
+}
+
+/** Returns the status of a file that the institution sent. */
+export async function getFileStatus(query: StatusQuery, messageId: string): Promise<HttpResponse> {
+  const { store, institution, reserveCapacity } = query;
+  const own = await findInStore(query, messageId);
+  if (own === "full") return TOO_MANY_UNREAD;
+  // Validators also refuse the copy of a file that has settled through another gateway, if its block is gone.
+  if (own?.parts.some((part) => part.kind !== "refused" || part.code === "DU01")) return respond(query, own);
+  const file = await rebuildFile(query, messageId, reserveCapacity);
+  if (file === "full") return TOO_MANY_UNREAD;
+  if (file === "missing") return TRY_AGAIN;
+  if (file !== undefined) return respond(query, await withReport(file));
+  if (own !== undefined) return respond(query, own);
+  if (store.isOpen(institution, messageId)) return NOT_ACCEPTED_YET;
+  const refused = await store.search("refused", institution, { messageId }, Number.POSITIVE_INFINITY);
+  if (refused[0] === undefined) return notFound(query, {}, "file of yours with this message id");
+  return getRefusalStatus(query, refused.slice(0, refused[0].position + 1).reverse());
+}
+
+/** Returns the status of a payment that the institution sent or received. It must have at least one key. */
+export async function getPaymentStatus(query: StatusQuery, asked: FilePayment): Promise<HttpResponse> {
+  const { store, institution } = query;
+  const uetr = asked.uetr && normalizeUuid(asked.uetr);
+  if (asked.uetr !== undefined && !uetr) return problem(400, "this is not a UETR");
+  const wanted = { ...asked, uetr };
+  const place = uetr === undefined ? undefined : store.findByUetr(institution, uetr);
+  const file = place && (await findInStore(query, place.messageId));
+  if (file === "full") return TOO_MANY_UNREAD;
+  const own = file && narrow(file, place.payment);
+  if (own && own.report.status !== "RJCT") return respond(query, own, { uetr });
+
+  // Another file may have made the payment: before this one, or since then and through any gateway.
+  const sent = await readPayment(query, "sent", wanted);
+  if (sent === "no-quorum") return TRY_AGAIN;
+  if (own && sent?.reason !== 0) return respond(query, own, { uetr });
+  const onChain = sent && (await findOnChain(query, wanted, sent));
+  if (onChain === "full") return TOO_MANY_UNREAD;
+  // A sender may have given one reference to two payments, of which the other one settled.
+  const isOther = onChain && uetr === undefined && !matchesQuery(wanted, onChain.record.payments[0]!);
+  if (isOther) return notFound(query, wanted, PAYMENT);
+  if (onChain) return respond(query, onChain, { uetr });
+  const agreed = sent?.reason === 0 ? sent : await readPayment(query, "received", wanted);
+  if (agreed === "no-quorum") return TRY_AGAIN;
+  if (agreed?.reason === 0) return ledgerStatus(query, wanted, { status: "ACSC", reason: undefined }, agreed);
+
+  if (place && store.isOpen(institution, place.messageId)) return NOT_ACCEPTED_YET;
+  const refused = uetr === undefined ? [] : await store.search("refused", institution, { uetr }, 1);
+  return refused.length > 0 ? getRefusalStatus(query, refused) : notFound(query, wanted, PAYMENT);
+}
+
+const PAYMENT = "payment from or to you with this reference";
+
+/** Reports on payments of one file that were refused before they reached the ledger. */
+export async function getRefusalStatus(query: StatusQuery, refused: readonly RecentPayment[]): Promise<HttpResponse> {
+  if (!query.reserveCapacity(refused.length)) return TOO_MANY_UNREAD;
+  const { institution, messageId, version, received, position } = refused[0]!;
+  const payments = await runCooperatively(withKeys(query.bank, refused));
+  const digest = `${received}/${position}`;
+  const record = { ...EMPTY_RECORD, institution, messageId, version, received, digest, payments };
+  const report = await runCooperatively(buildStatusReport(record, { parts: [] }, "now"));
+  return respond(query, { record, parts: [], report });
+}
+
+function* withKeys(bank: KeyProfile, payments: readonly FilePayment[]): Generator<void, FilePayment[]> {
+  const keyed: FilePayment[] = [];
+  for (const payment of payments) {
+    keyed.push({ ...payment, ...keysOf(bank, payment) });
+    yield;
+  }
+  return keyed;
+}
+
+async function respond(query: StatusQuery, { record, parts, report }: Found, more = {}): Promise<HttpResponse> {
+  const reviewed = await reviewReport(query, record, report);
+  if (reviewed === undefined) return TRY_AGAIN;
+  const heights = parts.flatMap((part) => (part.kind === "settled" ? [part.height] : []));
+  return query.xml ? xmlReport(200, reviewed) : jsonReport(200, reviewed, { ...more, heights });
+}
+
+/** The answer is the same whether or not another institution has such a payment, so its existence does not leak. */
+async function notFound(query: StatusQuery, wanted: FilePayment, what: string): Promise<HttpResponse> {
+  const questions = [{ uetr: wanted.uetr }, { reference: wanted.reference }].map((key) => ({ ...key, since: 0 }));
+  const [byUetr, byReference] = (await wasSettled(query, questions)) ?? [];
+  if (byUetr === undefined || byUetr === "settled") return TRY_AGAIN;
+  if (byReference === "settled")
+    return ledgerStatus(query, wanted, { status: "RJCT", reason: OVERRIDING_REASONS.settled });
+  if (byUetr === "not-settled") return problem(404, `no ${what} has settled, or is known to this gateway`);
+  return problem(410, `no ${what} has settled within the duplicate window; whether one did before is no longer known`);
+}
+
+/** Finds a file in this gateway's store; `full` without capacity for its payments. */
+async function findInStore(query: StatusQuery, messageId: string): Promise<Found | "full" | undefined> {
+  const { store, institution, directory, timeoutMs } = query;
+  const found = await store.find(institution, messageId);
+  const options = { ...query, directory: () => directory, submitTimeoutMs: timeoutMs };
+  const state = found && (await reconcileAbandoned(options, found, Date.now()));
   if (state === undefined) return undefined;
   // A sender that sees "accepted" does not retry. Only the chain shows whether another gateway submitted the file.
   if (!state.answered && state.parts.every(({ kind }) => kind === "pending")) return undefined;
-  if (!reserveCapacity(state.payments)) return "full";
-  const record = await gateway.store.loadRecord(state);
+  if (!query.reserveCapacity(state.payments)) return "full";
+  const record = await store.loadRecord(state);
   if (record === undefined) return undefined;
-  const isOrdered = await findOrderedParts(gateway, record, state);
-  return { state, report: await runCooperatively(buildStatusReport(record, state, "now", isOrdered)) };
+  const isOrdered = await findOrderedParts(query, record, state);
+  const report = await runCooperatively(buildStatusReport(record, state, "now", isOrdered));
+  return { record, parts: state.parts, report };
 }
 
-/** Returns the status of a file of another gateway: settled messages as on the chain, pending ones as accepted. */
-async function fileStatusFromChain(
-  gateway: GatewayContext,
-  institution: number,
-  messageId: string,
-  xml: boolean,
-  reserveCapacity: ReserveCapacity,
-): Promise<HttpResponse> {
-  const directory = gateway.directory();
-  if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
-  const scope = { validators: gateway.validators, directory, institution, timeoutMs: QUERY_TIMEOUT_MS };
-  const file = await rebuildFile(scope, messageId, reserveCapacity);
-  if (file === undefined) return problem(404, "no file of this message id came from you");
-  if (file === "full") return TOO_MANY_UNREAD;
-  if (file === "missing") return problem(503, "too few validators can report on the file now; try again");
-  const report = await runCooperatively(buildStatusReport(file.record, file, "now"));
-  const waiting = file.parts.flatMap(({ kind }) => (kind === "pending" ? [{ status: "ACTC" as const }] : []));
-  const whole = { ...report, time: Date.now(), status: groupStatus([...report.transactions, ...waiting]) };
-  return xml ? xmlReport(200, whole) : jsonReport(200, whole, settledAt(file));
+/** Finds a payment in its message, with the sender's references, if validators serve the message. */
+async function findOnChain(
+  query: StatusQuery,
+  { uetr, reference }: FilePayment,
+  { messageKey, reason }: AgreedPayment,
+): Promise<Found | "full" | undefined> {
+  const message = await rebuildSettledMessage(query, messageKey, query.reserveCapacity);
+  if (message === undefined || message === "full") return message;
+  const found = await withReport(message);
+  const at = found.record.payments.findIndex(
+    (payment, i) =>
+      (uetr === undefined ? payment.reference === reference : payment.uetr === uetr) &&
+      found.report.transactions[i]?.status === (reason === 0 ? "ACSC" : "RJCT"),
+  );
+  return at < 0 ? undefined : narrow(found, at);
 }
 
-/** Returns the status of a payment that the institution sent or received. */
-export async function getPaymentStatus(
-  gateway: GatewayContext,
-  institution: number,
-  text: string,
-  xml: boolean,
-  reserveCapacity: ReserveCapacity,
-): Promise<HttpResponse> {
-  const uetr = normalizeUuid(text);
-  if (uetr === undefined) return problem(400, "this is not a UETR");
-  const found = gateway.store.findByUetr(uetr);
-  if (found?.institution === institution) {
-    const own = await reportFromStore(gateway, institution, found.messageId, reserveCapacity);
-    if (own === "full") return TOO_MANY_UNREAD;
-    const isRejected = own?.report.transactions[found.payment]?.status === "RJCT";
-    // Another file may have made the payment: before this one, or since then and through any gateway.
-    if (own && !(isRejected && (await isPaymentSettled(gateway, institution, uetr))))
-      return singleReport(own.report, found.payment, { uetr, ...settledAt(own.state) }, xml);
-  }
-  const response = await paymentStatusFromLedger(gateway, institution, uetr, xml, reserveCapacity);
-  const isOpen = found?.institution === institution && gateway.store.isOpen(institution, found.messageId);
-  return response.status === 404 && isOpen ? NOT_ACCEPTED_YET : response;
+async function withReport({ record, parts, unlisted }: RebuiltFile): Promise<Found> {
+  const report = await runCooperatively(buildStatusReport(record, { parts }, "now"));
+  const status = groupStatus([...report.transactions, ...unlisted.map((each) => ({ status: each }))]);
+  // The chain does not say when the file came; it was shortly before its expiry.
+  return { record: { ...record, received: record.expiry }, parts, report: { ...report, time: Date.now(), status } };
 }
 
-/** Returns whether the ledger made the payment that the institution sent, under whatever message id. */
-async function isPaymentSettled(gateway: GatewayContext, institution: number, uetr: string): Promise<boolean> {
-  const directory = gateway.directory();
-  const sent = directory && (await readSentPayment(gateway.validators, directory, institution, uuidToBytes(uetr)));
-  return sent?.reason === 0;
-}
-
-/** Narrows a report to one payment. It gets its own id, or banks would discard such reports as duplicates. */
-function singleReport(report: StatusReport, payment: number, more: { readonly uetr: string }, xml: boolean) {
-  const transactions = report.transactions.slice(payment, payment + 1);
-  const id = createHash("sha256").update(`${report.messageId}/${payment}`).digest("hex");
-  const single = { ...report, messageId: `P${id.slice(0, 34)}`, status: groupStatus(transactions), transactions };
-  return xml ? xmlReport(200, single) : jsonReport(200, single, more);
-}
-
-function settledAt(state: Pick<FileState, "parts">): { heights: readonly number[] } {
-  return { heights: state.parts.flatMap((part) => (part.kind === "settled" ? [part.height] : [])) };
+/** Narrows a file to one payment. The report gets its own id, or banks would discard such reports as duplicates. */
+function narrow({ record, parts, report }: Found, at: number): Found {
+  const transactions = report.transactions.slice(at, at + 1);
+  const id = createHash("sha256").update(`${report.messageId}/${at}`).digest("hex");
+  return {
+    record: { ...record, payments: record.payments.slice(at, at + 1) },
+    parts,
+    report: { ...report, messageId: `P${id.slice(0, 34)}`, status: groupStatus(transactions), transactions },
+  };
 }
 
 /** Finds pending messages that are already in a block. One validator's reply suffices for this intermediate status. */
 async function findOrderedParts(
-  { validators }: GatewayContext,
+  { validators }: StatusQuery,
   record: FileRecord,
   state: FileState,
 ): Promise<(part: number) => boolean> {
@@ -154,66 +239,25 @@ async function findOrderedParts(
   return (part) => ordered.has(part);
 }
 
-/** The same whether or not another institution has such a payment, so that its existence does not leak. */
-const PAYMENT_NOT_FOUND =
-  "no payment of yours has this UETR; payments to you are found in blocks that validators still keep";
-
-/** Returns the status of a payment without a local record, by quorum read. */
-async function paymentStatusFromLedger(
-  gateway: GatewayContext,
-  caller: number,
-  uetr: string,
-  xml: boolean,
-  reserveCapacity: ReserveCapacity,
+/** Reports from the ledger's keys alone, so with the references of the request. */
+async function ledgerStatus(
+  { xml, directory, institution }: StatusQuery,
+  { uetr, reference, instructionId, endToEndId, transactionId }: FilePayment,
+  outcome: Pick<TransactionStatus, "status" | "reason">,
+  agreed?: AgreedPayment,
 ): Promise<HttpResponse> {
-  const directory = gateway.directory();
-  if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
-  const bytes = uuidToBytes(uetr);
-  const sent = await readSentPayment(gateway.validators, directory, caller, bytes);
-  const own = sent && (await reportFromChain(gateway, directory, caller, sent, reserveCapacity));
-  if (own === "full") return TOO_MANY_UNREAD;
-  const at = own?.record.payments.findIndex((payment) => payment.uetr === uetr) ?? -1;
-  if (own !== undefined && at >= 0) return singleReport(own.report, at, { uetr, ...settledAt(own) }, xml);
-  const answer = sent ?? (await readReceivedPayment(gateway.validators, directory, caller, bytes));
-  if (answer === "no-quorum") return problem(503, "too few validators can look for a payment to you now");
-  if (answer === undefined) return problem(404, PAYMENT_NOT_FOUND);
-  const status =
-    answer.reason === 0
-      ? ({ status: "ACSC", reason: undefined } as const)
-      : ({ status: "RJCT", reason: reasonOf(answer.reason) } as const);
-  if (xml) return xmlReport(200, ledgerReport(uetr, status));
-  const body = { uetr, ...status, heights: [answer.height], from: directory.institutions.get(answer.sender)?.bic };
-  return { status: 200, type: "application/json", body: `${JSON.stringify(body)}\n` };
-}
-
-/** Returns the report on the payment's message, with the sender's references, if validators serve the message. */
-async function reportFromChain(
-  { validators }: GatewayContext,
-  directory: Directory,
-  institution: number,
-  { messageKey }: AgreedPayment,
-  reserveCapacity: ReserveCapacity,
-): Promise<(RebuiltFile & { readonly report: StatusReport }) | "full" | undefined> {
-  const scope = { validators, directory, institution, timeoutMs: QUERY_TIMEOUT_MS };
-  const message = await rebuildSettledMessage(scope, messageKey, reserveCapacity);
-  if (message === "full") return "full";
-  if (message === undefined || message === "missing") return undefined;
-  const report = await runCooperatively(buildStatusReport(message.record, message, "now"));
-  return { ...message, report: { ...report, time: Date.now() } };
-}
-
-/** Makes a report from the ledger alone, which knows only the payment's UETR. */
-function ledgerReport(uetr: string, outcome: Pick<TransactionStatus, "status" | "reason">): StatusReport {
-  const none = { instructionId: undefined, endToEndId: undefined, transactionId: undefined };
-  return {
-    messageId: `L${uetr.replaceAll("-", "")}`,
+  const from = directory.institutions.get(agreed?.sender ?? institution)?.bic;
+  const body = { uetr, ...outcome, heights: agreed ? [agreed.height] : [], from };
+  if (!xml) return { status: 200, type: "application/json", body: `${JSON.stringify(body)}\n` };
+  return xmlReport(200, {
+    messageId: `L${outcome.status[0]}${(uetr ?? reference)?.replaceAll("-", "")}`,
     time: Date.now(),
     version: undefined,
     original: { messageId: undefined, creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined },
     status: outcome.status,
     reasons: [],
-    transactions: [{ ...none, uetr, ...outcome }],
-  };
+    transactions: [{ instructionId, endToEndId, transactionId, uetr, ...outcome }],
+  });
 }
 
 /** Maximum height difference between a validator and the gateway that issued a cursor. */

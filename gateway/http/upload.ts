@@ -13,12 +13,14 @@ import {
   rejectResponse,
   reportResponse,
   retryLater,
+  wantsJson,
 } from "../runtime/http-responses.ts";
 import type { FileResult } from "../submission/submission-results.ts";
 import type { Caller } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
 import { handleStatusRequest } from "./pacs028-handler.ts";
 import { type Quotas, quotaUnitsOf, UNITS_PER_FILE } from "./quotas.ts";
+import { runStatusQuery } from "./status-query-handlers.ts";
 
 /** An authenticated request with its response. */
 export interface Exchange {
@@ -67,7 +69,9 @@ export async function handleFileUpload(
     if (read === "aborted") return withConnectionClose(problem(400, "the body ended early"));
     const { parsed } = read;
     if (parsed.kind === "other" && parsed.name.startsWith("pacs.028."))
-      return await handleStatusRequest(gateway, caller.index, parsed.references, request, reserveCapacity);
+      return await runStatusQuery({ gateway, caller, reserveCapacity }, !wantsJson(request), (query) =>
+        handleStatusRequest(query, parsed.references, request),
+      );
     const file = { ...read, atomic };
     const { files } = gateway;
     const answer = isDryRun ? await files.dryRun(institution, file) : await files.receive(institution, file);

@@ -46,6 +46,12 @@ export function daysOf(now: number): readonly [first: number, last: number] {
   return [dayAt(now - 12 * HOUR_MS), dayAt(now + 14 * HOUR_MS)];
 }
 
+/** How long a date is today somewhere on Earth: from midnight at UTC+14 to the next at UTC−12. */
+export const DATE_SPAN_MS = 50 * HOUR_MS;
+
+/** Returns when a date (yyyymmdd) has passed everywhere, ms since the Unix epoch. */
+export const endOfDate = (date: number): number => Date.parse(formatDate(date)) + 36 * HOUR_MS;
+
 /** Formats yyyymmdd as an ISO date. */
 export function formatDate(date: number): string {
   const text = String(date).padStart(8, "0");

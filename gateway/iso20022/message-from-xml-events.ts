@@ -18,6 +18,7 @@ import {
   type Transaction,
   type Version,
 } from "./pacs008-types.ts";
+import { withoutPlaceholder } from "./payment-keys.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
 import { collapse } from "./schema/simple-type-validation.ts";
 import { type Element, type Part, treeOf, UNKNOWN } from "./schema-element-tree.ts";
@@ -39,7 +40,7 @@ const STOP = new Error("the document is refused");
 
 const NAMESPACE = /^urn:iso:std:iso:20022:tech:xsd:([a-z]{4}\.\d{3}\.\d{3}\.\d{2})$/;
 /** References that are needed to answer a message of another kind. */
-const REFERENCES = new Set(["MsgId", "OrgnlMsgId", "OrgnlUETR"]);
+const REFERENCES = new Set(["MsgId", "OrgnlMsgId", "OrgnlUETR", "OrgnlTxId", "OrgnlEndToEndId", "OrgnlInstrId"]);
 
 export interface ParseLimits {
   readonly maxBytes: number;
@@ -57,7 +58,7 @@ export type ParseResult =
     }
   /**
    * Another message, e.g. `pacs.004.001.10`, with the references found in it by element name. One to an original message
-   * or payment is empty when there are several.
+   * or payment is empty when there are several, and so is `TxInf`. `DbtrAgt` is named as in `Transaction`.
    */
   | { readonly kind: "other"; readonly name: string; readonly references: ReadonlyMap<string, string> };
 
@@ -95,7 +96,12 @@ export class Reader {
   private encoding: string | undefined;
   private lengthSinceTag = 0;
   private finding: Finding | undefined;
-  private readonly header: Header = { sender: undefined, messageDefinition: undefined, copy: undefined };
+  private readonly header: Header = {
+    messageId: undefined,
+    sender: undefined,
+    messageDefinition: undefined,
+    copy: undefined,
+  };
   private readonly group = emptyGroup();
   private readonly groupFindings: Finding[] = [];
   private transaction: Transaction | undefined;
@@ -164,8 +170,17 @@ export class Reader {
       );
     if (this.finding !== undefined || version === undefined)
       return { kind: "refused", finding: this.finding!, version, group };
+    if (group.messageId === "NONREF") this.nameByHeader();
     const content = this.content.update(this.identities).digest("hex");
     return { kind: "parsed", transfer: { version, header, group, transactions, content, findings } };
+  }
+
+  /** T2 writes `NONREF` into every group header, and identifies a message by its business application header. */
+  private nameByHeader(): void {
+    const name = withoutPlaceholder(this.header.messageId);
+    const message = "the element must name a message whose MsgId is NONREF";
+    if (name !== undefined && name.length <= 35) this.group.messageId = name;
+    else this.groupFindings.push({ code: "CH21", element: "AppHdr/BizMsgIdr", message });
   }
 
   private checkDeclaration(version: string | undefined, encoding: string | undefined): void {
@@ -347,14 +362,25 @@ export class Reader {
   /** Reads fields of headers without a known schema, and references of other messages. */
   private storeReference(name: string, depth: number): void {
     if (this.names[depth - 1] === "AppHdr" && this.scope === 0) {
+      if (name === "BizMsgIdr") this.header.messageId = this.text;
       if (name === "MsgDefIdr") this.header.messageDefinition = collapse(this.text);
       if (name === "CpyDplct") this.header.copy = collapse(this.text);
     } else if (name === "BICFI" && this.names[depth - 3] === "Fr" && this.names[depth - 4] === "AppHdr") {
       this.header.sender = collapse(this.text);
-    } else if (this.other !== undefined && REFERENCES.has(name) && this.text.length <= 36) {
-      const first = this.references.get(name) ?? this.text;
-      this.references.set(name, first === this.text || name === "MsgId" ? first : "");
-    }
+    } else if (this.other !== undefined) this.storeOtherReference(name, depth);
+  }
+
+  private storeOtherReference(name: string, depth: number): void {
+    const { references, names, text } = this;
+    if (name === "TxInf") references.set(name, references.has(name) ? "" : "one");
+    if (text.length > (name === "OrgnlUETR" ? 36 : 35)) return;
+    if (name === "BICFI" && names[depth - 2] === "DbtrAgt") references.set("DbtrAgt", text);
+    if (name === "Cd" && names[depth - 1] === "ClrSysId") this.clearingSystem = text;
+    if (name === "MmbId" && names[depth - 3] === "DbtrAgt" && !references.has("DbtrAgt"))
+      references.set("DbtrAgt", `${this.clearingSystem}/${text}`);
+    if (!REFERENCES.has(name)) return;
+    const first = references.get(name) ?? text;
+    references.set(name, first === text || name === "MsgId" ? first : "");
   }
 
   /** Checks that text between elements is only white space. */

@@ -8,6 +8,8 @@ export type Version = number;
 export interface Header {
   /** `Fr`, named like an agent; undefined if it has neither a BIC nor a number in a clearing system. */
   sender: string | undefined;
+  /** `BizMsgIdr`. */
+  messageId: string | undefined;
   messageDefinition: string | undefined;
   /** `COPY`, `CODU` or `DUPL`. */
   copy: string | undefined;
@@ -15,6 +17,7 @@ export interface Header {
 
 /** The group header, as written. */
 export interface GroupHeader {
+  /** `MsgId`; where that is `NONREF`, the header's `BizMsgIdr`. */
   messageId: string | undefined;
   creationTime: string | undefined;
   expiry: string | undefined;

@@ -30,7 +30,7 @@ test("a good file becomes payments in minor units with accounts and dates", () =
   const checked = check(writeFile({ payments: [euros, dollars] }));
   const valueDate = 20_261_123;
   if (checked.kind === "refused") throw new Error(JSON.stringify(checked.findings));
-  expect(checked.payments.map(({ transaction, ...rest }) => rest)).toEqual([
+  expect(checked.payments.map(({ transaction, reference, ...rest }) => rest)).toEqual([
     { index: 0, uetr: uetrAt(1), debtorAccount: 0, creditorAccount: 6, amount: 123_450n, currency: 978, valueDate },
     { index: 1, uetr: uetrAt(2), debtorAccount: 1, creditorAccount: 3, amount: 1n, currency: 840, valueDate },
   ]);
@@ -165,10 +165,6 @@ test.each([
 function timed(element: string, time: string): string {
   return `<SttlmTmReq><${element}>${time}</${element}></SttlmTmReq>`;
 }
-
-test("a UETR twice in a file refuses the second", () => {
-  expect(summarizeFindings(writeFile({ payments: [{}, { uetr: uetrAt(1) }] }))).toEqual(["payment 2 DU03 PmtId/UETR"]);
-});
 
 test("an EndToEndId may be given any number of times", () => {
   const file = writeFile({ payments: [{ endToEndId: "NOTPROVIDED" }, { endToEndId: "NOTPROVIDED" }] });

@@ -6,18 +6,20 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { type Currency, currencyOf } from "../../protocol/ledger/currencies.ts";
 import { checkHeaderSender, type Participants, routePayment } from "./agent-routing.ts";
 import { checkCrossElementRules } from "./cross-element-rules.ts";
-import { daysOf, formatDate, parseDate, parseDateTime } from "./field-validation.ts";
+import { daysOf, endOfDate, formatDate, parseDate, parseDateTime } from "./field-validation.ts";
 import { checkProfile, profileOf, type TimeLimit } from "./market-profiles.ts";
 import { parseDecimal, type Scaled, toMinorUnits } from "./money.ts";
 import type { CreditTransfer, GroupHeader, Transaction } from "./pacs008-types.ts";
+import { keysOf, type SecondReference } from "./payment-keys.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
-import { deriveUetr, isUetr } from "./uetr.ts";
 
 /** A payment that may be signed. */
 export interface Payment {
   /** Position in the file, from 0. */
   readonly index: number;
   readonly uetr: string;
+  /** The key derived from its second reference, a UUID. */
+  readonly reference: string | undefined;
   readonly debtorAccount: number;
   readonly creditorAccount: number;
   /** Minor units. */
@@ -45,8 +47,7 @@ export type ValidationResult =
 
 /**
  * Validates a file that the institution with the BIC `sender` sent. `fits` says whether a payment's details fit a
- * private payload. Dates are checked against `now` (ms since the Unix epoch), or not at all without it. `findUetr`
- * returns the reference of an earlier payment of the sender by its TxId and its debtor's agent.
+ * private payload. Dates are checked against `now` (ms since the Unix epoch), or not at all without it.
  */
 export function validateTransfer(...file: Parameters<typeof validateIncrementally>): ValidationResult {
   return runToCompletion(validateIncrementally(...file));
@@ -59,7 +60,7 @@ export function* validateIncrementally(
   participants: Participants,
   fits: (transaction: Transaction) => boolean = () => true,
   now?: number,
-  findUetr: Context["findUetr"] = () => undefined,
+  secondReference: SecondReference = "TxId",
 ): Generator<void, ValidationResult> {
   const { group } = transfer;
   const context: Context = {
@@ -70,14 +71,13 @@ export function* validateIncrementally(
     participants,
     fits,
     groupDate: group.settlementDate === undefined ? undefined : parseDate(group.settlementDate),
-    uetrs: new Set(),
     dates: new Map(),
     now: now ?? 0,
     latest: now === undefined ? Number.POSITIVE_INFINITY : now + MAX_CLOCK_SKEW_MS,
     days: now === undefined ? [0, Number.POSITIVE_INFINITY] : daysOf(now),
     sums: [],
     unreadableAmounts: 0,
-    findUetr,
+    secondReference,
   };
   const payments: Payment[] = [];
   const refused: RefusedPayment[] = [];
@@ -105,8 +105,7 @@ interface Context {
   readonly participants: Participants;
   readonly fits: (transaction: Transaction) => boolean;
   readonly groupDate: number | undefined;
-  readonly findUetr: (transactionId: string, debtorAgent: string | undefined) => string | undefined;
-  readonly uetrs: Set<string>;
+  readonly secondReference: SecondReference;
   readonly dates: Map<string, number | undefined>;
   readonly now: number;
   /** The latest time that a time stamp may name, ms: a later one comes from a wrong clock or a missing time zone. */
@@ -188,23 +187,21 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
   if (rule !== undefined) return refuse(rule.code, rule.element, rule.message);
   if (!context.fits(transaction)) return refuse("CH16", "RmtInf", "the payment's details are too long");
 
-  const { transactionId, debtorAgent } = transaction;
-  const knownUetr = transactionId === undefined ? undefined : context.findUetr(transactionId, debtorAgent);
-  // Two payments are compared by UETR if both have one, otherwise by TxId, to prevent double payment.
-  if (transaction.uetr !== undefined && knownUetr !== undefined && !isUetr(knownUetr))
-    return refuse("DU03", "PmtId/TxId", "sent before without a UETR; if it was rejected, send it without one again");
-  const valueDate = dateOf(context, transaction.settlementDate);
-  const uetr = transaction.uetr ?? knownUetr ?? derivedUetr(context, transaction);
-  if (uetr === undefined) return refuse("CH21", "PmtId/UETR", "the element is missing, and TxId too");
-  if (context.uetrs.has(uetr)) return refuse("DU03", "PmtId/UETR", "another payment of this file has this UETR");
-  context.uetrs.add(uetr);
+  const { senderBic: bic, secondReference } = context;
+  const { uetr, reference } = keysOf({ bic, secondReference }, transaction);
+  if (uetr === undefined) {
+    const other = secondReference === "none" ? "" : `, and ${secondReference} too`;
+    return refuse("CH21", "PmtId/UETR", `the element is missing${other}`);
+  }
 
+  const valueDate = dateOf(context, transaction.settlementDate);
   if (valueDate === undefined)
     return refuse("CH21", "IntrBkSttlmDt", "neither the payment nor the group has a settlement date");
   const [first, last] = context.days;
   if (valueDate > last)
     return refuse("DT04", "IntrBkSttlmDt", "the date is in the future, and payments are not kept until then");
-  if (valueDate < first) return refuse("DT05", "IntrBkSttlmDt", "the date has passed");
+  if (valueDate < first)
+    return { ...refuse("DT05", "IntrBkSttlmDt", "the date has passed"), deadline: endOfDate(valueDate) };
   const { earliestTime } = transaction;
   if (earliestTime !== undefined && timeOn(valueDate, earliestTime) > context.latest)
     return refuse("DT04", "SttlmTmReq/FrTm", "the time is in the future, and payments are not kept until then");
@@ -219,6 +216,7 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
   return {
     index,
     uetr,
+    reference,
     debtorAccount: accounts.debtor,
     creditorAccount: accounts.creditor,
     amount: amount.minor,
@@ -261,11 +259,6 @@ function addToSums(sums: Sum[], currency: string, amount: Scaled): void {
   // Real files have a handful of currencies; in a hostile one, those beyond the 63rd share a slot.
   if (sums.length < 64) sums.push({ currency, total: amount });
   else sums[63]!.total += amount;
-}
-
-/** Derives the reference of a payment without a UETR from its TxId. */
-function derivedUetr({ senderBic }: Context, { transactionId, debtorAgent }: Transaction): string | undefined {
-  return transactionId === undefined ? undefined : deriveUetr(senderBic, transactionId, debtorAgent);
 }
 
 interface Deadline {

@@ -34,7 +34,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   DT04: "send the payment when it may settle, with a time stamp that is not ahead",
   DT05: "ask whether the payment is still wanted, then use today's settlement date",
   DU01: "send the payments under a new message id",
-  DU03: "remove the payment if it was made; if it was rejected, send it with the UETR that it had, or with none",
+  DU03: "remove the payment, which has settled; give a different payment a UETR and a TxId of its own",
   ED05: "correct the payment that failed; the others are fine",
   FF01: "send one well-formed pacs.008 in UTF-8 or UTF-16",
   NARR: "see the reason in words",

@@ -152,6 +152,7 @@ const organisation: FieldMapping = { children: { Id: { children: { OrgId: { chil
 const HEADER: FieldMapping = {
   children: {
     Fr: { children: { FIId: agent(sender), OrgId: organisation } },
+    BizMsgIdr: { headerField: "messageId" },
     MsgDefIdr: { headerField: "messageDefinition" },
     CpyDplct: { headerField: "copy" },
   },

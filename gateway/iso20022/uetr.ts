@@ -7,7 +7,7 @@ const UETR = /^[a-f0-9]{8}-[a-f0-9]{4}-4[a-f0-9]{3}-[89ab][a-f0-9]{3}-[a-f0-9]{1
 const ANY_UUID = /^[a-f0-9]{8}-[a-f0-9]{4}-[1-8][a-f0-9]{3}-[89ab][a-f0-9]{3}-[a-f0-9]{12}$/i;
 
 /** Namespace of derived references. It never changes, since the same payment must always get the same reference. */
-const NAMESPACE = "b6d2b7a4-6d0e-5c5b-9a53-0f6d2f3f7a11";
+const NAMESPACE = uuidToBytes("b6d2b7a4-6d0e-5c5b-9a53-0f6d2f3f7a11");
 
 /** True for a reference that an XML message may carry. */
 export function isUetr(text: string): boolean {
@@ -20,14 +20,13 @@ export function normalizeUuid(text: string): string | undefined {
 }
 
 /**
- * Derives the reference of a payment without one: a UUIDv5 of its instructing agent and transaction id, and of the
- * debtor's agent if that is another bank. The message id has no part in it, so a payment that is resent under another
- * message id keeps its reference.
+ * Derives a key from a payment's second reference: a UUIDv5 of its instructing agent, the reference, and the debtor's
+ * agent if that is another bank. Message id and date have no part in it, so a resent payment keeps its key.
  */
-export function deriveUetr(instructingAgent: string, transactionId: string, debtorAgent: string | undefined): string {
+export function deriveUetr(instructingAgent: string, reference: string, debtorAgent: string | undefined): string {
   const agent = agentName(debtorAgent ?? instructingAgent);
-  const name = JSON.stringify([instructingAgent, transactionId, ...(agent === instructingAgent ? [] : [agent])]);
-  return v5(name, NAMESPACE);
+  const name = JSON.stringify([instructingAgent, reference, ...(agent === instructingAgent ? [] : [agent])]);
+  return v5(Buffer.from(name), NAMESPACE);
 }
 
 export function uuidToBytes(text: string): Uint8Array {

@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { normalizeBic } from "../iso20022/field-validation.ts";
+import { SECOND_REFERENCES } from "../iso20022/payment-keys.ts";
 
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
@@ -55,6 +56,8 @@ const schema = z.strictObject({
         webhook: z.url({ protocol: /^https?$/ }).optional(),
         /** Residency zone that the institution's payments are kept in. */
         zone: z.string().min(1).max(63).optional(),
+        /** The element that identifies a payment beside its UETR. It must be the same at all its gateways. */
+        secondReference: z.enum(SECOND_REFERENCES).default("TxId"),
       }),
     )
     .min(1)

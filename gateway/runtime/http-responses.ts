@@ -10,6 +10,8 @@ export interface HttpResponse {
   /** A string, or pieces of UTF-8 when it is long. */
   readonly body: string | readonly Buffer[];
   readonly headers?: Readonly<Record<string, string>>;
+  /** The text of a problem. */
+  readonly detail?: string;
 }
 
 /**
@@ -66,7 +68,7 @@ function awaitDrain(response: ServerResponse): Promise<void> {
 
 /** Returns a problem in the form of RFC 9457. */
 export function problem(status: number, detail: string): HttpResponse {
-  return { status, type: "application/problem+json", body: `${JSON.stringify({ status, detail })}\n` };
+  return { status, type: "application/problem+json", body: `${JSON.stringify({ status, detail })}\n`, detail };
 }
 
 export const NOT_FOUND = problem(404, "there is nothing here");

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { stateOf } from "./file-states.ts";
@@ -10,6 +11,7 @@ import type { SettledMessage, Store } from "./idempotency-store.ts";
 import { JournalError } from "./journal.ts";
 import type { FileRecord } from "./journal-record-types.ts";
 import { openStore } from "./journal-store.ts";
+import { type PaymentQuery, RecentPayments } from "./recent-payments.ts";
 
 const HOUR = 3_600_000;
 const nothing = { creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined };
@@ -55,25 +57,19 @@ test("a journal of only foreign payments retains the newest, and the height", as
   expect((await readdir(folder)).length).toBeLessThan(50);
 
   const again = await openStore(folder, 16, 256);
-  expect([again.height, again.findUetr(0, "TX-499"), again.findUetr(0, "TX-484")]).toEqual([7, "U-499-0", "U-484-0"]);
-  expect(again.findUetr(0, "TX-0")).toBeUndefined();
+  const found = async (transactionId: string) => (await again.search("submitted", 0, { transactionId }, 1))[0]?.uetr;
+  expect([again.height, await found("TX-499"), await found("TX-484")]).toEqual([7, "U-499-0", "U-484-0"]);
+  expect(await found("TX-0")).toBeUndefined();
   await again.close();
 });
 
-test("a payment is known by TxId and debtor's agent, and one that names no agent by its TxId alone", async () => {
-  const store = await openStore(folder, 16);
-  await store.add(fileOf(0, 1));
-  const file = fileOf(1, 1);
-  await store.add({ ...file, payments: file.payments.map((one) => ({ ...one, debtorAgent: "KLNBDE33XXX" })) });
-  await store.close();
-
-  const again = await openStore(folder, 16);
-  const uetrs = ["KLNBDE33", "QSWFCHZZ"].map((bank) => ["TX-0", "TX-1"].map((id) => again.findUetr(0, id, bank)));
-  expect(uetrs).toEqual([
-    ["U-0-0", "U-1-0"],
-    ["U-0-0", undefined],
-  ]);
-  await again.close();
+test("recent payments are searched per institution, newest first, and the oldest make room", () => {
+  const recent = new RecentPayments(3);
+  for (const [at, institution] of [1, 1, 11, 1].entries())
+    runToCompletion(recent.add({ ...fileOf(at, 1), institution, payments: [{ endToEndId: 'E"1', uetr: `U-${at}` }] }));
+  const found = (query: PaymentQuery) => runToCompletion(recent.search(1, query, 9)).map(({ uetr }) => uetr);
+  expect(found({ endToEndId: 'E"1' })).toEqual(["U-3", "U-1"]);
+  expect(found({ transactionId: 'E"1' })).toEqual([]);
 });
 
 test("a message id is free again after a week, also if another gateway had it", async () => {

@@ -5,7 +5,8 @@
  */
 
 import type { FilePart, FileState } from "./file-states.ts";
-import type { FileRecord, ForeignMessage, Refusal } from "./journal-record-types.ts";
+import type { FileRecord, FileReferences, ForeignMessage, Refusal } from "./journal-record-types.ts";
+import type { PaymentQuery, RecentPayment } from "./recent-payments.ts";
 
 /** One message's outcome: institution, message key in hexadecimal, one reason byte per payment (none: all settled). */
 export type Outcome = readonly [institution: number, messageKey: string, reasons: Uint8Array];
@@ -46,11 +47,16 @@ export interface Store {
   /** Returns the file's record, from memory or disk. */
   loadRecord(file: FileState): Promise<FileRecord | undefined>;
   /** Finds the file of a payment by UETR, while the payment is among the newest. */
-  findByUetr(
-    uetr: string,
-  ): { readonly institution: number; readonly messageId: string; readonly payment: number } | undefined;
-  /** Returns the UETR, given or derived, of the newest payment with this TxId and debtor's agent, from any gateway. */
-  findUetr(institution: number, transactionId: string, debtorAgent?: string): string | undefined;
+  findByUetr(institution: number, uetr: string): { readonly messageId: string; readonly payment: number } | undefined;
+  /** Searches the newest payments that any gateway submitted, or those of files that this one refused; newest first. */
+  search(
+    among: "submitted" | "refused",
+    institution: number,
+    query: PaymentQuery,
+    limit: number,
+  ): Promise<readonly RecentPayment[]>;
+  /** Records a file that was refused as a whole, for status requests. */
+  addRefusedFile(file: FileReferences): Promise<void>;
   /** Records messages that other gateways submitted, as read from the chain. */
   addForeignMessages(messages: readonly ForeignMessage[]): Promise<void>;
   /** True if a foreign message with this key had all its payments rejected. */

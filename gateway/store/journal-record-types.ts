@@ -1,4 +1,4 @@
-/** Record types of the store's journal: files, responses, blocks, and payments that other gateways submitted. */
+/** Record types of the store's journal: files, responses, blocks, refused files, and other gateways' messages. */
 import { z } from "zod";
 
 const reference = z.string().max(140).optional();
@@ -10,6 +10,8 @@ const paymentSchema = z.object({
   debtorAgent: reference,
   /** The payment's UETR, given or derived; absent when the payment was refused before it had one. */
   uetr: reference,
+  /** The key derived from its second reference. */
+  reference,
   /** Why the payment was refused; such a payment is in no message. */
   refused: z.object({ code: z.string(), message: z.string() }).optional(),
 });
@@ -66,11 +68,20 @@ const blockSchema = z.object({
   done: z.int().optional(),
 });
 
+const referencesSchema = fileSchema.pick({
+  institution: true,
+  messageId: true,
+  version: true,
+  received: true,
+  payments: true,
+});
+
+/** A file that was refused as a whole. It does not use up its message id. */
+const refusedFileSchema = referencesSchema.extend({ kind: z.literal("refused") });
+
 /** References of the payments in a message that another gateway submitted. */
-const foreignMessageSchema = z.object({
+const foreignMessageSchema = referencesSchema.extend({
   kind: z.literal("foreign"),
-  institution: z.int(),
-  payments: z.array(paymentSchema),
   /** The message's outcome if all payments were rejected, or if that was its outcome before. */
   outcome: z
     .object({
@@ -85,10 +96,17 @@ const foreignMessageSchema = z.object({
     .optional(),
 });
 
-const lineSchema = z.discriminatedUnion("kind", [fileSchema, answerSchema, blockSchema, foreignMessageSchema]);
+const lineSchema = z.discriminatedUnion("kind", [
+  fileSchema,
+  answerSchema,
+  blockSchema,
+  refusedFileSchema,
+  foreignMessageSchema,
+]);
 
 /** A file as recorded. */
 export type FileRecord = Omit<z.infer<typeof fileSchema>, "kind">;
+export type FileReferences = z.infer<typeof referencesSchema>;
 export type FilePayment = z.infer<typeof paymentSchema>;
 export type ResponseRecord = Omit<z.infer<typeof answerSchema>, "kind">;
 export type BlockRecord = Omit<z.infer<typeof blockSchema>, "kind">;
@@ -101,7 +119,9 @@ const ITEMS_PER_CHUNK = 256;
 const MESSAGES = '],"messages":[';
 
 /** Serializes a line with payments in chunks. Messages come after the payments if there are many. */
-export function* serializeLine(line: z.input<typeof fileSchema | typeof foreignMessageSchema>): Generator<string> {
+export function* serializeLine(
+  line: z.input<typeof fileSchema | typeof refusedFileSchema | typeof foreignMessageSchema>,
+): Generator<string> {
   const { payments, ...head } = line;
   const many = "messages" in head && head.messages.length > ITEMS_PER_CHUNK ? head.messages : undefined;
   yield `${JSON.stringify(many ? { ...head, messages: [] } : head).slice(0, -1)},"payments":[`;

@@ -21,6 +21,7 @@ import { type JournalIndex, openJournalIndex } from "./journal-index.ts";
 import {
   type BlockRecord,
   type FileRecord,
+  type FileReferences,
   type ForeignMessage,
   parseLine,
   type Refusal,
@@ -28,7 +29,7 @@ import {
   serializeLine,
 } from "./journal-record-types.ts";
 import { isDone, isReported, nextMessageState } from "./message-state.ts";
-import { ForeignMessages } from "./other-gateway-message-index.ts";
+import { type PaymentQuery, RecentPayments } from "./recent-payments.ts";
 
 /** How long a file is remembered after its messages expired, ms. */
 const RETENTION_MS = 7 * 24 * 60 * 60 * 1000;
@@ -60,6 +61,8 @@ export async function openStore(
   }
 }
 
+type ReferencesLine = ForeignMessage & { readonly kind: "foreign" | "refused" };
+
 class JournalStore implements Store {
   private readonly journal: Journal;
   private readonly index: JournalIndex;
@@ -74,12 +77,18 @@ class JournalStore implements Store {
    * undefined while a file is being added.
    */
   private readonly open = new Map<number, MutableFileState | undefined>();
-  private readonly uetrs: LRUCache<string, { institution: number; messageId: string; payment: number }>;
+  /** By institution and UETR. */
+  private readonly uetrs: LRUCache<string, { messageId: string; payment: number }>;
   /** Messages that settled through other gateways, by institution and message key, with their block. */
   private readonly settledElsewhere = createCache<string, { height: number; time: number; message: SettledMessage }>(
     MAX_SETTLED_ELSEWHERE,
   );
-  private readonly foreign: ForeignMessages;
+  private readonly recent: Readonly<Record<"submitted" | "refused", RecentPayments>>;
+  /**
+   * Outcomes of other gateways' messages by institution and key, starting with the first that rejected all payments.
+   * The chain does not keep such a message's id, so it would execute the payments on a retry.
+   */
+  private readonly rejectedElsewhere: LRUCache<string, NonNullable<ForeignMessage["outcome"]>>;
   /** Files with their record in memory, oldest first. */
   private readonly retained: MutableFileState[] = [];
   private retainedPayments = 0;
@@ -97,8 +106,10 @@ class JournalStore implements Store {
     this.reload = createReloader(journal, index, scanBytes);
     this.maxRetained = maxRetained;
     this.scanBytes = scanBytes;
-    this.uetrs = createCache(maxRetained + SPARE_REFERENCES);
-    this.foreign = new ForeignMessages(maxRetained + SPARE_REFERENCES);
+    const capacity = maxRetained + SPARE_REFERENCES;
+    this.uetrs = createCache(capacity);
+    this.rejectedElsewhere = createCache(capacity);
+    this.recent = { submitted: new RecentPayments(capacity), refused: new RecentPayments(capacity) };
   }
 
   async replay(): Promise<void> {
@@ -106,10 +117,8 @@ class JournalStore implements Store {
     for await (const { json, position } of linesFrom(this.journal, from)) {
       const line = await runCooperatively(parseLine(json));
       if (line.kind === "file") await this.registerFile(line, position);
-      else if (line.kind === "foreign") {
-        this.index.count(position, line.payments.length);
-        await runCooperatively(this.foreign.add(line));
-      } else if (line.kind === "answer") this.applyResponse(line, position);
+      else if (line.kind === "foreign" || line.kind === "refused") await this.cacheReferences([line], position);
+      else if (line.kind === "answer") this.applyResponse(line, position);
       else {
         this.indexBlock(line, position);
         this.closeCompleted(this.states.applyBlock(line));
@@ -155,29 +164,42 @@ class JournalStore implements Store {
     return read?.kind === "file" ? read : undefined;
   }
 
-  findByUetr(uetr: string): { institution: number; messageId: string; payment: number } | undefined {
-    return this.uetrs.peek(uetr);
+  findByUetr(institution: number, uetr: string): { messageId: string; payment: number } | undefined {
+    return this.uetrs.peek(keyOf(institution, uetr));
   }
 
-  findUetr(institution: number, transactionId: string, debtorAgent?: string): string | undefined {
-    return this.foreign.findUetr(institution, transactionId, debtorAgent);
+  search(among: "submitted" | "refused", institution: number, query: PaymentQuery, limit: number) {
+    return runCooperatively(this.recent[among].search(institution, query, limit));
   }
 
   wasRejected(institution: number, key: string): boolean {
-    return this.foreign.outcome(institution, key) !== undefined;
+    return this.rejectedElsewhere.has(keyOf(institution, key));
+  }
+
+  addRefusedFile(file: FileReferences): Promise<void> {
+    return this.addReferences("refused", [file]);
   }
 
   async addForeignMessages(messages: readonly ForeignMessage[]): Promise<void> {
-    const lines = messages.map(
-      ({ institution, payments, outcome }) => ({ kind: "foreign", institution, payments, outcome }) as const,
-    );
-    const position = await this.journal.append(
-      await Promise.all(lines.map((one) => runCooperatively(encodeChunks(serializeLine(one))))),
-    );
+    await this.addReferences("foreign", messages);
+    await this.compact();
+  }
+
+  private async addReferences(kind: ReferencesLine["kind"], files: readonly ForeignMessage[]): Promise<void> {
+    const lines = files.map(({ institution, messageId, version, received, payments, outcome }) => {
+      return { kind, institution, messageId, version, received, payments, outcome };
+    });
+    const encoded = await Promise.all(lines.map((one) => runCooperatively(encodeChunks(serializeLine(one)))));
+    await this.cacheReferences(lines, await this.journal.append(encoded));
+  }
+
+  private async cacheReferences(lines: readonly ReferencesLine[], position: number): Promise<void> {
     const payments = lines.reduce((sum, one) => sum + one.payments.length, 0);
     this.index.count(position, payments);
-    for (const one of lines) await runCooperatively(this.foreign.add(one));
-    await this.compact();
+    for (const line of lines) {
+      if (line.outcome) this.rejectedElsewhere.set(keyOf(line.institution, line.outcome.key), line.outcome);
+      await runCooperatively(this.recent[line.kind === "refused" ? "refused" : "submitted"].add(line));
+    }
   }
 
   isPending(institution: number, key: string): boolean {
@@ -198,7 +220,7 @@ class JournalStore implements Store {
     const { institution } = record;
     for (const { key, hash, paid } of record.messages) {
       const known = this.settledElsewhere.peek(keyOf(institution, key));
-      const foreign = this.foreign.outcome(institution, key);
+      const foreign = this.rejectedElsewhere.peek(keyOf(institution, key));
       if (known?.message.hash === hash) await this.adoptOutcome(known.height, known.time, known.message.outcome);
       else if (foreign !== undefined && paid === foreign.paid && this.isRecent(foreign.time))
         await this.adoptOutcome(foreign.height, foreign.time, [
@@ -320,14 +342,13 @@ class JournalStore implements Store {
 
   private *cacheFile(record: FileRecord, position: number): Generator<void, void> {
     const { institution, messageId, payments, messages } = record;
-    for (const [at, payment] of payments.entries()) {
-      const { uetr, refused } = payment;
-      if (uetr !== undefined && refused === undefined) {
-        this.uetrs.set(uetr, { institution, messageId, payment: at });
-        this.foreign.addReference(institution, payment);
-      }
+    for (const [at, { uetr, refused }] of payments.entries()) {
+      const key = uetr && keyOf(institution, uetr);
+      // A refusal does not hide an attempt that may settle.
+      if (key && (refused === undefined || !this.uetrs.has(key))) this.uetrs.set(key, { messageId, payment: at });
       yield;
     }
+    yield* this.recent.submitted.add(record);
     for (const { key } of messages) {
       this.index.add(keyOf(institution, key), position);
       yield;

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { asSender, harness } from "../testing/harness.ts";
 import { type TestFile, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
@@ -74,24 +74,10 @@ test("a previously submitted payment is a duplicate, unless it did not settle", 
   setBalance(1_000_000n);
   await it.post(writeFile({ payments: [{}, {}] }));
   const again = { messageId: "FILE-2", payments: [{}, {}, { uetr: uetrAt(3) }] };
-  const expected = { payments: [{ reason: { code: "DU03" } }, { reason: { code: "DU03" } }, { status: "ACTC" }] };
-  expect(await (await postDryRun(again)).json()).toMatchObject(expected);
   await it.settle((payment) => (payment === 1 ? receiptCode("insufficient-funds") : 0));
   expect(await (await postDryRun(again)).json()).toMatchObject({
     payments: [{ reason: { code: "DU03" } }, { status: "ACTC" }, { status: "ACTC" }],
   });
-});
-
-test("an old, possibly large file is not reread for each duplicate payment", async () => {
-  setBalance(1_000_000n);
-  await it.post(writeFile({ payments: [{}, {}] }));
-  await it.settle();
-  const find = vi.spyOn(it.gateway.store, "find");
-  const duplicate = { reason: { code: "DU03" } };
-  const again = await postDryRun({ messageId: "FILE-2", payments: [{}, {}] });
-  expect(await again.json()).toMatchObject({ payments: [duplicate, duplicate] });
-  // Whether the file itself was sent before.
-  expect(find).toHaveBeenCalledTimes(1);
 });
 
 test("a previously submitted file gets its first response, also from another gateway", async () => {

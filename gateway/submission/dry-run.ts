@@ -3,18 +3,19 @@ import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { currencyOf } from "../../protocol/ledger/currencies.ts";
 import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
-import { findPriorSubmission } from "../chain/message-lookup.ts";
 import type { UnsignedMessage } from "../chain/signed-message-builder.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { MessageState } from "../store/message-state.ts";
-import { findDuplicates } from "./duplicate-detection.ts";
+import { type Verdict, wasSettled } from "./idempotency.ts";
 import {
   buildFileRecord,
   buildUnsignedMessages,
   lookupScopeOf,
   prepareFile,
+  replayFromChain,
   type SubmissionAttempt,
   signingKeysOf,
+  UNDECIDED,
 } from "./pre-signing-checks.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
 import { type FileResult, rejectAtomicFile, rejectDuplicate, toFileResult } from "./submission-results.ts";
@@ -27,30 +28,28 @@ export async function runDryRun(attempt: SubmissionAttempt): Promise<FileResult>
   const [key] = signingKeysOf(attempt);
   if (key === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
   const messages = await runCooperatively(buildUnsignedMessages(attempt, prepared, key));
-  if (file.atomic && (messages.length > 1 || checked.refused.length > 0))
-    return rejectAtomicFile(options.now(), transfer, checked.refused);
+  if (file.atomic && messages.length > 1) return rejectAtomicFile(options.now(), transfer);
 
-  const prior = await findPriorSubmission(lookupScopeOf(attempt), messages[0]!);
-  if (prior.kind === "other") return rejectDuplicate(options.now(), transfer);
-  const isRepeated = prior.kind === "settled";
-  const codes = isRepeated
-    ? messages.map(() => new Uint8Array(0))
-    : await predictReceipts(attempt, messages, await findDuplicates(attempt, checked.payments));
+  const replayed = await replayFromChain(attempt, checked, messages);
+  if (replayed !== undefined) return replayed === "other" ? rejectDuplicate(options.now(), transfer) : replayed;
+  const time = options.now();
+  const questions = checked.payments.map(({ uetr, reference }) => ({ uetr, reference, since: time }));
+  const verdicts = await wasSettled(lookupScopeOf(attempt), questions);
+  if (verdicts === undefined) return UNDECIDED;
+  const codes = await predictReceipts(attempt, messages, verdicts);
   if (codes === undefined)
     return { kind: "unavailable", reason: "too few validators agree on the balance of your accounts" };
 
-  const time = options.now();
-  const unhashed = messages.map((message) => ({ ...message, hash: new Uint8Array(0) }));
-  const record = await runCooperatively(buildFileRecord(attempt, prepared, unhashed));
+  const record = await runCooperatively(buildFileRecord(attempt, prepared, messages));
   const parts = codes.map((reasons): MessageState => ({ kind: "settled", height: 0, time, reasons }));
-  return toFileResult(messageId, await runCooperatively(buildStatusReport(record, { parts }, "dry-run")), isRepeated);
+  return toFileResult(messageId, await runCooperatively(buildStatusReport(record, { parts }, "dry-run")));
 }
 
 /** Returns the ledger's receipt code for each payment, message by message; undefined while balances are not known. */
 async function predictReceipts(
   { options, directory, institution }: SubmissionAttempt,
   messages: readonly UnsignedMessage[],
-  executed: ReadonlySet<number>,
+  verdicts: readonly Verdict[],
 ): Promise<readonly Uint8Array[] | undefined> {
   const { validators, now } = options;
   const states = await readAccounts(validators, () => directory, institution);
@@ -82,7 +81,7 @@ async function predictReceipts(
     const parsed = parseMessage(message);
     if (parsed.kind === "refused") throw new Error(parsed.error.reason);
     const from = first;
-    codes.push(ledger.execute(parsed.value, (payment) => executed.has(from + payment)));
+    codes.push(ledger.execute(parsed.value, (payment) => verdicts[from + payment] === "settled"));
     first += count;
     await yieldToEventLoop();
   }

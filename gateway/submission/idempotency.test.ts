@@ -1,47 +1,215 @@
-/** Which payments and files are duplicates of earlier ones, and which only resemble them. */
+/** A payment is made once, and no answer about a settled payment says anything else. */
 import { join } from "node:path";
+import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
-import { asSender, harness, until } from "../testing/harness.ts";
-import { type TestPayment, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { failWith } from "../testing/fake-swarm.ts";
+import { asSender, harness, statusesIn, until } from "../testing/harness.ts";
+import { type TestFile, type TestPayment, uetrAt, writeFile, writeHeader } from "../testing/pacs008-fixtures.ts";
+import { decide } from "./idempotency.ts";
 
 const it = harness();
+const HOUR = 3_600_000;
+const unfunded = () => receiptCode("insufficient-funds");
 
-test("two banks behind one sender are both paid, once, though their payments have one TxId and no UETR", async () => {
-  const [date, now] = ["2027-02-01", Date.UTC(2027, 1, 1, 12)];
-  const restart = (dataDir: string) => it.restart({ dataDir: join(it.folder, dataDir) }, undefined, () => now);
-  const send = async (messageId: string, payments: readonly TestPayment[], version: number) => {
-    const file = payments.map((payment) => ({ ...payment, transactionId: "4711", date }));
-    return (await it.post(writeFile({ messageId, version, payments: file }))).text();
-  };
-  await restart("data");
-  const banks = [{ debtorAgent: "KLNBDE33XXX" }, { debtorAgent: "QSWFCHZZXXX" }];
-  await send("FILE-1", banks, 2);
-  await it.settle(undefined, now);
-  expect(await it.statusOf()).toMatchObject({ payments: [{ status: "ACSC" }, { status: "ACSC" }] });
-  await send("FILE-2", banks, 2);
-  await it.settle(undefined, now);
-  const repeated = { reason: { code: "DU03" } };
-  expect(await it.statusOf("FILE-2")).toMatchObject({ payments: [repeated, repeated] });
+const answerTo = async (file: TestFile, query = "", headers: Record<string, string> = asSender) =>
+  statusesIn(await it.post(writeFile(file), headers, query));
+const statusAt = async (path: string, bic?: string) =>
+  statusesIn(await it.get(path, bic, { accept: "application/xml" }));
 
-  // Another gateway knows them from the chain.
-  await restart("other");
-  await until(() => it.settledHeight() === 2);
-  expect(await send("FILE-3", [{ debtorAgent: "KLNBDE33", uetr: uetrAt(3) }], 8)).toContain("<Cd>DU03</Cd>");
-  expect(await send("FILE-4", [{ uetr: uetrAt(4) }], 8)).toContain("<GrpSts>ACTC</GrpSts>");
+/** Sends a file and returns its final statuses. */
+async function pay(messageId: string, payments: readonly TestPayment[] = [{}], reason?: () => number) {
+  await it.post(writeFile({ messageId, payments }));
+  await it.settle(reason);
+  return statusAt(`/messages/${messageId}`);
+}
+
+/** Moves the chain and the gateway with this volume to a time. */
+async function travel(time: number, volume = "data"): Promise<void> {
+  const { height } = it.swarm.pass(time);
+  await it.restart({ dataDir: join(it.folder, volume) }, undefined, () => time);
+  await until(() => it.settledHeight() === Number(height));
+}
+
+test("the decision table, at the bounds of each row", () => {
+  for (const [question, height, forgottenUntil, verdict] of [
+    [{ since: 0, deadline: 999 }, 5, 50, "settled"],
+    [{ since: 60 }, 6, 0, "wait"],
+    [{ since: 60, deadline: 101 }, 0, 0, "wait"],
+    [{ since: 60, deadline: 100 }, 0, 0, "not-settled"],
+    [{ since: 0 }, 0, 0, "not-settled"],
+    [{ since: 50 }, 0, 50, "no-longer-known"],
+    [{ since: 51 }, 0, 50, "not-settled"],
+  ] as const)
+    expect(decide(question, height, { forgottenUntil, time: 100, settledHeight: 5 })).toBe(verdict);
 });
 
-test("a payment that was rejected without a UETR is made without one, and a retry that adds one is informed", async () => {
-  const send = async (messageId: string, uetr: string | undefined) => {
-    const headers = { ...asSender, accept: "application/json" };
-    return (await it.post(writeFile({ messageId, payments: [{ uetr }] }), headers)).json();
+test("two gateways that get a payment at once pay it once, if its copies share either reference", async () => {
+  const copy = (transactionId: string, uetr?: number) => ({ transactionId, uetr: uetr ? uetrAt(uetr) : undefined });
+  await it.post(writeFile({ payments: [copy("A", 1), copy("B"), copy("C", 3), copy("D", 4)] }));
+  await it.restart({ dataDir: join(it.folder, "other") });
+  const again = [copy("A"), copy("B", 2), copy("C", 13), copy("X", 4), copy("E", 5), copy("E", 5)];
+  expect(await pay("AGAIN", again)).toBe("DU03 DU03 DU03 DU03 ACSC DU03");
+  expect(await statusAt("/messages/FILE-1")).toBe("ACSC ACSC ACSC ACSC");
+  expect(await statusAt(`/payments/${uetrAt(5)}`)).toBe("ACSC");
+});
+
+test("two banks behind one sender may use one TxId, and NOTPROVIDED is no reference", async () => {
+  const of = (debtorAgent: string) => ({ debtorAgent, transactionId: "4711", uetr: undefined });
+  const none = { transactionId: "NOTPROVIDED" };
+  const payments = [of("KLNBDE33XXX"), of("QSWFCHZZXXX"), of("KLNBDE33"), none, none, { ...none, uetr: undefined }];
+  expect(await pay("FILE-1", payments)).toBe("ACSC ACSC DU03 ACSC ACSC CH21");
+});
+
+test.each([
+  ["TxId", "ACSC DU03 DU03 DU03"],
+  ["EndToEndId", "ACSC ACSC DU03 ACSC"],
+  ["none", "ACSC ACSC ACSC CH21"],
+])("payments to one static code, from a bank whose second reference is %s", async (secondReference, expected) => {
+  await it.restart({
+    institutions: [{ bic: "QSWADEFFXXX", keyFile: join(it.folder, "QSWADEFFXXX"), secondReference }],
+  });
+  const to = (endToEndId: string) => ({ endToEndId, transactionId: "COUNTER7" });
+  expect(await pay("FILE-1", [to("E-1"), to("E-2"), to("E-1"), { ...to("E-3"), uetr: undefined }])).toBe(expected);
+});
+
+test("a payment is unfunded until it has settled, and never afterwards", async () => {
+  expect(await pay("BEFORE", [{ uetr: undefined }], unfunded)).toBe("AM04");
+  expect(await pay("MADE")).toBe("ACSC");
+  expect(await statusAt("/messages/BEFORE")).toBe("DU03");
+  // The account has less than this payment left.
+  expect(await answerTo({ messageId: "AFTER", payments: [{}, {}] }, "?dry-run")).toBe("DU03 AM04");
+  expect(await pay("AFTER", [{}], unfunded)).toBe("DU03");
+});
+
+test("the header names a message whose MsgId is NONREF", async () => {
+  const send = (name: string, uetr: number) => {
+    const file = writeFile({ head: "", messageId: "NONREF", payments: [{ uetr: uetrAt(uetr) }] });
+    return it.post(`<Envelope>${writeHeader().replace("B-1", name)}${file}</Envelope>`);
   };
-  await send("FILE-1", undefined);
-  await it.settle(() => 9);
-  const message = expect.stringContaining("if it was rejected, send it without one again");
-  expect(await send("FILE-2", uetrAt(1))).toMatchObject({ payments: [{ reason: { code: "DU03", message } }] });
-  await send("FILE-3", undefined);
+  for (const at of [1, 2]) expect((await send(`B-${at}`, at)).headers.get("x-message-id")).toBe(`B-${at}`);
   await it.settle();
-  expect(await it.statusOf("FILE-3")).toMatchObject({ status: "ACSC" });
+  for (const at of [1, 2]) expect(await statusAt(`/messages/B-${at}`)).toBe("ACSC");
+  expect((await send("B-1", 1)).headers.get("x-repeated")).toBe("true");
+  expect(await statusesIn(await send("B-1", 3))).toBe("DU01");
+  expect(await answerTo({ messageId: "NONREF", payments: [{ uetr: uetrAt(4) }] })).toBe("CH21");
+});
+
+const MORNING = Date.UTC(2027, 1, 1, 5);
+const dated = { date: "2027-02-01" };
+const original = { creationTime: new Date(MORNING).toISOString(), payments: [dated] };
+
+async function payInTheMorning(): Promise<void> {
+  await travel(MORNING);
+  await it.post(writeFile(original));
+  await it.settle(undefined, MORNING);
+}
+
+test.each([
+  ["the same gateway", "ACTC"],
+  ["a new gateway", "ACTC"],
+  ["a new gateway, without the block", "DU03"],
+])("for 110 hours a settled payment is neither made again nor denied at %s", async (where, sameBytes) => {
+  await payInTheMorning();
+  if (where.endsWith("block")) it.swarm.keptFrom = it.swarm.blocks.length + 1;
+  for (const hours of [0, 27, 72, 110]) {
+    const now = MORNING + hours * HOUR;
+    await travel(now, where.includes("new") ? `after ${hours}` : "data");
+    for (const query of ["?dry-run", ""]) expect(await answerTo(original, query), `${hours} h`).toBe(sameBytes);
+    const copies = [dated, { ...dated, uetr: undefined }, { date: new Date(now).toISOString().slice(0, 10) }];
+    for (const [at, copy] of copies.entries()) await answerTo({ messageId: `${hours}-${at}`, payments: [copy] });
+    await it.settle(unfunded, now);
+    for (const at of copies.keys()) expect(await statusAt(`/messages/${hours}-${at}`)).toBe("DU03");
+    expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+    for (const bic of ["QSWADEFFXXX", "QSWDSESSXXX"])
+      expect(await statusAt(`/payments/${uetrAt(1)}`, bic)).toBe("ACSC");
+  }
+});
+
+test("beyond the duplicate window the answer is that it is no longer known", async () => {
+  await payInTheMorning();
+  it.swarm.forget();
+  await travel(MORNING + 150 * HOUR, "other");
+  const unknown = expect.stringContaining("no longer known");
+  const path = `/payments/${uetrAt(1)}`;
+  for (const answer of [await it.get("/messages/FILE-1"), await it.get(path), await it.get(path, "QSWDSESSXXX")])
+    expect([answer.status, await answer.text()]).toEqual([410, unknown]);
+  for (const query of ["?dry-run", ""])
+    expect(await (await it.post(writeFile(original), asSender, query)).text()).toEqual(unknown);
+  expect(await answerTo({ payments: [dated, { date: "2027-02-03" }] })).toBe("NARR DT05");
+  expect(it.swarm.submissions).toHaveLength(1);
+});
+
+test("a message id that the ledger has forgotten is free, although the gateway saw it settle", async () => {
+  await pay("FILE-1");
+  await travel(Date.now(), "other");
+  it.swarm.forget();
+  expect(await pay("FILE-1", [{ uetr: uetrAt(2) }])).toBe("ACSC");
+});
+
+test("no refusal before the ledger hides that a payment has settled", async () => {
+  await pay("MADE");
+  const both = (fault: TestPayment) => ({ payments: [fault, fault] });
+  const files: Record<string, TestFile> = {
+    DT04: both({ date: "2099-01-01" }),
+    DT05: both({ date: "2020-01-01" }),
+    AGNT: both({ creditorAgent: "DEUTDEFFXXX" }),
+    AM03: both({ currency: "SEK" }),
+    AC01: both({ debtorIban: "DE00370400440532013000" }),
+    AM18: { ...both({}), numberOfTransactions: "3" },
+  };
+  for (const [code, file] of Object.entries(files))
+    for (const query of ["", "?dry-run"]) expect(await answerTo(file, query)).toBe(`DU03 ${code}`);
+  const atomic = { ...asSender, "x-atomicity": "message" };
+  expect(await answerTo({ payments: [{}, {}, { currency: "SEK" }] }, "", atomic)).toBe("DU03 ED05 AM03");
+  it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.REFUSED, reasonCode: "DS17", reason: "not genuine" }) });
+  for (const _ of ["first", "replayed"]) expect(await answerTo(both({}))).toBe("DU03 DS17");
+});
+
+test("the copy of a settled payment that expires is reported as a duplicate", async () => {
+  await pay("MADE");
+  expect(await answerTo({ payments: [{}, {}] })).toBe("ACTC ACTC");
+  it.swarm.scriptAll({ message: () => ({}) });
+  it.swarm.pass(Date.now() + 2 * HOUR);
+  await until(() => it.settledHeight() === 2);
+  expect(await statusAt("/messages/FILE-1")).toBe("DU03 AB03");
+  const [, report] = await it.feedOf("QSWADEFFXXX", "", "reports");
+  expect(await statusesIn(new Response(report?.xml))).toBe("DU03 AB03");
+});
+
+test("a payment that was refused for its date does not settle afterwards", async () => {
+  const end = MORNING + 31 * HOUR;
+  await travel(end - 1_000);
+  expect(await answerTo(original)).toBe("ACTC");
+  await travel(end, "other");
+  expect(await answerTo(original)).toBe("DT05");
+  expect(it.swarm.settle(undefined, end + 1).messages).toEqual([]);
+});
+
+test("validators that lie, lag or fail cannot make a settled payment late", async () => {
+  await pay("MADE");
+  const late = { payments: [{ date: "2020-01-01" }] };
+  const denial = (settledHeight: bigint) => ({
+    payments: () => ({ heights: [0n], settledHeight, horizon: { time: BigInt(Date.now()) } }),
+  });
+  it.swarm.scriptAll({ failsLookups: true });
+  it.swarm.scripts.set("a", denial(1n)).set("b", denial(0n));
+  expect((await it.post(writeFile(late))).status).toBe(503);
+  for (const seat of ["b", "c"]) it.swarm.scripts.delete(seat);
+  expect(await answerTo(late)).toBe("DU03");
+});
+
+test("a settled file whose payload or block is gone is a duplicate, also while a validator is down", async () => {
+  await pay("FILE-1");
+  it.swarm.forgePrivate = failWith("no longer kept", Code.NotFound);
+  it.swarm.scripts.set("a", { submit: failWith("down", Code.Unavailable) });
+  for (const keptFrom of [0, 2]) {
+    it.swarm.keptFrom = keptFrom;
+    await travel(Date.now(), `from ${keptFrom}`);
+    expect(await answerTo({})).toBe("DU03");
+    expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+  }
 });
 
 test.each<[string, TestPayment, TestPayment]>([

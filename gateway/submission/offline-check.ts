@@ -22,10 +22,11 @@ export async function checkOffline(content: Uint8Array, sender: string | undefin
   const named = sender ?? group.instructingAgent ?? transactions[0]?.instructingAgent ?? transactions[0]?.debtorAgent;
   const messageId = group.messageId ?? "";
   const fits = (each: (typeof transactions)[number]) => fitsPrivateContent(version, messageId, group.paymentType, each);
-  const checked = validateTransfer(transfer, normalizeBic(named ?? "") ?? "", anyParticipant, fits, time);
+  const client = { bic: normalizeBic(named ?? "") ?? "", secondReference: "TxId" } as const;
+  const checked = validateTransfer(transfer, client.bic, anyParticipant, fits, time);
   if (checked.kind === "refused") return rejectFile(time, group, version, checked.findings);
   if (checked.payments.length === 0) return rejectAllPayments(time, transfer, checked.refused);
-  const file = { options: { now: () => time }, institution: 0, messageId, transfer, file: { digest: "" } };
+  const file = { options: { now: () => time }, client, institution: 0, messageId, transfer, file: { digest: "" } };
   const record = runToCompletion(buildFileRecord(file, { checked, expiry: 0 }, []));
   return toFileResult(messageId, runToCompletion(buildStatusReport(record, { parts: [] }, "dry-run")));
 }

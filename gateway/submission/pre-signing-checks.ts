@@ -1,25 +1,35 @@
 /** Checks before signing: message type, idempotency, and validation of each payment. */
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
-import { isFileSettled, type LookupScope } from "../chain/message-lookup.ts";
+import { findPriorSubmission } from "../chain/message-lookup.ts";
 import { type Directory, missingZoneError } from "../chain/participant-directory.ts";
 import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import type { Validator } from "../chain/validator-client.ts";
-import { parseDateTime } from "../iso20022/field-validation.ts";
+import { DATE_SPAN_MS, endOfDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import type { CreditTransfer } from "../iso20022/pacs008-types.ts";
-import { type ValidationResult, validateIncrementally } from "../iso20022/pacs008-validation.ts";
+import { type RefusedPayment, type ValidationResult, validateIncrementally } from "../iso20022/pacs008-validation.ts";
+import { type KeyProfile, keysOf } from "../iso20022/payment-keys.ts";
+import { REASONS } from "../iso20022/reason-codes.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { FileState } from "../store/file-states.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import type { FilePayment, FileRecord } from "../store/journal-record-types.ts";
-import { isDone } from "../store/message-state.ts";
-import { markLateDuplicates, OutcomePendingError } from "./duplicate-detection.ts";
+import { isDone, type MessageState } from "../store/message-state.ts";
+import {
+  type IdempotencyScope,
+  NO_VERDICT,
+  OVERRIDING_REASONS,
+  type Question,
+  reviewReport,
+  type Verdict,
+  wasSettled,
+} from "./idempotency.ts";
 import type { Bundles } from "./payment-bundler.ts";
 import { reconcileAbandoned } from "./reconciliation.ts";
 import type { Resubmitter } from "./resubmission.ts";
-import { buildStatusReport } from "./status-report-builder.ts";
+import { buildStatusReport, type ReportTime } from "./status-report-builder.ts";
 import {
   COPY_REASON,
   declineFile,
@@ -42,8 +52,7 @@ export interface ReceivedFile {
 }
 
 /** An institution that this gateway signs for. */
-export interface ClientInstitution {
-  readonly bic: string;
+export interface ClientInstitution extends KeyProfile {
   readonly keys: Keys;
   readonly zone: string | undefined;
 }
@@ -68,8 +77,9 @@ export interface Sender {
   readonly institution: number;
 }
 
-export function lookupScopeOf({ options, directory, institution }: Sender): LookupScope {
-  return { validators: options.validators, directory, institution, timeoutMs: options.submitTimeoutMs };
+export function lookupScopeOf({ options, directory, institution }: Sender): IdempotencyScope {
+  const { validators, store, submitTimeoutMs: timeoutMs } = options;
+  return { validators, directory, institution, timeoutMs, store };
 }
 
 /** One attempt of such an institution to submit a payment order. */
@@ -134,8 +144,6 @@ export interface PreparedFile {
   readonly expiry: number;
   /** Record of an earlier attempt that got no answer. */
   readonly record: FileRecord | undefined;
-  /** True when another gateway has settled the file, and its dates have passed since. */
-  readonly isRepeated: boolean;
 }
 
 /** Runs the idempotency check against earlier attempts, then validates the file. */
@@ -152,51 +160,117 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
 
   const record = existing && (await options.store.loadRecord(existing));
   // Dates are validated as of the first attempt.
-  const withDates = await validateFile(attempt, record?.received ?? options.now());
-  // A file that another gateway settled in time is not refused as late here.
-  const late = isLate(withDates);
-  const isRepeated = record === undefined && late && (await isFileSettled(lookupScopeOf(attempt), messageId));
-  const withoutDates = late ? await validateFile(attempt) : withDates;
-  const checked =
-    isRepeated || !late
-      ? withoutDates
-      : await markLateDuplicates(attempt, withDates, withoutDates).catch(toUnavailable);
-  if (checked.kind === "unavailable") return checked;
-  if (checked.kind === "refused") return rejectFile(options.now(), transfer.group, transfer.version, checked.findings);
-  if (checked.payments.length === 0) return rejectAllPayments(options.now(), transfer, checked.refused);
+  const checked = await validateFile(attempt, record?.received ?? options.now());
+  const refusals = await runCooperatively(refusalsOf(attempt, checked));
+  const verdicts = await wasSettled(lookupScopeOf(attempt), refusals);
+  if (verdicts === undefined) return UNDECIDED;
+  // A file that another gateway settled in time gets its first response, although its dates have passed.
+  const replayed = verdicts.includes("settled") && (await replayFromChain(attempt, await validateFile(attempt)));
+  if (typeof replayed === "object") return replayed;
+
+  const refused = await runCooperatively(applyVerdicts(refusals, verdicts));
+  if (checked.kind === "refused" && verdicts.every((verdict) => verdict === "not-settled"))
+    return rejectFile(options.now(), transfer.group, transfer.version, checked.findings);
+  if (checked.kind === "refused" || refused.length === transfer.transactions.length)
+    return rejectAllPayments(options.now(), transfer, refused);
   const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
   const expiry = record?.expiry ?? expiryOf(transfer, lifetime, options.now());
-  return { kind: "prepared", checked, expiry, record, isRepeated };
+  return { kind: "prepared", checked: { ...checked, refused }, expiry, record };
+}
+
+export const UNDECIDED: FileResult = { kind: "unavailable", reason: NO_VERDICT };
+
+/** Lists the payments that validation keeps from the ledger: for their own fault, the header's, or another's. */
+function* refusalsOf(
+  { options, client, transfer: { group, transactions }, file }: SubmissionAttempt,
+  checked: ValidationResult,
+): Generator<void, readonly (Question & Pick<RefusedPayment, "index" | "finding">)[]> {
+  const [own, inHeader] = checked.kind === "checked" ? [checked.refused, []] : [[], checked.findings];
+  if (own.length + inHeader.length === 0) return [];
+  const ofOthers = {
+    finding: inHeader[0] ?? (file.atomic ? ({ code: "ED05", element: "", message: REASONS.ED05 } as const) : undefined),
+    deadline: inHeader.some(({ code }) => code === "TM01") ? parseDateTime(group.expiry ?? "") : undefined,
+  };
+  const refusals = [];
+  let next = 0;
+  for (const [index, transaction] of transactions.entries()) {
+    const { finding, deadline } = own[next]?.index === index ? own[next++]! : ofOthers;
+    if (finding === undefined) continue;
+    const date = parseDate(transaction.settlementDate ?? group.settlementDate ?? "");
+    const since = (date === undefined ? options.now() : endOfDate(date)) - DATE_SPAN_MS;
+    refusals.push({ index, finding, deadline, since, ...keysOf(client, transaction) });
+    yield;
+  }
+  return refusals;
+}
+
+function* applyVerdicts(
+  refusals: readonly Pick<RefusedPayment, "index" | "finding">[],
+  verdicts: readonly Verdict[],
+): Generator<void, readonly RefusedPayment[]> {
+  const refused: RefusedPayment[] = [];
+  for (const [at, { index, finding }] of refusals.entries()) {
+    const reason = OVERRIDING_REASONS[verdicts[at]!];
+    refused.push({ index, finding: reason ? { ...reason, element: `CdtTrfTxInf[${index + 1}]/PmtId` } : finding });
+    yield;
+  }
+  return refused;
+}
+
+/**
+ * Returns the response to a file whose messages the chain has all executed, with these payments; `other` if it has
+ * different ones under the message id. Nothing is recorded: the file's status comes from the chain.
+ */
+export async function replayFromChain(
+  attempt: SubmissionAttempt,
+  checked: ValidationResult,
+  built?: readonly UnsignedMessage[],
+): Promise<FileResult | "other" | undefined> {
+  const [key] = signingKeysOf(attempt);
+  if (key === undefined || checked.kind === "refused" || checked.payments.length === 0) return undefined;
+  const messages = built ?? (await runCooperatively(buildUnsignedMessages(attempt, { checked, expiry: 0 }, key)));
+  for (const message of messages) {
+    const { kind } = await findPriorSubmission(lookupScopeOf(attempt), message);
+    if (kind !== "settled") return kind === "other" ? kind : undefined;
+  }
+  const record = await runCooperatively(buildFileRecord(attempt, { checked, expiry: 0 }, messages));
+  return reviewedResult(attempt, record, [], "accepted", true);
+}
+
+/** Reports on a file, after asking the ledger about its rejected payments. */
+export async function reviewedResult(
+  sender: Sender,
+  record: FileRecord,
+  parts: readonly MessageState[],
+  moment: ReportTime,
+  isRepeated: boolean,
+): Promise<FileResult> {
+  const report = await runCooperatively(buildStatusReport(record, { parts }, moment));
+  const reviewed = await reviewReport(lookupScopeOf(sender), record, report);
+  return reviewed ? toFileResult(record.messageId, reviewed, isRepeated) : UNDECIDED;
 }
 
 /** Validates the file. Dates are checked against `now` (ms since the Unix epoch), or not at all without it. */
 function validateFile(attempt: SubmissionAttempt, now?: number): Promise<ValidationResult> {
-  const { options, client, directory, institution, messageId, transfer } = attempt;
+  const { client, directory, messageId, transfer } = attempt;
   const fits = (transaction: CreditTransfer["transactions"][number]): boolean =>
     fitsPrivateContent(transfer.version, messageId, transfer.group.paymentType, transaction);
-  const findUetr = (transactionId: string, debtorAgent: string | undefined) =>
-    options.store.findUetr(institution, transactionId, debtorAgent);
-  return runCooperatively(validateIncrementally(transfer, client.bic, directory, fits, now, findUetr));
-}
-
-function toUnavailable(error: unknown): FileResult & { readonly kind: "unavailable" } {
-  if (!(error instanceof OutcomePendingError)) throw error;
-  return { kind: "unavailable", reason: "whether it has settled in time is not known yet" };
+  return runCooperatively(validateIncrementally(transfer, client.bic, directory, fits, now, client.secondReference));
 }
 
 /**
- * Idempotent replay: returns the first response verbatim. A file that expired before acceptance is reported as expired.
+ * Idempotent replay: returns the first response. A file that expired before acceptance is reported as expired.
  */
 async function replayResult(attempt: SubmissionAttempt, existing: FileState): Promise<FileResult> {
-  const { options, messageId, transfer, file } = attempt;
+  const { options, transfer, file } = attempt;
   const state = await reconcileAbandoned(options, existing, options.now());
-  if (state === undefined) return { kind: "unavailable", reason: "whether it has settled is not known yet" };
+  if (state === undefined) return UNDECIDED;
   const record = await options.store.loadRecord(state);
   if (record === undefined) return { kind: "unavailable", reason: "the file's record is no longer kept" };
   if (existing.digest !== file.digest && (await isCorrected(attempt, record)))
     return rejectDuplicate(options.now(), transfer);
   const moment = state.answered || state.parts.every(({ kind }) => kind === "settled") ? "accepted" : "now";
-  return toFileResult(messageId, await runCooperatively(buildStatusReport(record, state, moment)), true);
+  return reviewedResult(attempt, record, state.parts, moment, true);
 }
 
 /** True if the file was corrected: a payment that was rejected at the first attempt is now valid. */
@@ -204,11 +278,6 @@ async function isCorrected(attempt: SubmissionAttempt, { payments, received }: F
   if (payments.every(({ refused }) => refused === undefined)) return false;
   const checked = await validateFile(attempt, received);
   return checked.kind === "checked" && checked.payments.some(({ index }) => payments[index]?.refused !== undefined);
-}
-
-function isLate(checked: ValidationResult): boolean {
-  const findings = checked.kind === "refused" ? checked.findings : checked.refused.map(({ finding }) => finding);
-  return findings.some(({ code }) => code === "DT05" || code === "TM01");
 }
 
 /**
@@ -233,7 +302,7 @@ export function signingKeysOf({ client, directory, institution }: Sender): reado
 /** Builds a file's messages deterministically: every gateway of the institution gets the same bytes. */
 export function buildUnsignedMessages(
   { client: { zone }, directory, institution, messageId, transfer, file: { atomic } }: SubmissionAttempt,
-  { checked, expiry }: PreparedFile,
+  { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
   { salts }: InstitutionKey,
 ): Generator<void, readonly UnsignedMessage[]> {
   return buildMessages(transfer, messageId, checked.payments, { institution, directory, zone, atomic, expiry, salts });
@@ -241,14 +310,15 @@ export function buildUnsignedMessages(
 
 type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transfer"> & {
   readonly options: Pick<SubmissionOptions, "now">;
+  readonly client: KeyProfile;
   readonly file: Pick<ReceivedFile, "digest">;
 };
 
 /** Builds a file's record for the store. */
 export function* buildFileRecord(
-  { options, institution, messageId, transfer, file }: RecordInput,
+  { options, client, institution, messageId, transfer, file }: RecordInput,
   { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
-  messages: readonly (UnsignedMessage & { readonly hash: Uint8Array })[],
+  messages: readonly (UnsignedMessage & { readonly hash?: Uint8Array })[],
 ): Generator<void, FileRecord> {
   const { group, transactions, version } = transfer;
   const { creationTime, numberOfTransactions, controlSum } = group;
@@ -258,14 +328,14 @@ export function* buildFileRecord(
   let refused = 0;
   for (const [index, transaction] of transactions.entries()) {
     const finding = checked.refused[refused]?.index === index ? checked.refused[refused++]?.finding : undefined;
-    const uetr = finding === undefined ? checked.payments[valid++]?.uetr : transaction.uetr;
+    const { uetr, reference } = finding === undefined ? checked.payments[valid++]! : keysOf(client, transaction);
     const { instructionId, endToEndId, transactionId, debtorAgent } = transaction;
     const reason = finding && reasonOfFinding(finding);
-    payments.push({ instructionId, endToEndId, transactionId, debtorAgent, uetr, refused: reason });
+    payments.push({ instructionId, endToEndId, transactionId, debtorAgent, uetr, reference, refused: reason });
     yield;
   }
   const hashed: FileRecord["messages"][number][] = [];
-  for (const { key, hash, count, paid, expiry } of messages) {
+  for (const { key, hash = new Uint8Array(0), count, paid, expiry } of messages) {
     hashed.push({ key: toHex(key), hash: toHex(hash), count, paid, expiry });
     yield;
   }

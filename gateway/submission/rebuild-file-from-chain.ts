@@ -1,8 +1,9 @@
 /** Rebuilds files from the chain, so that any gateway can report on a file that another one accepted. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
-import { isMessageKnown, type LookupScope, readMessageOutcome } from "../chain/message-lookup.ts";
+import { isMessageKnown, type LookupScope, readMessageOutcome, readPrunedMessage } from "../chain/message-lookup.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
+import type { TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -23,8 +24,10 @@ export function* rebuildRecord(
     if (fields === undefined) return undefined;
     first ??= fields;
     const { instructionId, endToEndId, transactionId } = fields;
-    const uetr = uuidFromBytes(readRecord(message.records, at).uetr);
-    payments.push({ instructionId, endToEndId, transactionId, debtorAgent: debtorAgentIn(fields), uetr });
+    const record = readRecord(message.records, at);
+    const uetr = uuidFromBytes(record.uetr);
+    const reference = record.reference?.some(Boolean) ? uuidFromBytes(record.reference) : undefined;
+    payments.push({ instructionId, endToEndId, transactionId, debtorAgent: debtorAgentIn(fields), uetr, reference });
     yield;
   }
   if (first === undefined) return undefined;
@@ -57,28 +60,31 @@ const offChainFields = {
 
 /** A file's messages, by quorum read. */
 export interface RebuiltFile {
-  /** Holds the payments of settled messages only. */
+  /** Holds the payments of the settled messages that validators serve. */
   readonly record: FileRecord;
   readonly parts: readonly MessageState[];
+  /** The statuses that occur among its other payments. */
+  readonly unlisted: readonly TransactionStatus["status"][];
 }
 
-/**
- * Returns a settled message as a file; undefined if it has not settled, `missing` if no validator serves it, `full`
- * without capacity for its payments.
- */
+/** Returns a settled message as a file; undefined if it has not settled, `full` without capacity for its payments. */
 export async function rebuildSettledMessage(
   scope: LookupScope,
   key: Uint8Array,
   reserveCapacity: ReserveCapacity,
-): Promise<RebuiltFile | "missing" | "full" | undefined> {
-  const settled = await readMessageOutcome(scope, key);
-  if (settled === undefined) return undefined;
-  const { height, outcome } = settled;
-  if (!reserveCapacity(outcome.settled + outcome.rejected)) return "full";
-  const opened = await fetchMessage(scope.validators, outcome, height, scope.timeoutMs);
-  const record = opened && (await runCooperatively(rebuildRecord(opened, toHex(outcome.message))));
-  if (record === undefined) return "missing";
-  return { record, parts: [{ kind: "settled", height: Number(height), time: 0, reasons: outcome.reasons }] };
+): Promise<RebuiltFile | "full" | undefined> {
+  const agreed = await readMessageOutcome(scope, key);
+  const known = agreed ?? (await readPrunedMessage(scope, key));
+  if (known === undefined) return undefined;
+  const { settled, rejected, reasons } =
+    "outcome" in known ? known.outcome : { settled: 1, rejected: known.rejected, reasons: new Uint8Array(0) };
+  if (agreed && !reserveCapacity(settled + rejected)) return "full";
+  const opened = agreed && (await fetchMessage(scope.validators, agreed.outcome, agreed.height, scope.timeoutMs));
+  const record = opened && (await runCooperatively(rebuildRecord(opened, toHex(agreed.outcome.message))));
+  const parts = [{ kind: "settled", height: Number(known.height), time: 0, reasons }] as const;
+  if (record !== undefined) return { record, parts, unlisted: [] };
+  const unlisted = (["ACSC", "RJCT"] as const).filter((status) => (status === "ACSC" ? settled : rejected) > 0);
+  return { record: { ...EMPTY_RECORD, digest: toHex(key) }, parts, unlisted };
 }
 
 /** Returns undefined if validators know no such file, `missing` without a quorum, otherwise as for one message. */
@@ -90,23 +96,24 @@ export async function rebuildFile(
   const found: RebuiltFile[] = [];
   for (;;) {
     const key = messageKey(messageId, found.length + 1);
-    const settled = await rebuildSettledMessage(scope, key, reserveCapacity);
-    if (settled === "missing" || settled === "full") return settled;
-    const exists = settled !== undefined || (await isMessageKnown(scope, key));
+    const exists = await isMessageKnown(scope, key);
     if (exists === undefined) return "missing";
     if (!exists) break;
-    found.push(settled ?? { record: pendingPlaceholder, parts: [{ kind: "pending" }] });
+    const settled = await rebuildSettledMessage(scope, key, reserveCapacity);
+    if (settled === "full") return settled;
+    found.push(settled ?? { record: EMPTY_RECORD, parts: [{ kind: "pending" }], unlisted: ["ACTC"] });
   }
   const [first] = found;
   if (first === undefined) return undefined;
   const records = found.map(({ record }) => record);
   const [payments, messages] = [records.flatMap((one) => one.payments), records.flatMap((one) => one.messages)];
-  const record = { ...first.record, institution: scope.institution, messageId, payments, messages };
-  return { record, parts: found.flatMap(({ parts }) => parts) };
+  const expiry = records.reduce((last, one) => Math.max(last, one.expiry), 0);
+  const record = { ...first.record, institution: scope.institution, messageId, expiry, payments, messages };
+  return { record, parts: found.flatMap(({ parts }) => parts), unlisted: found.flatMap(({ unlisted }) => unlisted) };
 }
 
-/** Placeholder for a message whose payments are not known yet. */
-const pendingPlaceholder: FileRecord = {
+/** Placeholder for a message whose payments are not known. */
+export const EMPTY_RECORD: FileRecord = {
   ...offChainFields,
   institution: 0,
   messageId: "",

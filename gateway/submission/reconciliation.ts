@@ -6,13 +6,13 @@ import {
   type SettledBlock,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { readSettledByDeadline, type SettledOutcome } from "../chain/message-lookup.ts";
+import type { SettledOutcome } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
+import { readExecutedHeights } from "../chain/payment-lookup.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { quorumRead } from "../chain/quorum-read.ts";
 import { paymentsDigest } from "../chain/signed-message-builder.ts";
 import type { Validator } from "../chain/validator-client.ts";
-import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FilePart, FileState } from "../store/file-states.ts";
 import type { Store } from "../store/idempotency-store.ts";
@@ -111,9 +111,9 @@ export async function reconcileExpired(
 const isAbandoned = ({ file, institution, messageId }: FilePart, { files }: ExpiryOptions): boolean =>
   !file.answered && file.parts.length === 1 && !files().isInFlight(institution, messageId);
 
-/** True if validators may have pruned the message: they retain it for the chain's expiry window, by their clocks. */
+/** True if validators may have forgotten the message: they remember it for the chain's duplicate window. */
 function mayBePruned({ directory }: ReconciliationOptions, { file }: FilePart, { time }: SettledBlock): boolean {
-  return Math.max(Date.now(), Number(time)) - file.received > 0.9 * (directory()?.expiryWindow ?? 0);
+  return Math.max(Date.now(), Number(time)) - file.received > 0.9 * (directory()?.duplicateWindow ?? 0);
 }
 
 /** Reads a message's outcome up to this block from the chain, and adopts it. */
@@ -132,7 +132,7 @@ export async function reconcileMessage(
     return "settled-later";
   }
   const time = Number(block.time);
-  const reasons = await resolveReasons(options, directory, part, found, time);
+  const reasons = await resolveReasons(options, directory, part, found);
   if (typeof reasons === "string") return reasons;
   // An outcome in a block that this gateway never received is recorded at its newest applied height.
   const height = Math.min(Number(found.height), store.appliedHeight);
@@ -193,13 +193,12 @@ async function resolveReasons(
   directory: Directory,
   part: FilePart,
   { height, outcome }: FoundSettlement,
-  time: number,
 ): Promise<Uint8Array | Exclude<ReconciliationResult, "matched">> {
-  if (outcome === undefined) return readReasonsPerPayment(options, directory, part, time);
+  if (outcome === undefined) return readReasonsPerPayment(options, directory, part, height);
   if (toHex(outcome.message) === part.hash) return outcome.reasons;
   const opened = await fetchMessage(options.validators, outcome, height, options.submitTimeoutMs);
   if (opened === undefined)
-    return outcome.settled === 0 ? "unsettled" : readReasonsPerPayment(options, directory, part, time);
+    return outcome.settled === 0 ? "unsettled" : readReasonsPerPayment(options, directory, part, height);
   const { header, records } = opened.message;
   const { paid, expiry } = (await options.store.loadRecord(part.file))?.messages[part.part] ?? {};
   const isSame = paymentsDigest(records, opened.items) === paid;
@@ -214,16 +213,19 @@ async function readReasonsPerPayment(
   { validators, store, submitTimeoutMs: timeoutMs }: ReconciliationOptions,
   directory: Directory,
   { institution, file, part }: FilePart,
-  time: number,
+  height: bigint,
 ): Promise<Uint8Array | "unsettled" | "no-quorum"> {
   const record = await store.loadRecord(file);
   if (record === undefined) return "no-quorum";
-  const reasons: number[] = [];
-  for (const { uetr = "" } of (await runCooperatively(sliceRecord(record, part))).payments) {
-    const id = uuidToBytes(uetr);
-    const isSettled = await readSettledByDeadline({ validators, directory, institution, timeoutMs }, id, time);
-    if (isSettled === undefined) return "no-quorum";
-    reasons.push(isSettled ? 0 : PRUNED_RECEIPT);
-  }
-  return reasons.includes(0) ? Uint8Array.from(reasons) : "unsettled";
+  const { payments } = await runCooperatively(sliceRecord(record, part));
+  const heights = await readExecutedHeights(
+    { validators, directory, institution, timeoutMs },
+    payments.map(({ uetr }) => ({ uetr })),
+    (_, executed, { settledHeight }) => (settledHeight < height ? undefined : executed),
+  );
+  if (heights === undefined) return "no-quorum";
+  // A UETR that the message has twice settled once.
+  const paid = new Set(payments.flatMap(({ uetr }, at) => (heights[at] === Number(height) ? [uetr] : [])));
+  if (paid.size === 0) return "unsettled";
+  return Uint8Array.from(payments, ({ uetr }) => (paid.delete(uetr) ? 0 : PRUNED_RECEIPT));
 }

@@ -66,7 +66,7 @@ function* transactionsOf(
 type Outcome = { readonly status: TransactionStatus["status"]; readonly reason: StatusReason | undefined };
 
 const INDETERMINATE_MESSAGE =
-  "whether it settled before it expired is not known here any more: look it up in the audit trail before you send it again";
+  "whether it settled before it expired is no longer known: look it up in the audit trail before you send it again";
 
 function outcomeOf(
   part: MessageState | undefined,

@@ -48,14 +48,9 @@ export function rejectDuplicate(time: number, { group, version }: CreditTransfer
   ]);
 }
 
-export function rejectAtomicFile(
-  time: number,
-  transfer: CreditTransfer,
-  refused: readonly RefusedPayment[],
-): FileResult {
+export function rejectAtomicFile(time: number, { group, version }: CreditTransfer): FileResult {
   const message = "settling all payments or none is only possible if the file fits into one message";
-  const finding = refused[0]?.finding ?? { code: "AM18", element: "GrpHdr/NbOfTxs", message };
-  return rejectFile(time, transfer.group, transfer.version, [finding]);
+  return rejectFile(time, group, version, [{ code: "AM18", element: "GrpHdr/NbOfTxs", message }]);
 }
 
 /** Rejects a file whose payments are all invalid, with the reason for each. */

@@ -19,7 +19,7 @@ import { decodePrivatePayload, encodePrivatePayload, privateLeaf } from "../../p
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { InstitutionKey } from "../chain/institution-keys.ts";
-import { findPriorSubmission } from "../chain/message-lookup.ts";
+import { findPriorSubmission, isMessageKnown } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import {
   paymentsDigest,
@@ -29,11 +29,13 @@ import {
   zoneIndex,
 } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult, Validator } from "../chain/validator-client.ts";
+import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
+import { keysOf } from "../iso20022/payment-keys.ts";
 import { isReasonCode } from "../iso20022/reason-codes.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { withSpan } from "../runtime/telemetry.ts";
 import { keyOf } from "../store/file-states.ts";
-import type { FileRecord, Refusal } from "../store/journal-record-types.ts";
+import type { FilePayment, FileRecord, FileReferences, Refusal } from "../store/journal-record-types.ts";
 import type { SentMessage } from "../store/outbox.ts";
 import { runDryRun } from "./dry-run.ts";
 import type { PendingEntry } from "./payment-bundler.ts";
@@ -45,9 +47,11 @@ import {
   type FileFingerprint,
   fingerprintOf,
   isSameFile,
+  lookupScopeOf,
   type PreparedFile,
   prepareFile,
   type ReceivedFile,
+  reviewedResult,
   type Sender,
   type SubmissionAttempt,
   type SubmissionOptions,
@@ -105,7 +109,9 @@ export function createFileSubmitter(options: SubmissionOptions): FileSubmitter {
         return isSameFile(current, fingerprint)
           ? current.answer
           : withMetrics(rejectDuplicate(options.now(), attempt.transfer));
-      const answer = withMetrics(acceptFile(attempt, roundRobin++, largeMessageMutex));
+      const answer = withMetrics(
+        acceptFile(attempt, roundRobin++, largeMessageMutex).then((result) => recordRefusal(attempt, result)),
+      );
       inFlight.set(key, { ...fingerprint, answer });
       try {
         return await answer;
@@ -123,6 +129,28 @@ export function createFileSubmitter(options: SubmissionOptions): FileSubmitter {
   };
 }
 
+/** Records a refused file, because its sender asks for the status if the response is lost. Returns `result`. */
+async function recordRefusal(attempt: SubmissionAttempt, result: FileResult): Promise<FileResult> {
+  if (result.kind === "rejected" && !result.repeated)
+    await attempt.options.store.addRefusedFile(await runCooperatively(refusedFileOf(attempt, result.report)));
+  return result;
+}
+
+function* refusedFileOf(
+  { client, institution, messageId, transfer }: SubmissionAttempt,
+  report: StatusReport,
+): Generator<void, FileReferences> {
+  const payments: FilePayment[] = [];
+  for (const [at, transaction] of transfer.transactions.entries()) {
+    const { instructionId, endToEndId, transactionId, debtorAgent } = transaction;
+    const { uetr } = keysOf(client, transaction);
+    const refused = report.transactions[at]?.reason ?? report.reasons[0];
+    payments.push({ instructionId, endToEndId, transactionId, debtorAgent, uetr, refused });
+    yield;
+  }
+  return { institution, messageId, version: transfer.version, received: report.time, payments };
+}
+
 /** Accepts a file. `roundRobin` spreads first submissions over the validators. */
 async function acceptFile(
   attempt: SubmissionAttempt,
@@ -135,8 +163,7 @@ async function acceptFile(
   const { checked, record } = prepared;
   const messages = await signFile(attempt, prepared);
   if (!messages) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
-  if (file.atomic && (messages.length > 1 || checked.refused.length > 0))
-    return rejectAtomicFile(options.now(), transfer, checked.refused);
+  if (file.atomic && messages.length > 1) return rejectAtomicFile(options.now(), transfer);
   if (record === undefined) {
     await options.store.add(await runCooperatively(buildFileRecord(attempt, prepared, messages)));
   } else if (!matchesRecord(record, messages)) {
@@ -222,14 +249,25 @@ async function buildSignedMessages(
 /** The reply that validators would give for a message that has settled. */
 const DUPLICATE_ID = { kind: "refused", code: "DU01", reason: "this message id was used before" } as const;
 
+/** Replaces it when the first message cannot be compared any more: `DU01` would claim that its content differs. */
+const FORGOTTEN_ID = {
+  kind: "refused",
+  code: "NARR",
+  reason: "this message id was used before, by a file whose content is no longer known",
+} as const;
+
 /** True if a block that this gateway has applied contains a message with this id. */
 const isExecuted = (outcome: SubmitResult, appliedHeight: number): boolean =>
   outcome.kind === "accepted"
     ? outcome.height > 0 && outcome.height <= appliedHeight
     : outcome.kind === "refused" && outcome.code === "DU01";
 
-/** True if one validator accepts a message as new and another reports its id as used: one may be Byzantine. */
-const isDisputed = (outcome: SubmitResult): boolean => outcome.kind === "accepted" && outcome.isDisputed;
+/**
+ * True if one validator accepts a message as new and another reports its id as used (one may be Byzantine), or if its
+ * payments have settled, under this id or another.
+ */
+const mayBeExecuted = (outcome: SubmitResult): boolean =>
+  outcome.kind === "accepted" ? outcome.isDisputed : outcome.kind === "refused" && outcome.code === "DU03";
 
 /** What identifies a message and its payments on the chain. */
 type MessageIdentity = Pick<SignedMessage, "key" | "paid" | "hash">;
@@ -244,8 +282,8 @@ async function adoptIfExecuted(
   message: MessageIdentity,
   outcome: SubmitResult,
   isRetry: boolean,
-): Promise<"new" | "unknown" | "other" | "settled"> {
-  if (isDisputed(outcome)) {
+): Promise<"new" | "unknown" | "other" | "forgotten" | "settled"> {
+  if (mayBeExecuted(outcome)) {
     const adopted = await adoptPriorOutcome(sender, validators, message, isRetry, message.hash);
     return adopted === "unknown" ? "new" : adopted;
   }
@@ -261,13 +299,13 @@ async function adoptPriorOutcome(
   message: MessageIdentity,
   isRetry: boolean,
   acceptedHash?: Uint8Array,
-): Promise<"unknown" | "other" | "settled"> {
+): Promise<"unknown" | "other" | "forgotten" | "settled"> {
   const scope = { validators, directory, institution, timeoutMs: options.submitTimeoutMs };
   const prior = await findPriorSubmission(scope, message, acceptedHash);
   if (prior.kind === "forgotten") {
     const part = isRetry ? await options.store.part(institution, toHex(message.key)) : undefined;
     // Another file's payments may differ from these, so its outcome must not be reported for them.
-    if (part === undefined) return "other";
+    if (part === undefined) return "forgotten";
     const newest = { height: BigInt(options.store.appliedHeight), time: BigInt(options.now()) };
     return (await reconcileMessage(options, part, newest)) === "matched" ? "settled" : "unknown";
   }
@@ -387,7 +425,7 @@ async function submitAll(
   attempt: SubmissionAttempt,
   messages: readonly SignedMessage[],
   traceparent: string,
-  { isRepeated, record }: Pick<PreparedFile, "isRepeated" | "record">,
+  { record }: PreparedFile,
   roundRobin: number,
   largeMessageMutex: KeyedMutex,
 ): Promise<FileResult> {
@@ -405,7 +443,10 @@ async function submitAll(
       if ((parts?.[at]?.kind ?? "pending") !== "pending") continue;
       const one = messages[at]!;
       const submitOptions = { traceparent, timeoutMs: options.submitTimeoutMs, first: roundRobin + at };
-      const isKnown = isRepeated || options.store.isSettledElsewhere(institution, toHex(one.key));
+      // The ledger may have forgotten the id sooner than the store.
+      const isKnown =
+        options.store.isSettledElsewhere(institution, toHex(one.key)) &&
+        (await isMessageKnown(lookupScopeOf(attempt), one.key)) !== false;
       const send = () => submitOne(attempt, one, submitOptions);
       const isLarge = one.message.length + one.privatePayload.length > LARGE_MESSAGE_BYTES;
       const outcome = isKnown ? DUPLICATE_ID : await (isLarge ? largeMessageMutex(institution, send) : send());
@@ -430,7 +471,7 @@ async function submitAll(
         reason: "another gateway has submitted this message id, and its outcome is not known yet",
       };
     if (adopted === "settled") continue;
-    const effective = adopted === "other" && isDisputed(outcome) ? DUPLICATE_ID : outcome;
+    const effective = { new: outcome, other: DUPLICATE_ID, forgotten: FORGOTTEN_ID }[adopted];
     if (effective.kind === "refused")
       refusals.push({ part, code: isReasonCode(effective.code) ? effective.code : "NARR", message: effective.reason });
   }
@@ -439,5 +480,7 @@ async function submitAll(
   const state = await options.store.find(institution, messageId);
   const recorded = state && (await options.store.loadRecord(state));
   if (state === undefined || recorded === undefined) throw new Error("a file just recorded is not in the store");
+  // The gateway's own refusals were reviewed before signing.
+  if (refusals.length > 0) return reviewedResult(attempt, recorded, state.parts, "accepted", false);
   return toFileResult(messageId, await runCooperatively(buildStatusReport(recorded, state, "accepted")));
 }

@@ -1,17 +1,12 @@
-/** Messages submitted to the fake swarm, and their state on its chain. */
+/** The fake swarm's chain. Payments are judged by the real ledger's rules, on accounts that never run out. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { entryToMessage } from "../../protocol/codec/payment-bundle.ts";
-import {
-  entryLength,
-  type PaymentMessage,
-  parseMessage,
-  readRecord,
-  recordLength,
-} from "../../protocol/codec/payment-message.ts";
+import { entryLength, type PaymentMessage, parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
+import { createDryRun } from "../../protocol/ledger/dry-run.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import {
   type GetPaymentResponseSchema,
-  type SettledBlock,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 
@@ -33,60 +28,88 @@ export function parseStoredMessage(message: Uint8Array): PaymentMessage {
   return parsed.value;
 }
 
-/** Returns the ids of the messages that settled in these blocks, and of their payments. */
-export function executedIn(
-  blocks: readonly SettledBlock[],
-  held: ReadonlyMap<string, StoredMessage>,
-): ReadonlySet<string> {
-  const executed = new Set<string>();
-  for (const { institution, message, messageKey, settled, reasons } of blocks.flatMap(({ messages }) => messages)) {
-    const { header, records } = parseStoredMessage(held.get(toHex(message))!.message);
-    if (settled > 0) executed.add(`${institution}/${toHex(messageKey)}`);
-    for (let at = 0; at < header.count; at++)
-      if (!reasons[at]) executed.add(`${institution}/${toHex(readRecord(records, at).uetr)}`);
-  }
-  return executed;
+/** Bank i has the accounts 2i (euros), 2i + 1 (dollars) and 8 + i (francs). */
+export const receiverOf = (account: number): number => (account < 8 ? Math.floor(account / 2) : account - 8);
+
+const ACCOUNTS = Array.from({ length: 12 }, (_, index) => ({
+  institution: receiverOf(index),
+  currency: index >= 8 ? 756 : index % 2 === 0 ? 978 : 840,
+  balance: 1e15,
+  debitCap: 0,
+  perPaymentLimit: Number.POSITIVE_INFINITY,
+  perDayLimit: Number.POSITIVE_INFINITY,
+  day: 0,
+  dayTotal: 0,
+  dayDelegated: 0,
+}));
+
+interface Keys {
+  readonly uetr?: Uint8Array | undefined;
+  readonly reference?: Uint8Array | undefined;
 }
 
-/** Returns what remains of a reply once validators have pruned its block: they retain settled payments for longer. */
-export function applyPruning(
-  found: MessageInitShape<typeof GetPaymentResponseSchema>,
+/** An executed payment, settled or rejected. */
+interface Execution {
+  readonly sender: number;
+  readonly height: bigint;
+  readonly reason: number;
+  readonly messageKey: Uint8Array;
+}
+
+/** `owner` names a bank's role and index. */
+const namesOf = (owner: string, { uetr, reference }: Keys): readonly string[] =>
+  Object.entries({ uetr, reference }).flatMap(([kind, key]) =>
+    key?.some(Boolean) ? `${owner}/${kind}/${toHex(key)}` : [],
+  );
+
+const idOf = ({ institution, messageKey }: PaymentMessage["header"]) => `id/${institution}/${toHex(messageKey)}`;
+
+export class FakeLedger {
+  private readonly executions = new Map<string, Execution>();
+
+  /** Returns the height at which a payment settled under this message's id. */
+  heightOf({ header }: PaymentMessage): bigint | undefined {
+    return this.executions.get(idOf(header))?.height;
+  }
+
+  find(role: "sent" | "received" | "rejected", institution: number, keys: Keys): Execution | undefined {
+    return namesOf(`${role}/${institution}`, keys).flatMap((name) => this.executions.get(name) ?? [])[0];
+  }
+
+  isSettled({ header, records }: PaymentMessage, at: number): boolean {
+    return this.find("sent", header.institution, readRecord(records, at)) !== undefined;
+  }
+
+  /** Returns a receipt code for each payment. `scripted` stands in for funds and limits, which are checked last. */
+  execute(message: PaymentMessage, height: bigint, time: number, scripted: (payment: number) => number): Uint8Array {
+    const { institution: sender, messageKey, expiry } = message.header;
+    const isSettled = (at: number) => this.isSettled(message, at);
+    const codes = createDryRun(ACCOUNTS, new Uint8Array(4), time)
+      .execute(message, isSettled)
+      .map((code, at) => (expiry <= time && !isSettled(at) ? receiptCode("expired") : code || scripted(at)));
+    for (const [at, reason] of codes.entries()) {
+      const record = readRecord(message.records, at);
+      const owners =
+        reason === 0 ? [`sent/${sender}`, `received/${receiverOf(record.creditor)}`] : [`rejected/${sender}`];
+      const execution = { sender, height, reason, messageKey };
+      for (const name of owners.flatMap((owner) => namesOf(owner, record))) this.executions.set(name, execution);
+    }
+    if (codes.includes(0)) this.executions.set(idOf(message.header), { sender, height, reason: 0, messageKey });
+    return codes;
+  }
+
+  /** Drops what was executed above this height. */
+  truncate(height: number): void {
+    for (const [name, execution] of this.executions) if (execution.height > height) this.executions.delete(name);
+  }
+}
+
+/** Of a block below `keptFrom`, validators know only which payments settled. */
+export function toPaymentResponse(
+  found: Execution | undefined,
   keptFrom: number,
 ): MessageInitShape<typeof GetPaymentResponseSchema> {
-  if (found.state !== State.SETTLED || Number(found.height) >= keptFrom) return found;
-  return found.reason === 0 ? { ...found, record: new Uint8Array(0) } : { state: State.UNKNOWN };
-}
-
-/** Finds a payment by its UETR and parties: the one that settled, else the last one rejected, else one that waits. */
-export function findPayment(
-  blocks: readonly SettledBlock[],
-  held: ReadonlyMap<string, StoredMessage>,
-  uetr: Uint8Array,
-  matches: (parties: { readonly sender: number; readonly receiver: number }) => boolean,
-): MessageInitShape<typeof GetPaymentResponseSchema> {
-  let rejected: MessageInitShape<typeof GetPaymentResponseSchema> | undefined;
-  for (const { height, messages } of blocks)
-    for (const { institution: sender, message, messageKey, reasons } of messages) {
-      const { header, records } = parseStoredMessage(held.get(toHex(message))!.message);
-      for (let at = 0; at < header.count; at++) {
-        const { uetr: own, creditor } = readRecord(records, at);
-        if (toHex(own) !== toHex(uetr) || !matches({ sender, receiver: receiverOf(creditor) })) continue;
-        const record = records.slice(recordLength * at, recordLength * (at + 1));
-        const found = { state: State.SETTLED, height, reason: reasons[at] ?? 0, messageKey, record, sender };
-        if (found.reason === 0) return found;
-        rejected = found;
-      }
-    }
-  if (rejected !== undefined) return rejected;
-  for (const { message, settled } of held.values()) {
-    const { header, records } = parseStoredMessage(message);
-    for (let at = 0; !settled && at < header.count; at++) {
-      const { uetr: own, creditor } = readRecord(records, at);
-      if (toHex(own) === toHex(uetr) && matches({ sender: header.institution, receiver: receiverOf(creditor) }))
-        return { state: State.PENDING };
-    }
-  }
+  if (found !== undefined && found.height >= keptFrom) return { state: State.SETTLED, ...found };
+  if (found?.reason === 0) return { state: State.SETTLED, ...found, messageKey: new Uint8Array(32) };
   return { state: State.UNKNOWN };
 }
-
-export const receiverOf = (creditor: number): number => Math.floor(creditor / 2);

@@ -19,6 +19,8 @@ import {
 import { decodePrivatePayload, encodePrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
 import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import {
+  type FindPaymentsRequest,
+  type FindPaymentsResponseSchema,
   type GetAccountsResponseSchema,
   type GetDirectoryResponse,
   GetDirectoryResponseSchema,
@@ -31,14 +33,7 @@ import {
   GetMessageResponse_State as State,
   type SubmitResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import {
-  applyPruning,
-  executedIn,
-  findPayment,
-  parseStoredMessage,
-  receiverOf,
-  type StoredMessage,
-} from "./fake-ledger.ts";
+import { FakeLedger, parseStoredMessage, receiverOf, type StoredMessage, toPaymentResponse } from "./fake-ledger.ts";
 
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 
@@ -56,7 +51,8 @@ interface Script {
   report?: (block: SettledBlock) => SettledBlock | undefined;
   accounts?: () => MessageInitShape<typeof GetAccountsResponseSchema>;
   message?: () => MessageInitShape<typeof GetMessageResponseSchema>;
-  /** True if the validator fails to find payments by their receiver. */
+  payments?: () => MessageInitShape<typeof FindPaymentsResponseSchema>;
+  /** True if the validator fails to find payments by their receiver, or by their keys. */
   failsLookups?: boolean;
   /** Called when the validator is asked for a payment, which it never answers; aborted when the caller gives up. */
   hang?: (signal: AbortSignal) => void;
@@ -92,6 +88,8 @@ export interface TestSwarm {
    * the executed keys are left.
    */
   restore(height: number): void;
+  /** Moves all blocks so far out of the duplicate window: validators keep nothing of them. */
+  forget(): void;
   /** Cuts every connection; clients open their streams again. */
   disconnect(): void;
   close(): Promise<void>;
@@ -117,16 +115,29 @@ const notCommitted = {
   reason: "the private payload is not the one committed to",
 };
 
-function idOf(message: Uint8Array): string {
-  const { institution, messageKey } = parseStoredMessage(message).header;
-  return `${institution}/${toHex(messageKey)}`;
+/** Returns the refusal of a message whose id was used in a block that is gone. */
+function refuseUsedId(ledger: FakeLedger, bytes: Uint8Array, keptFrom: number) {
+  const message = parseStoredMessage(bytes);
+  if ((ledger.heightOf(message) ?? keptFrom) >= keptFrom) return undefined;
+  const settled = Array.from({ length: message.header.count }, (_, at) => ledger.isSettled(message, at));
+  const reasonCode = settled.includes(false) ? (settled.includes(true) ? "NARR" : "DU01") : "DU03";
+  return { outcome: Outcome.REFUSED, reasonCode, reason: "a block that is no longer kept here has this id" };
 }
 
-const usedBefore = {
-  outcome: Outcome.REFUSED,
-  reasonCode: "DU01",
-  reason: "a block that is no longer kept here has a message with this id",
-};
+/** Answers `FindPayments`. A chain without blocks counts as being up to date. */
+function findPayments(
+  ledger: FakeLedger,
+  { institution, keys }: FindPaymentsRequest,
+  newest?: SettledBlock,
+  forgotten?: SettledBlock,
+) {
+  const heights = Array.from({ length: keys.length / 32 }, (_, at) => {
+    const [uetr, reference] = [0, 16].map((offset) => keys.subarray(32 * at + offset, 32 * at + offset + 16));
+    return ledger.find("sent", institution, { uetr, reference })?.height ?? 0n;
+  });
+  const { height = 0n, time = BigInt(Date.now()) } = newest ?? {};
+  return { heights, settledHeight: height, horizon: { height, time, forgottenUntil: forgotten?.time ?? 0n } };
+}
 
 /** Checks a submission as validators do. */
 function isValidSubmission(message: Uint8Array, content: Uint8Array): boolean {
@@ -153,8 +164,9 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
   const blocks: SettledBlock[] = [];
   /** Heights of blocks, by the hashes of their messages. */
   const heights = new Map<string, bigint>();
-  /** Settled payments by institution and UETR, and settled message ids: as on a chain, each settles once. */
-  const executed = new Set<string>();
+  const ledger = new FakeLedger();
+  /** The newest block that has left the duplicate window. */
+  let forgotten: SettledBlock | undefined;
   const submissions: { seat: string; message: Uint8Array; private: Uint8Array; traceparent: string }[] = [];
   let grown = Promise.withResolvers<void>();
   const sessions = new Set<ServerHttp2Session>();
@@ -184,7 +196,8 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         const scripted = await scripts.get(seat)?.submit?.(message);
         if (scripted !== undefined) return scripted;
         if (!isValidSubmission(message, content)) return notCommitted;
-        if (executedIn(blocks.slice(0, Math.max(0, swarm.keptFrom - 1)), held).has(idOf(message))) return usedBefore;
+        const refusal = refuseUsedId(ledger, message, swarm.keptFrom);
+        if (refusal !== undefined) return refusal;
         const hash = messageHash(message);
         const key = toHex(hash);
         for (const [name, one] of partsOf(message, content)) if (!held.has(name)) held.set(name, one);
@@ -211,31 +224,34 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         if (scripted !== undefined) return scripted;
         if (height !== undefined) return { state: State.SETTLED, height, outcome: bundleOutcome(messageKey) };
         if (institution === multipleInstitutions) return { state: State.UNKNOWN };
-        for (const block of blocks.toReversed()) {
+        for (const block of blocks.slice(Number(forgotten?.height ?? 0)).reverse()) {
           const outcome = block.messages.find(
             (one) => one.institution === institution && toHex(one.messageKey) === toHex(messageKey),
           );
-          const isKept = block.height >= swarm.keptFrom;
-          if (outcome) return { state: State.SETTLED, height: block.height, ...(isKept && { outcome }) };
+          if (outcome && block.height >= swarm.keptFrom) return { state: State.SETTLED, height: block.height, outcome };
+          if (outcome?.settled) return { state: State.SETTLED, height: block.height, rejected: outcome.rejected };
         }
-        for (const { message } of held.values())
-          if (toHex(parseStoredMessage(message).header.messageKey) === toHex(messageKey))
+        for (const { message, settled } of held.values())
+          if (!settled && toHex(parseStoredMessage(message).header.messageKey) === toHex(messageKey))
             return { state: State.ORDERED, height: BigInt(blocks.length + 1) };
         return { state: State.UNKNOWN };
       },
-      getPayment({ institution, uetr }, { signal }) {
+      getPayment({ institution, ...keys }, { signal }) {
         const hang = scripts.get(seat)?.hang;
         if (hang) {
           hang(signal);
           return new Promise<never>(() => {});
         }
-        const found = findPayment(blocks, held, uetr, ({ sender }) => sender === institution);
-        return applyPruning(found, swarm.keptFrom);
+        const found = ledger.find("sent", institution, keys) ?? ledger.find("rejected", institution, keys);
+        return toPaymentResponse(found, swarm.keptFrom);
       },
-      getReceivedPayment({ institution, uetr }) {
+      getReceivedPayment({ institution, ...keys }) {
         if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
-        const kept = blocks.filter(({ height }) => Number(height) >= swarm.keptFrom);
-        return findPayment(kept, held, uetr, ({ receiver }) => receiver === institution);
+        return toPaymentResponse(ledger.find("received", institution, keys), swarm.keptFrom);
+      },
+      findPayments(request) {
+        if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
+        return scripts.get(seat)?.payments?.() ?? findPayments(ledger, request, blocks.at(-1), forgotten);
       },
       getPrivate({ messages }) {
         const found = messages.flatMap((message) => held.get(toHex(message)) ?? []).filter(({ settled }) => settled);
@@ -275,25 +291,14 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
       const waiting = [...held.values()].filter(({ settled }) => !settled);
       const messages = waiting.flatMap((one, at) => {
         one.settled = true;
-        const { expiry } = parseStoredMessage(one.message).header;
-        const id = idOf(one.message);
-        if (executed.has(id)) {
-          one.code = receiptCode("repeated-message");
-          return [];
-        }
+        const [message, height] = [parseStoredMessage(one.message), BigInt(blocks.length + 1)];
+        one.code = receiptCode("repeated-message");
+        if (ledger.heightOf(message) !== undefined) return [];
         // A bundle of only duplicate entries has no outcome.
-        if (one.bundle) bundles.set(one.bundle, BigInt(blocks.length + 1));
-        const late = expiry <= time ? receiptCode("expired") : 0;
-        const outcome = outcomeOf(one, (payment, key) => {
-          const code = late || reason(payment, at) || (executed.has(key) ? receiptCode("duplicate-payment") : 0);
-          if (code === 0) executed.add(key);
-          one.code = code;
-          return code;
-        });
-        // What is late, or above the delegate's limit, leaves its message without an outcome.
-        if (late || one.code === receiptCode("delegate-limit")) return [];
-        if (outcome.settled > 0) executed.add(id);
-        return [outcome];
+        if (one.bundle) bundles.set(one.bundle, height);
+        const codes = ledger.execute(message, height, time, (payment) => reason(payment, at));
+        one.code = codes.at(-1) ?? 0;
+        return codes.every((code) => UNDECIDED.includes(code)) ? [] : [outcomeOf(one, codes)];
       });
       return addBlock(messages, time);
     },
@@ -307,9 +312,13 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
       for (const { messages } of blocks.splice(height))
         for (const { message } of messages) for (const each of [held, heights]) each.delete(toHex(message));
       for (const [name, { settled }] of held) if (!settled) held.delete(name);
-      executed.clear();
-      for (const id of executedIn(blocks, held)) executed.add(id);
+      ledger.truncate(height);
       for (const session of sessions) session.destroy();
+    },
+    forget() {
+      forgotten = blocks.at(-1);
+      swarm.keptFrom = blocks.length + 1;
+      ledger.truncate(0);
     },
     disconnect() {
       for (const session of sessions) session.destroy();
@@ -321,11 +330,11 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
   });
 }
 
-function outcomeOf({ message, bundle }: StoredMessage, reason: (payment: number, key: string) => number) {
+/** Receipts that leave a message without an outcome. */
+const UNDECIDED = [receiptCode("expired"), receiptCode("delegate-limit")];
+
+function outcomeOf({ message, bundle }: StoredMessage, reasons: Uint8Array) {
   const { header, records } = parseStoredMessage(message);
-  const reasons = Uint8Array.from({ length: header.count }, (_, at) =>
-    reason(at, `${header.institution}/${toHex(readRecord(records, at).uetr)}`),
-  );
   const settled = reasons.filter((code) => code === 0).length;
   const creditors = new Set<number>();
   for (const [at, code] of reasons.entries())
@@ -382,6 +391,7 @@ export function testDirectory(
     ]),
     zones: ["EU"],
     expiryWindow: 86_400_000n,
+    duplicateWindow: 5n * 86_400_000n,
     members: seats.map((seat) => ({ seat, power: 1n, region: seat, zones: seat === seats.at(-1) ? ["EU"] : [] })),
     faultPower: BigInt(Math.floor((seats.length - 1) / 3)),
   });

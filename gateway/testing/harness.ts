@@ -48,6 +48,12 @@ export interface Harness {
   settle(...args: Parameters<TestSwarm["settle"]>): Promise<void>;
 }
 
+/** Summarises an XML response: for each payment the reason of its rejection, or else its status. */
+export async function statusesIn(response: Response): Promise<string> {
+  const found = (await response.text()).matchAll(/(?:<TxSts>(?!RJCT)|<Rsn><Cd>|<RjctgPtyRsn>)(\w+)/g);
+  return Array.from(found, ([, code]) => code).join(" ");
+}
+
 /** Yields to the event loop until a condition holds; the test's own timeout bounds it. */
 export async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await new Promise((resolve) => setImmediate(resolve));

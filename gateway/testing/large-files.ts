@@ -22,7 +22,11 @@ const filled =
 
 /** Makes a file of payments, each changed by a function. */
 const payments = (change: (text: string, at: number) => string) =>
-  filled(shell.slice(0, start), (at) => change(payment.replace("REFERENCE", uetrAt(at + 1)), at), shell.slice(end));
+  filled(
+    shell.slice(0, start),
+    (at) => change(payment.replace("REFERENCE", uetrAt(at + 1)).replace("TX-1<", `TX-${at + 1}<`), at),
+    shell.slice(end),
+  );
 
 /** Builds a single-payment file in which `place` is replaced by `before`, as many `one` as fit, and `after`. */
 function within(place: string, before: string, one: string, after: string): FileFactory {
@@ -44,9 +48,7 @@ export const LARGE_FILES: Readonly<Record<string, FileFactory>> = {
   "payments with the longest remittance": payments((text) => text.replace(remittance, longestRemittance)),
   "payments that are refused": payments((text) => text.replace("DE89", "DE00")),
   "payments of which every other is refused": payments((text, at) => (at % 2 ? text.replace("DE89", "DE00") : text)),
-  "payments without a reference": payments((text, at) =>
-    text.replace(/<UETR>.*<\/UETR>/, "").replace("TX-1<", `TX-${at}<`),
-  ),
+  "payments without a reference": payments((text) => text.replace(/<UETR>.*<\/UETR>/, "")),
   "deadlines, another for each payment": payments((text, at) =>
     text.replace("<ChrgBr>", `<SttlmTmReq><RjctTm>23:59:${at % 2 ? 58 : 59}Z</RjctTm></SttlmTmReq><ChrgBr>`),
   ),

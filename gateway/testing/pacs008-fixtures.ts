@@ -77,7 +77,9 @@ function writePayment(
 ): string {
   const given = "uetr" in payment ? payment.uetr : version >= 8 ? uetrAt(index) : undefined;
   const uetr = given === undefined ? "" : `<UETR>${given}</UETR>`;
-  const transactionId = "transactionId" in payment ? payment.transactionId : `TX-${index}`;
+  // Payments with different UETRs get different TxIds, or the ledger would take them for one.
+  const ownId = `TX-${given?.slice(-12).replace(/^0+/, "") ?? index}`;
+  const transactionId = "transactionId" in payment ? payment.transactionId : ownId;
   const date = "date" in payment ? payment.date : new Date().toISOString().slice(0, 10);
   return `  <CdtTrfTxInf><PmtId><InstrId>I-${index}</InstrId><EndToEndId>${payment.endToEndId ?? "NOTPROVIDED"}</EndToEndId>${transactionId === undefined ? "" : `<TxId>${transactionId}</TxId>`}${uetr}</PmtId>
     <IntrBkSttlmAmt Ccy="${payment.currency ?? "EUR"}">${payment.amount ?? "100.00"}</IntrBkSttlmAmt>${date === undefined ? "" : `<IntrBkSttlmDt>${date}</IntrBkSttlmDt>`}<ChrgBr>SHAR</ChrgBr>${payment.before ?? ""}

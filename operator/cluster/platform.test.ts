@@ -172,3 +172,9 @@ test("a gateway gets the residency zone that the spec gives a bank of genesis la
   expect(made().config.institutions[0].zone).toBeUndefined();
   expect(made("EU").template).not.toEqual(made().template);
 });
+
+test("a gateway gets a bank's second reference", () => {
+  const bank = { bic: "QSWADEFFXXX", secondReference: "EndToEndId" } as const;
+  const { config } = gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions: [bank] } });
+  expect(config.institutions[0]).toMatchObject(bank);
+});

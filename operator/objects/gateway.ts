@@ -135,10 +135,11 @@ function configOf(input: GatewayInput, ports: Role["ports"], platform: Platform)
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
     })),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
-    institutions: institutions.map(({ bic, zone }) => ({
+    institutions: institutions.map(({ bic, zone, secondReference }) => ({
       bic,
       keyFile: `${relativePath("keys")}/${bic}.hex`,
       ...(zone === undefined ? {} : { zone }),
+      ...(secondReference && { secondReference }),
     })),
     ...(spec.genesis.delegate && { delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex` }),
     dataDir: relativePath("data"),
@@ -178,7 +179,8 @@ function feedBytes({ gateway }: ValidatorSwarmSpec, institutions: number): numbe
 function servedInstitutions({ genesis, gateway }: ValidatorSwarmSpec) {
   const zones = new Map(genesis.institutions.map(({ bic, zone }) => [bic, zone]));
   for (const { bic, zone } of gateway.institutions) zones.set(bic, zone ?? zones.get(bic));
-  return [...zones].map(([bic, zone]) => ({ bic, zone }));
+  const references = new Map(gateway.institutions.map(({ bic, secondReference }) => [bic, secondReference]));
+  return [...zones].map(([bic, zone]) => ({ bic, zone, secondReference: references.get(bic) }));
 }
 
 /** Certificate and client authority of the gateways: the swarm's own, unless the spec names others. */

@@ -49,6 +49,10 @@ const gatewayInstitution = z.strictObject({
     description:
       "Residency zone of the institution's private data. Default: that of `genesis.institutions`, else none.",
   }),
+  secondReference: z.enum(["TxId", "EndToEndId", "none"]).optional().meta({
+    description:
+      "Element that identifies the institution's payments beside their UETR: `EndToEndId` for Pix, `none` if it reuses both. After a change, earlier payments are recognised only by a UETR of their own. Default: `TxId`.",
+  }),
 });
 
 /** `spec.gateway`. */
@@ -90,7 +94,7 @@ export const gateway = z
       }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
-        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone.",
+        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone or second reference.",
     }),
     resources: resources().meta({ description: "Resource requests and limits of each gateway." }),
     serviceAccountName: objectName().optional().meta({

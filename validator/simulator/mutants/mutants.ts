@@ -2,6 +2,7 @@
 
 import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import { batchMutants } from "./batch-mutants.ts";
+import { gatewayMutants } from "./gateway-mutants.ts";
 import { peerMutants } from "./peer-mutants.ts";
 import { singleMemberMutants } from "./single-member-mutants.ts";
 import type { Mutant, ScenarioMutant } from "./types.ts";
@@ -91,6 +92,7 @@ const guardMutant = (name: string, breaks: string, edit: Edit): Mutant => ({
 });
 
 export const mutants: readonly Mutant[] = [
+  ...gatewayMutants,
   ...peerMutants,
   ...withAndWithoutGuard(
     "second notarize",

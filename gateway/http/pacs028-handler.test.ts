@@ -1,0 +1,77 @@
+/** Status requests by any reference. */
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { harness, statusesIn, until } from "../testing/harness.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+
+const it = harness();
+
+const by = (name: string, value: string) => `<Orgnl${name}>${value}</Orgnl${name}>`;
+const inFile = (id: string) => by("GrpInf", by("MsgId", id) + by("MsgNmId", "pacs.008.001.08"));
+const ofAgent = (bic: string) => by("TxRef", `<DbtrAgt><FinInstnId><BICFI>${bic}</BICFI></FinInstnId></DbtrAgt>`);
+
+async function ask(references: string, bic = "QSWADEFFXXX"): Promise<string> {
+  const request = `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03"><FIToFIPmtStsReq><GrpHdr><MsgId>ASK</MsgId><CreDtTm>2026-11-23T09:00:00Z</CreDtTm></GrpHdr><TxInf>${references}</TxInf></FIToFIPmtStsReq></Document>`;
+  return statusesIn(await it.post(request, { "x-institution": bic }));
+}
+
+const startOther = (volume = "other") => it.restart({ dataDir: join(it.folder, volume) });
+
+test("a payment is found by any of its references, at any gateway", async () => {
+  await it.post(writeFile({ payments: [{ endToEndId: "E-1" }, { endToEndId: "RENT" }, { endToEndId: "RENT" }] }));
+  await it.settle((payment) => (payment === 1 ? 9 : 0));
+  const copy = { uetr: uetrAt(9), transactionId: "TX-1", endToEndId: "E-9" };
+  await it.post(writeFile({ messageId: "COPY", payments: [copy] }));
+  await it.settle();
+  for (const volume of ["data", "other"]) {
+    await startOther(volume);
+    await until(() => it.settledHeight() === 2);
+    for (const [references, expected] of [
+      [by("TxId", "TX-1"), "ACSC"],
+      [by("EndToEndId", "E-1") + by("TxId", "TX-1"), "ACSC"],
+      [inFile("NONREF") + by("EndToEndId", "E-1"), "ACSC"],
+      [by("EndToEndId", "NOTPROVIDED") + by("TxId", "TX-3"), "ACSC"],
+      [inFile("FILE-1") + by("InstrId", "I-2"), "AM04"],
+      [by("EndToEndId", "E-9") + by("TxId", "TX-1"), "DU03"],
+      [by("EndToEndId", "NEVER SENT") + by("TxId", "TX-1"), "DU03"],
+      [by("TxId", "TX-1") + by("UETR", uetrAt(8)), "DU03"],
+      [by("UETR", uetrAt(8)), "NOTFOUND"],
+      [by("EndToEndId", "RENT"), "NOTSUPPORTED"],
+    ] as const)
+      expect(await ask(references), references).toBe(expected);
+  }
+});
+
+test("a gateway that never saw a payment finds it by its file or its key, and never denies it", async () => {
+  await it.post(writeFile({ payments: [{ endToEndId: "E-1" }, { debtorAgent: "KLNBDE33XXX" }] }));
+  await it.settle();
+  it.swarm.scriptAll({ report: () => undefined });
+  await startOther();
+  expect(await ask(inFile("FILE-1") + by("EndToEndId", "E-1"))).toBe("ACSC");
+  it.swarm.keptFrom = 2;
+  expect(await ask(by("TxId", "TX-1"))).toBe("ACSC");
+  const indirect = by("TxId", "TX-2") + ofAgent("KLNBDE33");
+  for (const bic of ["QSWADEFFXXX", "QSWDSESSXXX"]) expect(await ask(indirect, bic)).toBe("ACSC");
+  expect(await ask(indirect, "QSWCSGSGXXX")).toBe("NOLONGERKNOWN");
+  for (const references of [by("TxId", "TX-2"), by("EndToEndId", "E-1")])
+    expect(await ask(references)).toBe("NOLONGERKNOWN");
+  it.swarm.forget();
+  expect(await ask(by("UETR", uetrAt(1)))).toBe("NOLONGERKNOWN");
+});
+
+test("a refused payment is reported with its reason, after a restart too, until its corrected file settles", async () => {
+  const unroutable = { creditorAgent: "FARBMXMMXXX" };
+  for (const _ of ["first", "again"]) await it.post(writeFile({ payments: [unroutable] }));
+  await it.post(writeFile({ messageId: "PART", payments: [{ uetr: uetrAt(7) }, unroutable] }));
+  await it.post(writeFile({ messageId: "HEADER", numberOfTransactions: "2", payments: [{ uetr: uetrAt(8) }] }));
+  const keyless = { uetr: undefined, transactionId: undefined, endToEndId: "E-9" };
+  await it.post(writeFile({ messageId: "KEYLESS", payments: [keyless] }));
+  await it.restart();
+  const first = [inFile("FILE-1") + by("TxId", "TX-1"), inFile("FILE-1"), by("TxId", "TX-1"), by("UETR", uetrAt(1))];
+  for (const references of [...first, by("UETR", uetrAt(2))]) expect(await ask(references), references).toBe("AGNT");
+  expect([await ask(inFile("HEADER")), await ask(by("EndToEndId", "E-9"))]).toEqual(["AM18", "CH21"]);
+  expect(await ask(by("UETR", uetrAt(1)), "QSWDSESSXXX")).toBe("NOTFOUND");
+  await it.post(writeFile());
+  await it.settle();
+  for (const references of first) expect(await ask(references), references).toBe("ACSC");
+});

@@ -1,0 +1,122 @@
+/**
+ * Answers "was this sent before?" from the ledger's executed keys. The gateway compares no payments itself: it submits
+ * every valid one, and the ledger rejects duplicates. But a bank that reads "late", "unfunded" or "unknown" pays by
+ * another route, so each rejection and each "not found" is checked here before the bank gets it.
+ */
+import { createHash } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import { type LedgerHorizon, readExecutedHeights } from "../chain/payment-lookup.ts";
+import { DATE_SPAN_MS } from "../iso20022/field-validation.ts";
+import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
+import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { FileRecord } from "../store/journal-record-types.ts";
+
+/** A payment in question. Times are in ms since the Unix epoch. */
+export interface Question extends PaymentKeys {
+  /** The earliest time at which it may have settled; 0 if there is no bound. */
+  readonly since: number;
+  /** For a late payment: the time until which an earlier attempt can settle. */
+  readonly deadline?: number | undefined;
+}
+
+export type Verdict = "settled" | "not-settled" | "no-longer-known";
+
+/** The decision table; the first matching row applies. `height`: the block that used one of its keys, 0 if none. */
+export function decide({ since, deadline = 0 }: Question, height: number, ledger: LedgerHorizon): Verdict | "wait" {
+  if (height > ledger.settledHeight) return "wait";
+  if (height > 0) return "settled";
+  if (ledger.time < deadline) return "wait";
+  if (ledger.forgottenUntil > 0 && since <= ledger.forgottenUntil) return "no-longer-known";
+  return "not-settled";
+}
+
+/** The reasons that replace any other reason for a rejection. */
+export const OVERRIDING_REASONS = {
+  settled: { code: "DU03", message: "a payment with this UETR or reference has settled" },
+  "no-longer-known": {
+    code: "NARR",
+    message: "whether the payment has settled is no longer known: check the audit trail before you send it again",
+  },
+  "not-settled": undefined,
+} as const;
+
+/** Text of the 503 response while there is no verdict. */
+export const NO_VERDICT = "whether it has settled is not known yet; try again";
+
+export interface IdempotencyScope extends LookupScope {
+  /** A validator that is behind this store is not heard: it may lack a payment that the gateway has reported. */
+  readonly store: { readonly appliedHeight: number };
+}
+
+/** Delays between rounds, ms: validators may be a block apart, and an idle chain passes a deadline a second late. */
+const RETRY_DELAYS_MS = [25, 200, 400, 600];
+
+/** Returns a verdict for each payment, by quorum read; undefined without a quorum, or while one may yet settle. */
+export async function wasSettled(
+  scope: IdempotencyScope,
+  questions: readonly Question[],
+): Promise<readonly Verdict[] | undefined> {
+  const { appliedHeight } = scope.store;
+  const judge = (question: Question, height: number, ledger: LedgerHorizon) => {
+    const verdict = decide(question, height, ledger);
+    return verdict === "wait" || ledger.settledHeight < appliedHeight ? undefined : verdict;
+  };
+  for (let round = 0; ; round++) {
+    const verdicts = await readExecutedHeights(scope, questions, judge);
+    if (verdicts !== undefined || round === RETRY_DELAYS_MS.length) return verdicts;
+    await delay(RETRY_DELAYS_MS[round]);
+  }
+}
+
+/**
+ * Returns the report with overriding reasons for its rejected payments, since another attempt may have settled before
+ * or after this one; undefined without a verdict. `file.payments` are those of the report, in its order.
+ */
+export async function reviewReport(
+  scope: IdempotencyScope,
+  file: Pick<FileRecord, "payments" | "received">,
+  report: StatusReport,
+): Promise<StatusReport | undefined> {
+  const questions = await runCooperatively(questionsAbout(file, report));
+  const verdicts = await wasSettled(scope, questions);
+  if (verdicts === undefined) return undefined;
+  return verdicts.every((one) => one === "not-settled")
+    ? report
+    : runCooperatively(revise(report, questions, verdicts));
+}
+
+type ReportQuestion = Question & { readonly at: number };
+
+function* questionsAbout(
+  { payments, received }: Pick<FileRecord, "payments" | "received">,
+  { transactions }: StatusReport,
+): Generator<void, readonly ReportQuestion[]> {
+  const questions: ReportQuestion[] = [];
+  for (const [at, { status, reason }] of transactions.entries()) {
+    if (status !== "RJCT" || reason?.code === "DU01" || reason?.code === "DU03") continue;
+    // Earlier attempts were ruled out when the payment was rejected, unless it expired without being executed.
+    const since = reason?.code === "AB03" ? received - DATE_SPAN_MS : received;
+    questions.push({ at, uetr: payments[at]?.uetr, reference: payments[at]?.reference, since });
+    yield;
+  }
+  return questions;
+}
+
+function* revise(
+  report: StatusReport,
+  questions: readonly ReportQuestion[],
+  verdicts: readonly Verdict[],
+): Generator<void, StatusReport> {
+  const transactions = [...report.transactions];
+  // Banks discard a report whose id they have seen.
+  const id = createHash("sha256").update(report.messageId);
+  for (const [i, { at }] of questions.entries()) {
+    const reason = OVERRIDING_REASONS[verdicts[i]!];
+    if (reason !== undefined) transactions[at] = { ...transactions[at]!, reason };
+    id.update(verdicts[i]!);
+    yield;
+  }
+  return { ...report, messageId: `V${id.digest("hex").slice(0, 34)}`, transactions };
+}

@@ -13,7 +13,7 @@ import {
   type Shell,
   shells,
 } from "./parsing/completion.ts";
-import { addPaymentCommands, addProofCommands } from "./payments/commands.ts";
+import { addAnchorCommands, addPaymentCommands, addProofCommands } from "./payments/commands.ts";
 import { addGovernanceCommands, addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
 
 export interface Program {
@@ -137,6 +137,7 @@ function addCommands(program: Command, builder: CommandBuilder): void {
   addPaymentCommands(builder);
   program.commandsGroup("Proofs and audits:");
   addProofCommands(builder);
+  addAnchorCommands(program, builder);
   addAuditCommands(program, builder);
   program.commandsGroup("Other:").helpCommand(true);
   program

@@ -20,7 +20,7 @@ function renderPage(program: Command): string {
 
 **Live figures.** Heights in \`swarm status\` are what validators report about themselves at the moment. In a cluster they are requested through the API server (\`get\` on \`pods/proxy\`); without that permission, or without a response, they are unknown and everything else is shown.
 
-**Payments and proofs.** \`submit\`, \`check\`, \`balance\` and \`proof\` connect directly to the gateway and the validators of a swarm on this machine. In a cluster they reach the gateway through the API server, with the swarm's own certificate. Use \`--gateway\` for a gateway with certificates of your own (\`spec.gateway.tls\`), and \`--validator\` for a cluster's validators. \`verify-proof\` trusts the genesis document of \`--genesis\`, or else the one that the API server has. Fetch a proof within a day of its payment (\`genesis.expiryWindowSeconds\`): validators find it only for so long, and it stays valid for ever.
+**Payments and proofs.** \`submit\`, \`check\`, \`balance\` and \`proof\` connect directly to the gateway and the validators of a swarm on this machine. In a cluster they reach the gateway through the API server, with the swarm's own certificate. Use \`--gateway\` for a gateway with certificates of your own (\`spec.gateway.tls\`), and \`--validator\` for a cluster's validators. \`verify-proof\` trusts the anchor of \`--anchor\` or \`--genesis\`, or else the one that the API server has, for 14 days. Fetch a proof within the duplicate window of its payment: validators find it only for so long. [Prove a payment](../integration/proofs.md) shows how to keep anchors and proofs current.
 
 **Has the chain forked?** \`verify-chain\` asks every validator of the swarm for its newest final block, and validators that are ahead for their blocks at the others' heights; in a fork it finds the first blocks that differ. It verifies each certificate against the validator set that handovers from genesis lead to; blocks without proof do not count. In a cluster it asks validators through the API server, like \`status\`. With \`--genesis\` and \`--checkpoint\`, and without a name, it works offline.
 
@@ -42,7 +42,8 @@ function renderPage(program: Command): string {
 | \`sign-recovery\` | \`get\` on \`swarmcheckpoints\` and \`validatorswarms\` |
 | \`govern\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
 | \`submit\`, \`check\`, \`balance\`, \`proof\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`; the first three in a cluster \`get\` on \`secrets\`, \`get\` and \`create\` on \`pods/portforward\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
-| \`verify-proof\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--genesis\`, which works offline |
+| \`verify-proof\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--anchor\` or \`--genesis\`, which work offline |
+| \`refresh-proof\`, \`anchor\` | those of \`proof\` and \`verify-proof\` |
 | \`verify-chain\` | \`get\` on \`configmaps\` and \`pods/proxy\`, \`list\` on \`pods\`, \`get\` (without a name: \`list\`) on \`validatorswarms\` |
 
 **Colours** are used on a terminal unless \`NO_COLOR\` is set.

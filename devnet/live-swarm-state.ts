@@ -12,7 +12,7 @@ import { systemClock } from "../operator/kube/clock.ts";
 import { startInformers } from "../operator/kube/informers.ts";
 import { configMaps, pods, validatorSwarms } from "../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../operator/kube/object-types-and-accessors.ts";
-import { genesisName, swarmOf } from "../operator/objects/names.ts";
+import { anchorName, genesisName, swarmOf } from "../operator/objects/names.ts";
 import { portAddress } from "../operator/objects/pod.ts";
 import { isReady } from "./kubelet/pod-status.ts";
 import { createSeatTracker, type SeatTracker } from "./seat-tracker.ts";
@@ -148,7 +148,7 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
     if (!sameSeats(seats, tracked)) state.setSeats(seats);
     for (const pod of ownPods()) trackRestarts(pod);
     syncLinks();
-    saveGenesis();
+    saveTrustFiles((map) => objects.get(configMaps, `${namespace}/${map}`)?.["data"], name, layout);
     changes.emit();
   }
 
@@ -188,13 +188,6 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
       });
       links.set(uid, { link, seat });
     }
-  }
-
-  /** Stores the genesis document, which `verify-proof` trusts when nothing runs any more. */
-  function saveGenesis(): void {
-    const genesis = textAt(objects.get(configMaps, `${namespace}/${genesisName(name)}`)?.["data"], "genesis.json");
-    if (genesis !== "" && readOrEmpty(layout.genesis) !== genesis)
-      writeFileSync(layout.genesis, genesis, { mode: 0o600 });
   }
 
   function endpoints(): Endpoints {
@@ -277,4 +270,13 @@ function selectGateways(all: readonly StoredObject[]): readonly StoredObject[] {
   return all
     .filter(({ metadata }) => metadata.labels?.["app.kubernetes.io/component"] === "gateway")
     .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
+}
+
+/** Stores the genesis document and the trust anchor, from which proofs are verified when nothing runs any more. */
+function saveTrustFiles(dataOf: (configMap: string) => unknown, swarm: string, layout: SwarmLayout): void {
+  for (const [file, text] of [
+    [layout.genesis, textAt(dataOf(genesisName(swarm)), "genesis.json")],
+    [layout.anchor, textAt(dataOf(anchorName(swarm)), "anchor.json")],
+  ] as const)
+    if (text !== "" && readOrEmpty(file) !== text) writeFileSync(file, text, { mode: 0o600 });
 }

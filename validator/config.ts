@@ -142,6 +142,10 @@ const configSchema = z.strictObject({
     description:
       "File with the genesis document. If unset, the process waits for ProvideGenesis, and keeps the document on the volume.",
   }),
+  anchor: path.optional().meta({
+    description:
+      "File with a recent trust anchor (`swarm anchor`). A validator whose own state is more than 14 days old joins from it, and no longer believes retired keys. Default: the one that came with ProvideGenesis.",
+  }),
   log: z
     .strictObject({
       level: z

@@ -1,13 +1,20 @@
 /** Stores the genesis document on the volume: it is validated first, written once, and never replaced. */
+
+import { tryParseJson } from "../lib/json.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../protocol/consensus/types.ts";
 import { type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
+import { parseAnchor } from "../protocol/ledger/trust-anchor.ts";
+import type { TrustedSet } from "../protocol/ledger/validator-set-handover.ts";
+import { readFileOrExit, type ValidatorConfig } from "./config.ts";
 import type { Disk } from "./storage/disk-interface.ts";
 import { readFile, replaceFile } from "./storage/file-helpers.ts";
 
 export interface Chain {
   readonly genesis: Genesis;
   readonly chainId: Digest;
+  /** A recent validator set, from the operator or the configuration. */
+  readonly anchor?: TrustedSet | undefined;
 }
 
 export type GenesisCheck =
@@ -24,9 +31,10 @@ export interface OwnSeat {
 
 /**
  * Parses a document and compares it with this seat's keys. If the chain does not name the seat, or names it with other
- * keys, this process follows as a learner: seats may join later, and may get new keys.
+ * keys, this process follows as a learner: seats may join later, and may get new keys. `anchorFile`: the text of a
+ * trust anchor; "" if there is none.
  */
-export function checkGenesis(document: Uint8Array, own: OwnSeat): GenesisCheck {
+export function checkGenesis(document: Uint8Array, own: OwnSeat, anchorFile = ""): GenesisCheck {
   let json: unknown;
   try {
     json = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(document));
@@ -48,7 +56,10 @@ export function checkGenesis(document: Uint8Array, own: OwnSeat): GenesisCheck {
         reason: `the genesis document gives this volume's keys to ${member.id}, but it is ${own.seat}`,
       };
   }
-  return { kind: "ok", chain: { genesis, chainId } };
+  const anchor = parseAnchor(tryParseJson(anchorFile));
+  if (anchorFile !== "" && anchor?.config.chainId !== chainId)
+    return { kind: "refused", reason: "the trust anchor is damaged, or of another chain than the genesis document" };
+  return { kind: "ok", chain: { genesis, chainId, anchor } };
 }
 
 /** Returns the stored document's bytes; undefined if there is none. */
@@ -56,10 +67,19 @@ export function readGenesis(disk: Disk, dataDir: string): Promise<Uint8Array | u
   return readFile(disk, genesisPath(dataDir));
 }
 
-/** Stores the document. Durable when it resolves. */
-export function saveGenesis(disk: Disk, dataDir: string, document: Uint8Array): Promise<void> {
-  return replaceFile(disk, genesisPath(dataDir), [document]);
+/** Returns the text of the configured trust anchor, else of the one that came with the genesis document, else "". */
+export async function readAnchor(disk: Disk, { anchor, dataDir }: ValidatorConfig): Promise<string> {
+  const bytes = anchor === undefined ? await readFile(disk, anchorPath(dataDir)) : readFileOrExit(anchor, "anchor");
+  return new TextDecoder().decode(bytes);
 }
+
+/** Stores the document, and before it the trust anchor, if any. Durable when it resolves. */
+export async function saveGenesis(disk: Disk, dataDir: string, document: Uint8Array, anchor = ""): Promise<void> {
+  if (anchor !== "") await replaceFile(disk, anchorPath(dataDir), [Buffer.from(anchor)]);
+  await replaceFile(disk, genesisPath(dataDir), [document]);
+}
+
+const anchorPath = (dataDir: string) => `${dataDir}/anchor.json`;
 
 function genesisPath(dataDir: string): string {
   return `${dataDir}/genesis.json`;

@@ -30,7 +30,7 @@ import { startDriver } from "./driver/driver.ts";
 import type { Network } from "./driver/io-interfaces.ts";
 import type { Observer, ValidatorServices } from "./driver/service-interfaces.ts";
 import { createSystemClock } from "./driver/system-clock.ts";
-import { type Chain, checkGenesis, type OwnSeat, readGenesis, saveGenesis } from "./genesis-file.ts";
+import { type Chain, checkGenesis, type OwnSeat, readAnchor, readGenesis, saveGenesis } from "./genesis-file.ts";
 import { peerName } from "./network/libp2p-peer-id.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
 import { createNetwork } from "./network/peer-network.ts";
@@ -184,14 +184,14 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
   // There is one document, whether it comes from the volume, a file or a call.
   let document = await readGenesis(disk, dataDir);
   let pendingGenesis: Promise<GenesisResult> | undefined;
-  const acceptGenesis = async (offered: Uint8Array): Promise<GenesisResult> => {
+  const acceptGenesis = async (offered: Uint8Array, anchor: string): Promise<GenesisResult> => {
     if (document && !Buffer.from(document).equals(offered))
       return { kind: "refused", reason: "the volume holds another genesis document" };
-    const checked = checkGenesis(offered, own);
+    const checked = checkGenesis(offered, own, anchor || (await readAnchor(disk, config)));
     if (checked.kind === "refused") return checked;
     const { chain } = checked;
     if (!document) {
-      await saveGenesis(disk, dataDir, offered);
+      await saveGenesis(disk, dataDir, offered, anchor);
       document = offered;
       start(chain).catch(createCrashHandler(log));
     }
@@ -217,8 +217,8 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
     },
     // Calls are serialized, even after one that failed on a full disk, so that two different documents are never
     // stored.
-    provideGenesis: (offered) => {
-      pendingGenesis = Promise.allSettled([pendingGenesis]).then(() => acceptGenesis(offered));
+    provideGenesis: (offered, anchor) => {
+      pendingGenesis = Promise.allSettled([pendingGenesis]).then(() => acceptGenesis(offered, anchor));
       return pendingGenesis;
     },
   };
@@ -236,7 +236,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
   if (!known) return log("waiting-for-genesis", { blsKey: toHex(own.blsKey), peerKey: toHex(own.peerKey) });
   if (document && file && !Buffer.from(document).equals(file))
     throw reportInvalidGenesis(log, "the volume holds another genesis document than the file");
-  const checked = checkGenesis(known, own);
+  const checked = checkGenesis(known, own, await readAnchor(disk, config));
   if (checked.kind === "refused") throw reportInvalidGenesis(log, checked.reason);
   if (!document) await saveGenesis(disk, dataDir, known);
   document = known;

@@ -1,6 +1,6 @@
 /** Chains reconstructed from audit trails, and the trail heads anchored in each. */
 import { basename, join } from "node:path";
-import type { TrustedGenesis } from "../../operator/settlement-proof-verification.ts";
+import type { TrustedChain } from "../../operator/settlement-proof-verification.ts";
 import {
   type AnchoredHead,
   type ChainReader,
@@ -14,8 +14,9 @@ import { type AnchorCheck, type AnchorResult, createAnchorCheck } from "../../pr
 import type { RecordWithOrigin } from "../../protocol/audit/trail-record-reader.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import { tryReadFile } from "../client/read-file.ts";
-import { loadGenesisFile } from "../cluster/trusted-genesis.ts";
+import { loadAnchorFile, loadGenesisFile, type TrustOptions } from "../cluster/trusted-chain.ts";
 import type { Output } from "../output/output.ts";
+import { createConfirmation } from "./confirm-blocks.ts";
 import type { TrailsResult } from "./json-output-schemas.ts";
 import { listDirectory, openTrailFolder } from "./trail-folders.ts";
 
@@ -24,8 +25,8 @@ export interface AuditChains {
   readonly anchors: readonly TrustAnchor[];
   /** Processes a record from `readTrails`. */
   ingest(read: RecordWithOrigin): void;
-  /** Call this after the last record, and before the methods below. */
-  end(): void;
+  /** Call this after the last record, and before the methods below. Warns of unconfirmed blocks and returns them. */
+  end(): TrailsResult["unconfirmed"];
   /** Undefined when there is no genesis document of the chain. */
   anchoringOf(folder: string): AnchorResult | undefined;
   /** Returns current members' trails that are anchored on chain but found in no folder. */
@@ -36,20 +37,19 @@ export interface AuditChains {
 type OnFinal = (blocks: readonly FinalBlock[], anchor: TrustAnchor) => void;
 
 /**
- * `file` names a trusted genesis document. Without it the document beside a trail on a validator's volume is used: the
- * trail names its hash. Returns undefined, after an error message, when `file` is no genesis document.
+ * `genesis` names a trusted genesis document. Without it the document beside a trail on a validator's volume is used: the
+ * trail names its hash. Returns undefined, after an error message, when a named file is unusable.
  */
 export function createAuditChains(
-  file: string | undefined,
+  options: TrustOptions,
   folders: readonly string[],
   output: Output,
   onFinal: OnFinal = () => {},
 ): AuditChains | undefined {
-  const trusted = file === undefined ? undefined : loadGenesisFile(file);
-  if (trusted?.kind === "failed") {
-    output.error(trusted.reason);
-    return undefined;
-  }
+  const trusted = options.genesis === undefined ? undefined : loadGenesisFile(options.genesis);
+  if (trusted?.kind === "failed") return void output.error(trusted.reason);
+  const current = options.anchor === undefined ? undefined : loadAnchorFile(options.anchor);
+  if (current?.kind === "failed") return void output.error(current.reason);
   const trails = folders.map((folder) => ({ folder, ...identifyTrail(folder), anchorCheck: anchorCheckFor(folder) }));
   const chains = new Map<string, Chain>();
   for (const { folder, chainId } of trails) {
@@ -58,7 +58,8 @@ export function createAuditChains(
     const genesis = trusted?.genesis ?? readVolumeGenesis(folder);
     if (genesis?.chainId !== chainId) continue;
     const own = trails.filter((trail) => trail.chainId === chainId);
-    chains.set(chainId, createChain(genesis.anchor, own, onFinal));
+    const confirmation = createConfirmation(genesis.anchor, current?.genesis.anchor, options);
+    chains.set(chainId, createChain(genesis.anchor, own, confirmation, onFinal));
   }
   for (const { folder, chainId } of trails)
     for (const record of readVolumeHandovers(folder)) chains.get(chainId)?.reader.addRecord(record);
@@ -74,6 +75,7 @@ export function createAuditChains(
     },
     end() {
       for (const { reader } of chains.values()) reader.end();
+      return [...chains.values()].flatMap(({ confirmation }) => confirmation.report(output));
     },
     anchoringOf(folder) {
       const trail = trails.find((each) => each.folder === folder);
@@ -95,6 +97,7 @@ export function createAuditChains(
 interface Chain {
   readonly anchor: TrustAnchor;
   readonly reader: ChainReader;
+  readonly confirmation: ReturnType<typeof createConfirmation>;
   /** Newest heads of trails that are in no folder, by the trails' names. */
   readonly missingHeads: ReadonlyMap<string, AnchoredHead>;
   readonly last: () => FinalBlock | undefined;
@@ -104,6 +107,7 @@ interface Chain {
 function createChain(
   anchor: TrustAnchor,
   trails: readonly { readonly name: string; readonly anchorCheck: AnchorCheck }[],
+  confirmation: Chain["confirmation"],
   onFinal: OnFinal,
 ): Chain {
   const missingHeads = new Map<string, AnchoredHead>();
@@ -117,9 +121,10 @@ function createChain(
       for (const { anchorCheck } of here) anchorCheck.addHead(head);
       if (here.length === 0) missingHeads.set(name, head);
     }
+    confirmation.add(blocks);
     onFinal(blocks, anchor);
   });
-  return { anchor, reader, missingHeads, last: () => last };
+  return { anchor, reader, confirmation, missingHeads, last: () => last };
 }
 
 const anchorCheckFor = (folder: string) => createAnchorCheck(() => openTrailFolder(folder));
@@ -139,7 +144,7 @@ function identifyTrail(folder: string): { readonly chainId: string; readonly nam
 /** The origin is `validator-swarm/<chain id>/<seat>`. */
 const chainOf = (origin: string) => origin.split("/")[1] ?? "";
 
-function readVolumeGenesis(folder: string): TrustedGenesis | undefined {
+function readVolumeGenesis(folder: string): TrustedChain | undefined {
   const trusted = loadGenesisFile(join(folder, "../../genesis.json"));
   return trusted.kind === "trusted" ? trusted.genesis : undefined;
 }

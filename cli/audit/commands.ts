@@ -1,6 +1,14 @@
 /** The commands of `swarm audit`. */
 import type { Command } from "commander";
-import { type OutputOptions, parseCount, parseDay, parseName, parseSeconds, parseTime } from "../parsing/arguments.ts";
+import {
+  type OutputOptions,
+  parseCount,
+  parseDay,
+  parseName,
+  parseSeconds,
+  parseTime,
+  trustingPeriodOption,
+} from "../parsing/arguments.ts";
 import type { CommandBuilder } from "../parsing/command-builder.ts";
 import type { ResidencyOptions } from "./data-residency-report.ts";
 import type { IncidentOptions } from "./incident-report.ts";
@@ -11,6 +19,8 @@ const genesis = [
   "--genesis <file>",
   "trusted genesis document; default: the one on the volume with the trail",
 ] as const;
+
+const anchor = ["--anchor <file>", "current trust anchor, needed after the chain's first trusting period"] as const;
 
 export function addAuditCommands(program: Command, { command, run }: CommandBuilder): void {
   const audit = program
@@ -28,6 +38,8 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
       (file: string, others: readonly string[] = []) => [...others, file],
     )
     .option(...genesis)
+    .option(...anchor)
+    .option(...trustingPeriodOption)
     .action((folders: readonly string[], options: AuditVerifyOptions & OutputOptions) =>
       run(options, async (output) => (await import("./verify-and-show.ts")).verifyTrails(folders, options, output)),
     );
@@ -48,12 +60,18 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option("--zone <name>", "show only this zone")
     .option("--payment <uetr>", "show only this payment, and those that became final with it")
     .option(...genesis)
+    .option(...anchor)
+    .option(...trustingPeriodOption)
     .action((folders: readonly string[], options: ResidencyOptions & OutputOptions) =>
       run(options, async (output) =>
         (await import("./data-residency-report.ts")).showResidency(folders, options, output),
       ),
     );
   addIncidentCommand(trailCommand, run);
+  addAuditorCommands(audit, { command, run });
+}
+
+function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilder, "command" | "run">): void {
   command("keys", "Create an auditor's keys, or those that are missing.", audit)
     .argument("<folder>", "folder for the keys, which only the auditor may read")
     .action((folder: string, options: OutputOptions) =>
@@ -66,6 +84,8 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
       "folder with the auditor's keys; default: the development auditor's, which npm start makes",
     )
     .requiredOption("--genesis <file>", "trusted genesis document")
+    .option(...anchor)
+    .option(...trustingPeriodOption)
     .requiredOption("-o, --out <file>", "file for the signed totals")
     .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: the oldest unsigned one that has ended", parseDay)
     .option("--trails <folder>", "folder with the audit trails, if they are not beside the checkpoints")
@@ -98,6 +118,8 @@ function addIncidentCommand(
     .option("--until <time>", "payments received up to this time (ISO 8601)", parseTime)
     .option("--late <seconds>", "time after which a payment counts as late", parseSeconds, 5)
     .option(...genesis)
+    .option(...anchor)
+    .option(...trustingPeriodOption)
     .option("--html <file>", "also write the draft to this file as an HTML document, which a person finishes")
     .action((folders: readonly string[], options: IncidentOptions & OutputOptions) =>
       run(options, async (output) => (await import("./incident-report.ts")).showIncident(folders, options, output)),

@@ -67,6 +67,12 @@ export const trailsResultSchema = z.object({
     )
     .readonly()
     .meta({ description: "Trails of current members that are anchored on chain but were not found." }),
+  unconfirmed: z
+    .array(z.object({ chainId: text("Hexadecimal."), from: count("Lowest height."), to: count("Highest height.") }))
+    .readonly()
+    .meta({
+      description: "Chains with blocks that retired keys could have forged, because no current anchor confirms them.",
+    }),
   contradictions: z
     .array(
       z.object({

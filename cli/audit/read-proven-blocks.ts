@@ -3,6 +3,7 @@ import type { FinalBlock } from "../../protocol/audit/final-blocks-from-trails.t
 import type { RecordWithOrigin } from "../../protocol/audit/trail-record-reader.ts";
 import type { TrailVerdict } from "../../protocol/audit/trail-verification.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import type { TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { createAuditChains } from "./chains-from-trails.ts";
@@ -21,14 +22,11 @@ export interface ProvenChains {
   /** Folders of the trails. */
   readonly folders: readonly string[];
   readonly verdicts: readonly TrailVerdict[];
-  /** No trail is damaged. */
+  /** No trail is damaged, and the anchor confirms every block if one is named. */
   readonly isIntact: boolean;
 }
 
-interface ProvenOptions extends Pick<AuditShowOptions, "since" | "until"> {
-  /** File with the trusted genesis document. */
-  readonly genesis?: string;
-}
+type ProvenOptions = Pick<AuditShowOptions, "since" | "until"> & TrustOptions;
 
 /**
  * Calls `onRecord` with each record, and `onFinal` with each chain's blocks as they are proven. Prints an error and
@@ -43,7 +41,7 @@ export async function readChains(
 ): Promise<ProvenChains | ExitCode> {
   const folders = findTrails(locations, output);
   if (folders.length === 0) return exitCodes.notFound;
-  const chains = createAuditChains(options.genesis, folders, output, onFinal);
+  const chains = createAuditChains(options, folders, output, onFinal);
   if (!chains) return exitCodes.usage;
   if (chains.anchors.length === 0) {
     output.error("The chain's genesis document is missing. Name one that you trust with --genesis FILE.");
@@ -53,6 +51,11 @@ export async function readChains(
     chains.ingest(read);
     onRecord(read);
   });
-  chains.end();
-  return { anchors: chains.anchors, folders, verdicts, isIntact: reportUnread(verdicts, options, output) };
+  const isConfirmed = chains.end().length === 0 || options.anchor === undefined;
+  return {
+    anchors: chains.anchors,
+    folders,
+    verdicts,
+    isIntact: reportUnread(verdicts, options, output) && isConfirmed,
+  };
 }

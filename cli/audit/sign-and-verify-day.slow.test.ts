@@ -5,6 +5,8 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { trustGenesis } from "../../operator/settlement-proof-verification.ts";
+import { encodeAnchor } from "../../protocol/ledger/trust-anchor.ts";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
 import { outputSchemas } from "../output/schemas.ts";
@@ -20,6 +22,12 @@ beforeAll(async () => {
   mkdirSync(scratch);
   const genesis = await archiveCheckpoint(join(auditor.path, "checkpoints"), scratch);
   for (const { path } of [auditor, reader]) writeFileSync(join(path, "genesis.json"), genesis);
+  const trusted = trustGenesis(Buffer.from(genesis).toString());
+  if (trusted.kind === "invalid") throw new Error(trusted.reason);
+  writeFileSync(
+    join(auditor.path, "anchor.json"),
+    encodeAnchor("test", { ...trusted.genesis.anchor, time: Date.now() }),
+  );
 });
 afterAll(() => {
   auditor[Symbol.dispose]();
@@ -31,6 +39,8 @@ const trust = ["--auditor", "auditor.pub", "--genesis", "genesis.json"];
 test("a day is signed from a proven checkpoint and verified with only public keys and the genesis; tampering is rejected", async () => {
   expect(await auditor.run(["audit", "keys", "keys"])).toMatchObject({ code: 0, err: "" });
   const sign = ["audit", "sign", "checkpoints", "--keys", "keys", "--genesis", "genesis.json", "-o", "day.json"];
+  expect(await auditor.run(sign)).toMatchObject(failure(4, "the trust anchor expired"));
+  sign.push("--anchor", "anchor.json");
   expect(await auditor.run([...sign, "--day", "2026-12-24"])).toMatchObject(
     failure(1, "has no checkpoint of 2026-12-24"),
   );

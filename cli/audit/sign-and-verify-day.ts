@@ -14,6 +14,7 @@ import { listSetChangesOnDay } from "../../protocol/audit/validator-set-changes.
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
 import { dayKey, dayMs, findCheckpointOfDay, findNextToSign } from "../../validator/checkpoint/auditor-signed-days.ts";
 import { type ObjectStore, writeAndVerify } from "../../validator/checkpoint/object-store.ts";
 import { withOpenVolume } from "../../validator/checkpoint/restore-rehearsal.ts";
@@ -22,7 +23,7 @@ import { verifyAuditorSignature } from "../client/auditor-key-folder.ts";
 import { developmentAuditorDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { bold, dim, green, red } from "../client/terminal-formatting.ts";
-import { loadGenesisFile } from "../cluster/trusted-genesis.ts";
+import { loadAnchorFile, loadGenesisFile, remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -31,7 +32,7 @@ import { withSigners } from "./auditor-keys-command.ts";
 import { countDayBlocks } from "./daily-block-totals.ts";
 import type { DayResult } from "./json-output-schemas.ts";
 
-export interface SignDayOptions {
+export interface SignDayOptions extends Pick<TrustOptions, "anchor" | "trustingPeriod"> {
   /** Folder with the auditor's keys; absent: the development auditor's. */
   readonly keys?: string;
   readonly genesis: string;
@@ -46,10 +47,17 @@ export interface SignDayOptions {
 export async function signDay(location: string, options: SignDayOptions, output: Output): Promise<ExitCode> {
   const trusted = loadGenesisFile(options.genesis);
   if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
+  const current = options.anchor === undefined ? trusted : loadAnchorFile(options.anchor);
+  if (current.kind === "failed") return output.fail(current.code, current.reason);
+  // Readers of a signed day rely on the auditor for this check, long after the day's validators have gone.
+  const expired = checkExpiry(current.genesis.anchor, { ...options, now: Date.now() });
+  if (expired)
+    return output.fail(exitCodes.refused, `Nothing is signed: ${expired.reason}. ${remedies["anchor-expired"]}`);
   return withSigners(options.keys ?? developmentAuditorDirectory(), output, async (signers) => {
     const store = openCheckpointLocation(location);
     const { anchor } = trusted.genesis;
-    const proven = await proveDay(store, await findDayCheckpoint(store, anchor.config.chainId, options.day), anchor);
+    const key = await findDayCheckpoint(store, anchor.config.chainId, options.day);
+    const proven = await proveDay(store, key, anchor, current.genesis.anchor);
     const trails = options.trails ?? location;
     const counts = countDayBlocks(proven, trails);
     if (typeof counts === "string")
@@ -96,13 +104,13 @@ const bytesOf = (day: Day) => Buffer.from(canonicalJson(day));
  * Includes the blocks above the checkpoint, as far as they are of its epoch: their headers have the heads of audit
  * trails.
  */
-async function proveDay(store: ObjectStore, key: string, anchor: TrustAnchor): Promise<Day> {
+async function proveDay(store: ObjectStore, key: string, anchor: TrustAnchor, current: TrustAnchor): Promise<Day> {
   const opened = await openManifest(store, key, { chainId: anchor.config.chainId });
   if (opened.kind === "failed") throw new Error(opened.message);
   const { manifest } = opened;
   const scratch = mkdtempSync(join(tmpdir(), "audit-day-"));
   try {
-    const verified = await withOpenVolume(scratch, (volume) => verifyStoredCheckpoint(store, opened, volume));
+    const verified = await withOpenVolume(scratch, (volume) => verifyStoredCheckpoint(store, opened, volume, current));
     if (verified.kind === "failed") throw new Error(verified.message);
     const handovers = verified.handovers.map(({ bytes }) => Buffer.from(bytes).toString("hex"));
     const { header, certificate, replay } = manifest;

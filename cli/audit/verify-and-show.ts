@@ -14,20 +14,19 @@ import { type TrailFiles, type TrailVerdict, verifyRecords } from "../../protoco
 import { developmentAuditorDirectory, swarmDirectory } from "../client/devnet-directory-layout.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
+import type { TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { awaitStdoutDrain, type Output, writeJson } from "../output/output.ts";
 import { createAuditChains } from "./chains-from-trails.ts";
 import type { RecordOutput, TrailsResult } from "./json-output-schemas.ts";
 import { findTrailFolders, openTrailFolder, originOf } from "./trail-folders.ts";
 
-export interface AuditVerifyOptions {
+export interface AuditVerifyOptions extends TrustOptions {
   /**
    * PEM files with auditors' private RSA keys, which decrypt the trails' first keys; absent: the development auditor's,
    * for its own trails.
    */
   readonly key?: readonly string[];
-  /** File with the trusted genesis document. */
-  readonly genesis?: string;
 }
 
 export function verifyTrails(locations: readonly string[], options: AuditVerifyOptions, output: Output): ExitCode {
@@ -36,17 +35,17 @@ export function verifyTrails(locations: readonly string[], options: AuditVerifyO
   const keys = options.key?.flatMap((file) => readKey(file) ?? []);
   const folders = findTrails(locations, output);
   if (folders.length === 0) return exitCodes.notFound;
-  const chains = createAuditChains(options.genesis, folders, output);
+  const chains = createAuditChains(options, folders, output);
   if (!chains) return exitCodes.usage;
   const crossCheck = createTrailCrossCheck();
   const verdicts = readAll(readTrails(folders.map(openTrailFolder), keys), (read) => {
     crossCheck.addRecord(read);
     chains.ingest(read);
   });
-  chains.end();
+  const unconfirmed = chains.end();
   const trails = verdicts.map((verdict, i) => evaluateTrail(folders[i]!, verdict, chains.anchoringOf(folders[i]!)));
   const missing = expectsAllTrails(locations, folders) ? chains.missing() : [];
-  const result: TrailsResult = { trails, missing, contradictions: crossCheck.contradictions() };
+  const result: TrailsResult = { trails, missing, unconfirmed, contradictions: crossCheck.contradictions() };
   if (output.json) writeJson(output, result);
   else {
     for (const trail of trails) for (const line of formatTrail(trail)) output.line(line);
@@ -55,7 +54,8 @@ export function verifyTrails(locations: readonly string[], options: AuditVerifyO
   }
   const isIntact =
     missing.length + result.contradictions.length === 0 && trails.every(({ verdict }) => verdict === "intact");
-  return isIntact ? exitCodes.ok : exitCodes.failed;
+  const isConfirmed = unconfirmed.length === 0 || options.anchor === undefined;
+  return isIntact && isConfirmed ? exitCodes.ok : exitCodes.failed;
 }
 
 type TrailResult = TrailsResult["trails"][number];

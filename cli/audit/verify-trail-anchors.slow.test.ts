@@ -9,7 +9,9 @@ import { buildTrail, type Files, verifyFiles } from "../../protocol/audit/testin
 import { bundlePath, tileWidth } from "../../protocol/audit/tiled-merkle-tree.ts";
 import { iterateRecords } from "../../protocol/audit/trail-verification.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { encodeAnchor } from "../../protocol/ledger/trust-anchor.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
+import { anchorOf } from "../../validator/driver/testing/trust-anchor.ts";
 import { type RecordedTrails, readTrailFiles, recordTrails, zoned } from "../../validator/testing/recorded-trails.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import { parseDocumentedLines, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
@@ -56,6 +58,24 @@ async function verify(...args: readonly string[]) {
 
 const verdictsOf = ({ trails }: Awaited<ReturnType<typeof verify>>) => trails.map(({ verdict }) => verdict);
 const intact = ["intact", "intact", "intact", "intact"];
+
+test("once genesis has expired, only a current anchor confirms the blocks", async () => {
+  expect(await home.run(["audit", "verify"])).toMatchObject({
+    code: 0,
+    err: expect.stringMatching(/^UNCONFIRMED .* expired/),
+  });
+  const anchor = { ...anchorOf(recorded.swarm), time: Date.now() };
+  const verifyWith = (set: typeof anchor.set) => {
+    writeFileSync(join(home.path, "anchor.json"), encodeAnchor("test", { ...anchor, set }));
+    return home.run(["audit", "verify", "--anchor", "anchor.json"]);
+  };
+  expect(await verifyWith(anchor.set)).toMatchObject({ code: 0, err: "" });
+  const members = anchor.set.members.map((each, i) => ({ ...each, blsKey: String(i).repeat(96) }));
+  expect(await verifyWith({ ...anchor.set, members })).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("no unbroken chain"),
+  });
+});
 
 test("each trail is anchored on chain, and the one that was rolled back is named", async () => {
   const { code, trails } = await verify();

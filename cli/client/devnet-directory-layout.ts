@@ -7,8 +7,10 @@ import { join, resolve } from "node:path";
 /** Absolute paths under `.swarm/<swarm>/`. */
 export interface SwarmLayout {
   readonly root: string;
-  /** A copy of the chain's genesis document, for `verify-proof`. */
+  /** A copy of the chain's genesis document. */
   readonly genesis: string;
+  /** A copy of the operator's trust anchor, for `verify-proof`. */
+  readonly anchor: string;
   readonly logs: string;
   readonly volumes: string;
 }
@@ -17,7 +19,7 @@ export interface SwarmLayout {
 export function swarmLayout(swarm: string, base = swarmDirectory()): SwarmLayout {
   const root = resolve(base, swarm);
   const at = (name: string) => join(root, name);
-  return { root, genesis: at("genesis.json"), logs: at("logs"), volumes: at("volumes") };
+  return { root, genesis: at("genesis.json"), anchor: at("anchor.json"), logs: at("logs"), volumes: at("volumes") };
 }
 
 export function swarmDirectory(): string {

@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { configMaps, pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { gatewayName, genesisName, tlsSecret } from "../../operator/objects/names.ts";
+import { anchorName, gatewayName, genesisName, tlsSecret } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { type GatewayAddress, gatewayWithTls } from "../client/gateway-http.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -119,7 +119,7 @@ async function forwardGateway(
   }
 }
 
-export interface ValidatorOptions {
+export interface ValidatorOptions extends Pick<GatewayOptions, "cert" | "key" | "ca"> {
   readonly swarm?: string;
   readonly validator?: readonly string[];
 }
@@ -157,20 +157,26 @@ async function discoverValidators(
     : { kind: "found", urls };
 }
 
-/** The genesis document that the operator stored, with its name for messages. */
+/** The genesis document that the operator stored, with its name for messages, and the published anchor or "". */
 export async function findGenesis(
   open: OpenAccess,
   named: string | undefined,
-): Promise<{ readonly kind: "found"; readonly document: string; readonly name: string } | Failed> {
+): Promise<
+  { readonly kind: "found"; readonly document: string; readonly name: string; readonly anchor: string } | Failed
+> {
   return inCluster(open, "You can name a document that you trust with --genesis FILE.", async (cluster) => {
     // The document outlives its swarm, and so do the swarm's proofs: the swarm itself is read only to find its name.
     const swarm = named === undefined ? await findSwarm(cluster, named) : undefined;
     if (swarm?.kind === "failed") return swarm;
-    const name = genesisName(named ?? swarm?.object.metadata.name ?? "");
+    const swarmName = named ?? swarm?.object.metadata.name ?? "";
+    const name = genesisName(swarmName);
     const what = `ConfigMap ${name}`;
     const found = await getObject(cluster, configMaps, name, what);
     if (found.kind === "failed") return found;
-    return { kind: "found", document: textAt(found.object["data"], "genesis.json"), name: what };
+    const published = await getObject(cluster, configMaps, anchorName(swarmName), `ConfigMap ${anchorName(swarmName)}`);
+    if (published.kind === "failed" && published.code !== exitCodes.notFound) return published;
+    const anchor = published.kind === "failed" ? "" : textAt(published.object["data"], "anchor.json");
+    return { kind: "found", document: textAt(found.object["data"], "genesis.json"), name: what, anchor };
   });
 }
 

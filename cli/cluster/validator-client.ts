@@ -2,11 +2,45 @@
 import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { withReadDeadline } from "../../lib/net/timeout-after-io-transport.ts";
-import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { AdminService, SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { tryReadFile } from "../client/read-file.ts";
+import { exitCodes } from "../output/exit-codes.ts";
+import { type Failed, failed } from "./api-error-messages.ts";
+import { findValidators, type OpenAccess, type ValidatorOptions } from "./find-swarm-endpoints.ts";
 
-// Closes idle connections, so that the command can end.
-const transport = (url: string) =>
-  withReadDeadline(createConnectTransport({ httpVersion: "2", baseUrl: url, idleConnectionTimeoutMs: 50 }));
+export interface ValidatorClient {
+  readonly url: string;
+  readonly settlement: Client<typeof SettlementService>;
+  readonly admin: Client<typeof AdminService>;
+}
 
-export const connectSettlement = (url: string): Client<typeof SettlementService> =>
-  createClient(SettlementService, transport(url));
+/** Above the largest proof. */
+const readMaxBytes = 17 << 20;
+
+/** Finds the validators to ask. Connections open with the first call. */
+export async function connectValidators(
+  open: OpenAccess,
+  options: ValidatorOptions,
+): Promise<{ readonly kind: "found"; readonly validators: readonly ValidatorClient[] } | Failed> {
+  const found = await findValidators(open, options);
+  if (found.kind === "failed") return found;
+  const nodeOptions: { cert?: Buffer; key?: Buffer; ca?: Buffer } = {};
+  for (const name of ["cert", "key", "ca"] as const) {
+    const file = options[name];
+    if (file === undefined) continue;
+    const pem = tryReadFile(file);
+    if (!pem) return failed(exitCodes.usage, `${file} cannot be read.`);
+    nodeOptions[name] = pem;
+  }
+  // Idle connections are closed, so that the command can end.
+  const settings = { httpVersion: "2", nodeOptions, readMaxBytes, idleConnectionTimeoutMs: 50 } as const;
+  const validators = [...new Set(found.urls)].map((url) => {
+    const transport = withReadDeadline(createConnectTransport({ ...settings, baseUrl: url }));
+    return {
+      url,
+      settlement: createClient(SettlementService, transport),
+      admin: createClient(AdminService, transport),
+    };
+  });
+  return { kind: "found", validators };
+}

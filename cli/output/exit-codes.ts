@@ -23,7 +23,7 @@ export const exitMeanings: readonly (readonly [ExitCode, string])[] = [
   [exitCodes.notFound, "no such swarm, seat, pod or payment"],
   [
     exitCodes.refused,
-    "refused: a conflict with another manager, a missing permission, a rule that forbids it, or no rollout to change",
+    "refused: a conflict with another manager, a missing permission, a rule that forbids it, no rollout to change, or a trust anchor that cannot decide",
   ],
   [exitCodes.timeout, "timeout; the change may still happen"],
   [

@@ -11,6 +11,7 @@ import {
   trailsResultSchema,
 } from "../audit/json-output-schemas.ts";
 import {
+  anchorOutputSchema,
   balanceResultSchema,
   checkResultSchema,
   proofResultSchema,
@@ -387,6 +388,10 @@ export const outputSchemas = {
   balance: balanceResultSchema,
   proof: proofResultSchema,
   "verify-proof": verifyResultSchema,
+  "refresh-proof": proofResultSchema,
+  "anchor create": anchorOutputSchema,
+  "anchor update": anchorOutputSchema,
+  "anchor show": anchorOutputSchema,
   "verify-chain": chainResultSchema,
   "audit verify": trailsResultSchema,
   "audit show": recordOutputSchema,

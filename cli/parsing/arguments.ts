@@ -47,3 +47,22 @@ export function parseName(text: string): string {
   if (!isName(text)) throw new InvalidArgumentError(nameRule);
   return text;
 }
+
+/** Returns the duration in ms. */
+function parseDays(text: string): number {
+  const days = Number(text);
+  if (!(days > 0 && days <= 36_500)) throw new InvalidArgumentError("Use a number of days above 0, at most 36500.");
+  return Math.round(days * 86_400_000);
+}
+
+export const trustingPeriodOption = [
+  "--trusting-period <days>",
+  "how long a validator set is trusted after its newest known block, by this machine's clock; default: 14",
+  parseDays,
+] as const;
+
+export function parseFingerprint(text: string): string {
+  if (!/^[0-9a-f]{64}$/i.test(text))
+    throw new InvalidArgumentError("Use the 64 hexadecimal digits that swarm anchor show prints.");
+  return text.toLowerCase();
+}

@@ -1,13 +1,15 @@
 /** Commands on payments and their proofs. Each command's code is loaded only when it runs. */
-import { Option } from "commander";
+import { type Command, Option } from "commander";
 import type { GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
-import { collectUrls, parseName, parseSeconds } from "../parsing/arguments.ts";
+import type { TrustOptions } from "../cluster/trusted-chain.ts";
+import { collectUrls, parseFingerprint, parseName, parseSeconds, trustingPeriodOption } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { ProofOptions } from "./fetch-proof-command.ts";
+import type { RefreshOptions } from "./refresh-proof.ts";
 import type { SubmitOptions } from "./submit.ts";
+import type { AnchorOptions } from "./trust-anchor-commands.ts";
 import type { CheckOptions } from "./validate-payment-files.ts";
 import type { VerifyChainOptions } from "./verify-chain.ts";
-import type { VerifyOptions } from "./verify-proof.ts";
 
 /** Adds the commands that use a gateway. */
 export function addPaymentCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
@@ -45,27 +47,82 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
     );
 }
 
-/** Adds the commands on proofs. */
-export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster }: CommandBuilder): void {
-  onSwarm(command("proof", "Fetch the proof that a payment settled."))
-    .argument("<uetr>", "UETR of the payment")
-    .option("-o, --out <file>", "file for the proof, - for standard output; default: UETR.proof")
+const onValidators = (target: Command) =>
+  target
     .addOption(
       new Option("--validator <urls...>", "RPC addresses of a cluster's validators")
         .argParser(collectUrls)
         .conflicts("swarm"),
     )
+    .option("--cert <file>", "client certificate for the validators, PEM")
+    .option("--key <file>", "private key of the client certificate, PEM")
+    .option("--ca <file>", "certificate authority of the validators, PEM");
+
+const withTrust = (target: Command) =>
+  target
+    .addOption(
+      new Option("--anchor <file>", "trust anchor; default: the swarm's, from the API server").conflicts("genesis"),
+    )
+    .option("--genesis <file>", "genesis document, which is an anchor for the chain's first trusting period")
+    .option(...trustingPeriodOption);
+
+/** Adds the commands of `swarm anchor`. */
+export function addAnchorCommands(program: Command, { command, onSwarm, withLazyCluster, run }: CommandBuilder): void {
+  const anchor = program
+    .command("anchor")
+    .description("Keep a trust anchor: the recent validator set against which proofs are verified.");
+  const load = () => import("./trust-anchor-commands.ts");
+  const onFile = (name: string, description: string) =>
+    command(name, description, anchor)
+      .argument("<file>", "anchor file")
+      .option(...trustingPeriodOption);
+  const moving = (name: string, description: string) =>
+    onValidators(onSwarm(onFile(name, description))).option(
+      "--fingerprint <hex>",
+      "fingerprint of today's validator set, from members that you trust; needed once trust has expired",
+      parseFingerprint,
+    );
+  moving("create", "Write an anchor file with today's validator set.")
+    .option(
+      "--genesis <file>",
+      "trusted genesis document to start from; default: the swarm's anchor, from the API server",
+    )
+    .action((file: string, options: ClusterCommandOptions<AnchorOptions>) =>
+      withLazyCluster(options, async (open, output) => (await load()).createAnchor(open, file, options, output)),
+    );
+  moving("update", "Move an anchor to today's validator set, verifying every step. Run this daily.").action(
+    (file: string, options: ClusterCommandOptions<AnchorOptions>) =>
+      withLazyCluster(options, async (open, output) => (await load()).updateAnchor(open, file, options, output)),
+  );
+  onFile("show", "Show an anchor's fingerprint and when it expires, offline.").action(
+    (file: string, options: ClusterCommandOptions<TrustOptions>) =>
+      run(options, async (output) => (await load()).showAnchor(file, options, output)),
+  );
+}
+
+/** Adds the commands on proofs. */
+export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster }: CommandBuilder): void {
+  onValidators(onSwarm(command("proof", "Fetch the proof that a payment settled.")))
+    .argument("<uetr>", "UETR of the payment")
+    .option("-o, --out <file>", "file for the proof, - for standard output; default: UETR.proof")
     .action((uetr: string, options: ClusterCommandOptions<ProofOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./fetch-proof-command.ts")).showProof(open, uetr, options, output),
       ),
     );
-  onSwarm(command("verify-proof", "Verify a proof offline, from the genesis document alone."))
+  withTrust(onSwarm(command("verify-proof", "Verify a proof offline, from a trust anchor alone.")))
     .argument("<file>", "file with the proof, or - for standard input")
-    .option("--genesis <file>", "trusted genesis document; default: the swarm's, from the API server")
-    .action((file: string, options: ClusterCommandOptions<VerifyOptions>) =>
+    .action((file: string, options: ClusterCommandOptions<TrustOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./verify-proof.ts")).verifyProofFile(open, file, options, output),
+      ),
+    );
+  withTrust(onValidators(onSwarm(command("refresh-proof", "Link a saved proof to a block of today's validators."))))
+    .argument("<file>", "file with the proof")
+    .option("-o, --out <file>", "file for the new proof; default: the same file")
+    .action((file: string, options: ClusterCommandOptions<RefreshOptions>) =>
+      withLazyCluster(options, async (open, output) =>
+        (await import("./refresh-proof.ts")).refreshProofFile(open, file, options, output),
       ),
     );
   onCluster(command("verify-chain", "Check whether the chain has forked: compare the final blocks of all validators."))

@@ -2,8 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { normalizeUuid } from "../../gateway/iso20022/uetr.ts";
 import { fetchProof } from "../client/fetch-payment-proof.ts";
-import { findValidators, type OpenAccess, type ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
-import { connectSettlement } from "../cluster/validator-client.ts";
+import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
+import { connectValidators } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ProofResult } from "./json-output-schemas.ts";
@@ -24,9 +24,12 @@ export async function showProof(
     output.error(`${text} is not a UETR, which has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.`);
     return exitCodes.usage;
   }
-  const found = await findValidators(open, options);
+  const found = await connectValidators(open, options);
   if (found.kind === "failed") return output.fail(found.code, found.reason);
-  const proof = await fetchProof(found.urls.map(connectSettlement), uetr);
+  const proof = await fetchProof(
+    found.validators.map(({ settlement }) => settlement),
+    uetr,
+  );
   switch (proof.kind) {
     case "unreachable":
       return output.fail(exitCodes.unreachable, "No validator answers. Is the swarm still running?");

@@ -93,13 +93,16 @@ export const proofResultSchema = z.object({
 export type ProofResult = Readonly<z.infer<typeof proofResultSchema>>;
 
 export const verifyResultSchema = z.object({
-  valid: flag("Whether the proof is valid under the genesis document."),
+  valid: flag("Whether the proof is valid under the trust anchor."),
   reason: text("Why the proof is not valid; absent if it is.").optional(),
-  chainId: text("ID of the genesis document's chain, hexadecimal."),
+  undecided: z
+    .enum(["anchor-expired", "signers-not-trusted", "ahead-of-clock"])
+    .optional()
+    .meta({ description: "Present if the proof may be genuine, but cannot be verified with this anchor and clock." }),
+  chainId: text("ID of the trust anchor's chain, hexadecimal."),
   uetr: text("UETR of the payment; like all fields below, absent if the proof is not valid.").optional(),
-  instructing: text("BIC of the institution that sent the payment.").optional(),
-  from: text("BIC of the debtor's institution.").optional(),
-  to: text("BIC of the creditor's institution.").optional(),
+  from: text("BIC of the institution that sent the payment and was debited.").optional(),
+  to: text("BIC of the institution that was credited.").optional(),
   amount: text("Decimal.").optional(),
   currency: text("ISO 4217.").optional(),
   height: count("Height of the block that settled the payment.").optional(),
@@ -112,3 +115,17 @@ export const verifyResultSchema = z.object({
 });
 /** JSON output of `swarm verify-proof`. */
 export type VerifyResult = Readonly<z.infer<typeof verifyResultSchema>>;
+
+export const anchorOutputSchema = z.object({
+  chainName: text("Name of the chain."),
+  chainId: text("ID of the chain, hexadecimal."),
+  epoch: count("Epoch of the trusted validator set."),
+  height: count("Height of the newest block known to be of that set."),
+  time: text("Time of that block."),
+  expires: text("End of the trusting period."),
+  expired: flag("Whether the trusting period has ended by this machine's clock."),
+  fingerprint: text("Digest of the set's keys and powers, to compare with other members', hexadecimal."),
+  seats: z.array(z.string()).readonly().meta({ description: "Seats of the set." }),
+});
+/** JSON output of the `swarm anchor` commands. */
+export type AnchorOutput = Readonly<z.infer<typeof anchorOutputSchema>>;

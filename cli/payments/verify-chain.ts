@@ -6,7 +6,7 @@ import { finalityDocument } from "../../protocol/ledger/finality-proof.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
 import { noSignal } from "../cluster/api-reads.ts";
 import { inCluster, type OpenAccess } from "../cluster/find-swarm-endpoints.ts";
-import { loadTrustedGenesis } from "../cluster/trusted-genesis.ts";
+import { loadTrustedGenesis } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ChainResult } from "../output/schemas.ts";

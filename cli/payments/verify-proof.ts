@@ -1,52 +1,45 @@
-/** `swarm verify-proof FILE`: works offline, with only the genesis document. */
+/** `swarm verify-proof FILE`: works offline, with only a trust anchor. */
 
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
-import { type TrustedGenesis, verifyOffline } from "../../operator/settlement-proof-verification.ts";
+import { type TrustedChain, verifyOffline } from "../../operator/settlement-proof-verification.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import type { ProofVerdict } from "../../protocol/ledger/settlement-proof.ts";
 import { readInput } from "../client/read-file.ts";
 import { bold, dim, green, groupThousands, red } from "../client/terminal-formatting.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
-import { loadTrustedGenesis } from "../cluster/trusted-genesis.ts";
+import { loadTrust, remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { VerifyResult } from "./json-output-schemas.ts";
 
-export interface VerifyOptions {
-  readonly swarm?: string;
-  /** File with the trusted genesis document. */
-  readonly genesis?: string;
-}
-
 export async function verifyProofFile(
   open: OpenAccess,
   file: string,
-  options: VerifyOptions,
+  options: TrustOptions,
   output: Output,
 ): Promise<ExitCode> {
   const proof = readInput(file);
   if (proof === undefined) return output.fail(exitCodes.usage, `${file} cannot be read.`);
-  const trusted = await loadTrustedGenesis(open, options.swarm, options.genesis);
+  const trusted = await loadTrust(open, options);
   if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
-  return printVerdict(proof, trusted.genesis, output);
+  return printVerdict(verifyOffline(proof, trusted.genesis, options.trustingPeriod), trusted.genesis, output);
 }
 
-function printVerdict(proof: Uint8Array, genesis: TrustedGenesis, output: Output): ExitCode {
-  const verdict = verifyOffline(proof, genesis);
-  const { chainName, chainId } = genesis;
+function printVerdict(verdict: ProofVerdict, { chainName, chainId }: TrustedChain, output: Output): ExitCode {
   if (verdict.kind === "refused") {
-    if (output.json) writeJson(output, { valid: false, reason: verdict.reason, chainId } satisfies VerifyResult);
-    else output.line(`${red("NOT VALID")} for ${chainName}: ${verdict.reason}.`);
-    return exitCodes.failed;
+    const { reason, undecided } = verdict;
+    if (output.json) writeJson(output, { valid: false, reason, undecided, chainId } satisfies VerifyResult);
+    else if (undecided) output.line(`${red("NOT VERIFIED")} for ${chainName}: ${reason}. ${remedies[undecided]}`);
+    else output.line(`${red("NOT VALID")} for ${chainName}: ${reason}.`);
+    return undecided ? exitCodes.refused : exitCodes.failed;
   }
-  const { payment, institution, height, time, steps } = verdict;
+  const { payment, debtorBic, creditorBic, height, time, steps } = verdict;
   const currency = currencyByNumber(payment.currency);
-  const bic = (account: number) => genesis.institutions[genesis.accounts[account] ?? -1] ?? `account ${account}`;
   const facts = {
     uetr: uuidFromBytes(payment.uetr),
-    instructing: genesis.institutions[institution] ?? String(institution),
-    from: bic(payment.debtor),
-    to: bic(payment.creditor),
+    from: debtorBic,
+    to: creditorBic,
     amount: formatMinorUnits(BigInt(payment.amount), currency?.digits ?? 0),
     currency: currency?.code ?? String(payment.currency),
     height,

@@ -1,12 +1,12 @@
-/** Explains a payment's proof after verifying it offline against this chain's genesis. */
-import { readFileSync } from "node:fs";
 import { fetchProof } from "../../cli/client/fetch-payment-proof.ts";
 import { groupThousands } from "../../cli/client/terminal-formatting.ts";
+import { loadAnchorFile } from "../../cli/cluster/trusted-chain.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
-import { type TrustedGenesis, trustGenesis, verifyOffline } from "../../operator/settlement-proof-verification.ts";
+import { type TrustedChain, verifyOffline } from "../../operator/settlement-proof-verification.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
-import { decodeProof, type Proof } from "../../protocol/ledger/settlement-proof.ts";
+import { bicsOf, decodeProof, type Proof } from "../../protocol/ledger/settlement-proof.ts";
+import { parseHandoverSet } from "../../protocol/ledger/validator-set-handover.ts";
 import type { ConsoleProof, ConsoleProofStep } from "../console/data-source.ts";
 import type { SwarmView } from "../live-swarm-state.ts";
 import { hex } from "../seat-status.ts";
@@ -32,9 +32,8 @@ export async function explainProof(swarmView: SwarmView, uetr: string): Promise<
     case "none":
       return { kind: "none", reason: `There is no proof: ${proof.reason}` };
     case "proof": {
-      const trusted = trustGenesis(readFileSync(swarmView.layout.genesis, "utf8"));
-      if (trusted.kind === "invalid")
-        return { kind: "none", reason: `The genesis document is damaged: ${trusted.reason}.` };
+      const trusted = loadAnchorFile(swarmView.layout.anchor);
+      if (trusted.kind === "failed") return { kind: "none", reason: `There is no trust anchor yet: ${trusted.reason}` };
       const decoded = decodeProof(proof.bytes);
       if (decoded.kind === "refused") return { kind: "none", reason: "The validator returned a malformed proof." };
       const verdict = verifyOffline(proof.bytes, trusted.genesis);
@@ -45,7 +44,7 @@ export async function explainProof(swarmView: SwarmView, uetr: string): Promise<
         verified,
         verdict: verified
           ? "This payment is settled: every link holds."
-          : `The proof does not hold: ${verdict.reason}.`,
+          : `The proof ${verdict.undecided ? "cannot be verified" : "does not hold"}: ${verdict.reason}.`,
         bytes: proof.bytes.length,
         steps: stepsOf(decoded.value, trusted.genesis),
       };
@@ -54,16 +53,16 @@ export async function explainProof(swarmView: SwarmView, uetr: string): Promise<
 }
 
 /** Returns the five steps of the proof, each of which leads to the next. */
-function stepsOf(proof: Proof, genesis: TrustedGenesis): readonly ConsoleProofStep[] {
+function stepsOf(proof: Proof, genesis: TrustedChain): readonly ConsoleProofStep[] {
   const { header } = proof;
   const payment = readRecord(proof.record, 0);
   const currency = currencyByNumber(payment.currency);
   const amount = groupThousands(formatMinorUnits(BigInt(payment.amount), currency?.digits ?? 0));
-  const bic = (account: number) => genesis.institutions[genesis.accounts[account] ?? -1] ?? `account ${account}`;
+  const { debtorBic, creditorBic } = bicsOf(proof);
   return [
     {
       title: "Receipt",
-      description: `${amount} ${currency?.code ?? payment.currency} from ${bic(payment.debtor)} to ${bic(payment.creditor)}: settled.`,
+      description: `${amount} ${currency?.code ?? payment.currency} from ${debtorBic} to ${creditorBic}: settled.`,
       facts: [
         { label: "Block", value: String(proof.height) },
         { label: "Payment of its message", value: `${proof.position - proof.first + 1} of ${proof.payments}` },
@@ -87,25 +86,22 @@ function stepsOf(proof: Proof, genesis: TrustedGenesis): readonly ConsoleProofSt
         { label: "Block time", value: new Date(header.time).toISOString() },
       ],
     },
-    certificateStep(proof, genesis),
+    certificateStep(proof),
     setStep(proof, genesis),
   ];
 }
 
-function certificateStep({ header, finalization, coverage }: Proof, genesis: TrustedGenesis): ConsoleProofStep {
-  const { config } = genesis.anchor;
-  // Only members of the genesis set are named; later sets are in the proof's handovers.
-  const known = header.epoch === config.epoch;
-  const signers = finalization.signers.map((seat) => (known ? config.members[seat] : undefined));
+function certificateStep(proof: Proof): ConsoleProofStep {
+  const { finalization, coverage } = proof;
+  const { members = [], requiredRegions = {} } = parseHandoverSet(proof) ?? {};
+  const signers = finalization.signers.map((seat) => members[seat]);
   const power = signers.reduce((sum, member) => sum + (member?.power ?? 0), 0);
-  const total = config.members.reduce((sum, { power: each }) => sum + each, 0);
+  const total = members.reduce((sum, { power: each }) => sum + each, 0);
   const regions = new Set(signers.map((member) => member?.region)).size;
-  const required = Object.keys(config.coverage.requiredRegions).length - coverage.degraded.length;
+  const required = Object.keys(requiredRegions).length - coverage.degraded.length;
   return {
     title: "Certificate",
-    description: known
-      ? `${power} of ${total} votes finalize that block, from ${regions} regions; settlement needs ${required}.`
-      : `${signers.length} members of epoch ${header.epoch} finalize that block.`,
+    description: `${power} of ${total} votes finalize that block, from ${regions} regions; settlement needs ${required}.`,
     facts: [
       {
         label: "Signed by",
@@ -116,14 +112,14 @@ function certificateStep({ header, finalization, coverage }: Proof, genesis: Tru
   };
 }
 
-function setStep({ header, handovers }: Proof, { anchor, chainId }: TrustedGenesis): ConsoleProofStep {
+function setStep({ header, handovers }: Proof, { anchor, chainId }: TrustedChain): ConsoleProofStep {
   const { members, faultModel, epoch } = anchor.config;
   return {
     title: "Validator set",
     description:
       header.epoch === epoch
-        ? `The signers' keys are those of this chain's genesis: ${members.length} members, ${faultModel} faults.`
-        : `The set of epoch ${header.epoch} was handed over from that of genesis.`,
+        ? `The signers' keys are those of the trust anchor: ${members.length} members, ${faultModel} faults.`
+        : `The set of epoch ${header.epoch} is trusted through the anchor's, of epoch ${epoch}.`,
     facts: [
       { label: "Chain", value: chainId },
       { label: "Epoch", value: String(header.epoch) },

@@ -32,6 +32,9 @@ npx swarm status quickstart | grep "tolerates 1 of 4 validators"
 npx swarm scale quickstart --replicas 7 --wait
 npx swarm explain quickstart
 npx swarm verify-chain quickstart
+npx swarm anchor create anchor.json
+npx swarm anchor update anchor.json
+npx swarm refresh-proof proof.bin --anchor anchor.json
 # The chain does not know the trails of validators yet that joined a moment ago.
 until npx swarm audit verify; do sleep 1; done
 npx swarm audit show --view 5
@@ -61,9 +64,11 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npx node e2e/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",
   "npx node validator/main.ts --config": "every devnet",
   "swarm audit --auditor --genesis": "cli/audit/sign-and-verify-day.slow.test.ts",
-  "swarm audit --keys --genesis -o": "cli/audit/sign-and-verify-day.slow.test.ts",
+  "swarm audit --keys --genesis --anchor -o": "cli/audit/sign-and-verify-day.slow.test.ts",
   "swarm audit --html": "cli/audit/verify-trail-anchors.slow.test.ts",
   "swarm audit --zone": "cli/audit/verify-trail-anchors.slow.test.ts",
+  "swarm anchor --genesis --fingerprint --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
+  "swarm anchor --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
   "swarm pause": "cli/swarms/rollout.test.ts",
   "swarm promote": "cli/swarms/rollout.test.ts",
   "swarm restart": "cli/swarms/replace-restart-hibernate-wake.test.ts",

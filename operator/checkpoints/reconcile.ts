@@ -10,14 +10,16 @@ import { trackWrite } from "../apply/pending-write-expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import { isSmaller, sizeOf } from "../apply/volume-expansion-and-retention.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
-import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
+import { configMaps, persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
 import { isAbandoned, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
-import { checkpointLabel, checkpointVolume } from "../objects/names.ts";
+import { anchorName, checkpointLabel, checkpointVolume } from "../objects/names.ts";
+import { readAnchor } from "../objects/state-config-maps.ts";
 import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
 import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { trustAnchorFile } from "../settlement-proof-verification.ts";
 import { type ObservedCheckpoints, observeCheckpoints, policyOf } from "./observe.ts";
 
 interface CheckpointsInput extends Pick<ApplyContext, "swarm" | "spec" | "objects"> {
@@ -165,6 +167,11 @@ function buildRunObjects(context: CheckpointsContext, { checkpoint: name, comman
   const { object: owner, spec: requested, destination, seen } = found;
   const { manifest, manifestDigest } = seen.status ?? {};
   const retention = spec.checkpoints?.retention ?? 0;
+  const published = context.objects.get(
+    configMaps,
+    objectKey(swarm.metadata.namespace, anchorName(swarm.metadata.name)),
+  );
+  const anchor = readAnchor(published);
   const run = {
     swarm,
     spec,
@@ -176,6 +183,7 @@ function buildRunObjects(context: CheckpointsContext, { checkpoint: name, comman
     command,
     settings: {
       chainId,
+      ...(trustAnchorFile(anchor)?.chainId === chainId ? { anchor: JSON.parse(anchor) } : {}),
       height: requested.height ?? 0,
       notBelow: requested.height === undefined ? (planned.plan.last?.status.height ?? 0) : 0,
       verify: requested.verifyByRestore,

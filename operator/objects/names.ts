@@ -169,6 +169,8 @@ export const collidingNames = (swarm: string): readonly string[] =>
   suffixes.flatMap((end) => [`${swarm}${end}`, ...(swarm.endsWith(end) ? [swarm.slice(0, -end.length)] : [])]);
 
 export const genesisName = (swarm: string) => `${swarm}-genesis`;
+/** ConfigMap with a recent trust anchor of the chain. */
+export const anchorName = (swarm: string) => `${swarm}-anchor`;
 /** ConfigMap with the user commands that validators have recorded in their audit trails. */
 export const auditedCommandsName = (swarm: string) => `${swarm}-commands`;
 export const lockName = (swarm: string) => `${swarm}-disruption-lock`;

@@ -21,7 +21,7 @@ import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/observed-state-types.ts";
 import { revisionOf, revisionText } from "../plan/revision.ts";
 import { unownedMetadata } from "./metadata.ts";
-import { auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
+import { anchorName, auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
 
 const text = () => z.string().max(1_024);
 const names = () => z.array(text()).max(1_100).readonly();
@@ -206,6 +206,15 @@ export function auditedCommandsObject(swarm: StoredObject, commands: Readonly<Re
   const object = buildConfigMap(swarm, auditedCommandsName(swarm.metadata.name), commands);
   return { ...object, metadata: { ...object.metadata, ownerReferences: [controllerReference(swarm)] } };
 }
+
+/** Builds the ConfigMap with the text of an anchor file. */
+export function anchorObject(swarm: StoredObject, anchor: string): KubeObject {
+  const object = buildConfigMap(swarm, anchorName(swarm.metadata.name), { "anchor.json": anchor });
+  return { ...object, metadata: { ...object.metadata, ownerReferences: [controllerReference(swarm)] } };
+}
+
+/** Returns the text of the anchor file; "" if there is none. */
+export const readAnchor = (object: StoredObject | undefined): string => textAt(object?.["data"], "anchor.json");
 
 /** Builds the explanation of the plan for `swarm explain`. */
 export function explanationObject(swarm: StoredObject, explanation: Explanation): KubeObject {

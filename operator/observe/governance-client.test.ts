@@ -4,11 +4,11 @@ import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import type { SeatIndex } from "../../protocol/consensus/types.ts";
 import { epoch, zeroDigest } from "../../protocol/consensus/types.ts";
-import { genesisSet } from "../../protocol/ledger/chain-report-verification.ts";
 import type { Genesis, GenesisDocument } from "../../protocol/ledger/genesis.ts";
 import { parseGenesis } from "../../protocol/ledger/genesis.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import { buildTransaction, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
 import { systemClock } from "../kube/clock.ts";
 import type { Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
 import type { Report } from "../plan/observed-state-types.ts";
@@ -54,7 +54,7 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
   const { genesis, chainId } = parsed;
   const protocol = { version: genesis.protocolVersion };
   const never = { verifyCertificate: () => false, provesPossession: () => false };
-  const newest = genesisSet(genesis, chainId, never);
+  const newest = genesisAnchor(genesis, chainId, never);
   const { hash, height, time, root } = newest.config.anchor;
   const header = {
     ...{ chainId, epoch: newest.config.epoch, height, time, root, rootHeight: height, parent: hash },
@@ -70,6 +70,8 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
     outcomes: () => [],
     verifyReport: () => ({ kind: "nothing" }),
     checked: () => 0,
+    anchor: () => "",
+    trustedEpoch: () => 0,
   };
 }
 

@@ -4,7 +4,6 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import type { TrustedSet } from "../../protocol/ledger/chain-report-verification.ts";
 import { seatsOf } from "../../protocol/ledger/governance-authorization.ts";
 import {
   type ActionDocument,
@@ -14,6 +13,7 @@ import {
   delegateKey,
   ownerKey,
 } from "../../protocol/ledger/governance-transaction.ts";
+import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
 import type { Report, TransactionOutcome } from "../plan/observed-state-types.ts";

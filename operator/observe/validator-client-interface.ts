@@ -27,8 +27,10 @@ export interface OperatorKey {
 /** Which validators of a swarm to query, and about what. */
 export interface Subscription {
   readonly targets: readonly ValidatorTarget[];
-  /** The trust anchor, once it is known. */
+  /** The genesis document, once it is known. */
   readonly genesis: Uint8Array | undefined;
+  /** Text of the published anchor file, from which a restarted operator goes on. */
+  readonly anchor?: string;
   readonly key: OperatorKey;
   /** The transaction whose outcome is awaited. */
   readonly transaction: Transaction | undefined;
@@ -69,6 +71,8 @@ export interface Validators {
   readonly govern: (swarm: ObjectKey, transaction: Uint8Array | undefined) => Promise<GovernanceResult>;
   /** Records a user command in the audit trails of the validators that respond. */
   readonly recordCommand: (swarm: ObjectKey, order: AuditedCommand) => Promise<CallResult>;
+  /** Text of an anchor file with the newest proven validator set; "" before genesis. */
+  readonly anchor: (swarm: ObjectKey) => string;
   /** Height of the first block at which validators hold two different final ones; undefined when none was seen. */
   readonly forkedAt: (swarm: ObjectKey) => number | undefined;
   readonly forget: (swarm: ObjectKey) => void;

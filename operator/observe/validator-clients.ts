@@ -89,7 +89,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
       const { genesis, targets, transaction, watch } = subscription;
       if (genesis) {
         const document = Buffer.from(genesis).toString("utf8");
-        collector.setGenesis(document);
+        collector.setGenesis(document, subscription.anchor);
         forks.follow(document, targets);
       }
       collector.setTargets(targets.map((target) => reportTarget(target, credentials !== undefined)));
@@ -97,6 +97,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
       sampler.measure(watch && { every: watch.every, targets, ...sourceOf(watch) });
     },
     samples: (swarm) => swarms.get(swarm)?.sampler.samples() ?? { windows: [], problem: "" },
+    anchor: (swarm) => swarms.get(swarm)?.collector.lightClient()?.anchor() ?? "",
     forkedAt: (swarm) => swarms.get(swarm)?.forks.forkedAt(),
     reports: (swarm) => reportsOf(swarms.get(swarm)),
     lastError: (swarm, identity) => lastErrorOf(swarms.get(swarm)?.collector, identity),

@@ -10,6 +10,7 @@ import type { SampleWatch } from "../observe/validator-client-interface.ts";
 import type { SamplingRequest } from "../plan/canary.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
+import { publishedAnchor } from "./publish-anchor.ts";
 
 /** Delay before a missing Secret is read again; Secrets are not watched. */
 const keyMissingMs = 5_000;
@@ -105,6 +106,7 @@ function subscribe(
   options.validators.follow(run.key, {
     targets: observed.targets,
     genesis: observed.genesis,
+    anchor: publishedAnchor({ run, object }),
     key,
     transaction: lock?.submittedAt === undefined ? undefined : lock.transaction,
     watch: watch && sampleWatch(watch, observed.swarm.spec, object.metadata.namespace),

@@ -17,6 +17,7 @@ import { toStatus } from "../plan/api-conversion.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
+import { publishAnchor } from "./publish-anchor.ts";
 
 export interface StatusUpdate {
   readonly kind: "updated";
@@ -45,6 +46,7 @@ export async function updateStatus(
   if (written.kind === "failed") return retryAfter(written);
   recordGovernanceEvent(context, last, governance);
   if (!deleting) await writeExplanation(context, observed, lastRefused);
+  if (!deleting) await publishAnchor(context);
   return { kind: "updated", object: written.object, status, unrefused };
 }
 

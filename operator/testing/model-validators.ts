@@ -67,6 +67,7 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
       queueMicrotask(() => wake(key));
     },
     forkedAt: () => undefined,
+    anchor: () => "",
     forget: (key) => void swarms.delete(key),
     follow(key, { targets }) {
       const swarm = swarmAt(key);

@@ -12,6 +12,8 @@ import { type FinalBlock, maxHeaders } from "./final-blocks-from-trails.ts";
 import type { AuditRecord } from "./record.ts";
 import { extractSearchFields } from "./search-fields.ts";
 
+type Verifier = Pick<TrustAnchor, "config" | "verifyCertificate">;
+
 /** A signing member, as in the epoch's validator set. */
 export interface Holder {
   readonly seat: string;
@@ -39,7 +41,7 @@ export interface ResidencyAnalyzer {
    * Reads the next blocks that these trails prove. Returns the wanted batches, by height, of earlier blocks: a zone may
    * have signed a later one than the one with its payments. Verifies no other signatures.
    */
-  addFinalBlocks(blocks: readonly FinalBlock[], anchor: TrustAnchor): readonly ZonedBatch[];
+  addFinalBlocks(blocks: readonly FinalBlock[], anchor: Verifier): readonly ZonedBatch[];
   /** Returns the rest. Call this once, after the last record. */
   end(): readonly ZonedBatch[];
   /** Number of final blocks and of batches in memory. */
@@ -65,7 +67,7 @@ export function createResidencyAnalyzer(
   /** Records of batches by digest, the oldest first, until their blocks are shown. */
   const batchRecords = new Map<string, AuditRecord>();
   /** By chain, the blocks that are not shown yet. */
-  const waiting = new Map<TrustAnchor, readonly BlockWithBatches[]>();
+  const waiting = new Map<Verifier, readonly BlockWithBatches[]>();
 
   function addBatch(record: AuditRecord): void {
     const { batches: [batch] = [] } = extractSearchFields(record);
@@ -77,11 +79,7 @@ export function createResidencyAnalyzer(
     }
   }
 
-  function reportBatches(
-    anchor: TrustAnchor,
-    blocks: readonly BlockWithBatches[],
-    limit: number,
-  ): readonly ZonedBatch[] {
+  function reportBatches(anchor: Verifier, blocks: readonly BlockWithBatches[], limit: number): readonly ZonedBatch[] {
     return blocks.slice(0, limit).flatMap(({ header: { height, time }, set, batches }, i) =>
       batches.flatMap(({ digest, zone, payments: count }) => {
         const record = batchRecords.get(digest);
@@ -138,7 +136,7 @@ function createFinalizations() {
       certificates.set(certificate.block, [...known, certificate]);
     },
     /** Returns who signed the first finalization with the zone's signatures, of the first block or a later one. */
-    findCoveringSigners(anchor: TrustAnchor, blocks: readonly FinalBlock[], zone: string): readonly SeatIndex[] {
+    findCoveringSigners(anchor: Verifier, blocks: readonly FinalBlock[], zone: string): readonly SeatIndex[] {
       const epoch = blocks[0]?.header.epoch;
       for (const { hash, header, set } of blocks) {
         if (header.epoch !== epoch) return [];

@@ -10,14 +10,15 @@ import type { Block } from "../consensus/types.ts";
 import { createDayBlocks, type DayCounts } from "./daily-block-counts.ts";
 import {
   type AnchoredHead,
+  type CertifiedBlock,
   collectAnchoredHeads,
   createChainReader,
-  type FinalBlock,
   maxHeaders,
 } from "./final-blocks-from-trails.ts";
 import type { AuditRecord } from "./record.ts";
 import { buildTrail, type Files, verifyFiles } from "./testing/trails.ts";
 import { createAnchorCheck } from "./trail-anchor-check.ts";
+import { createUnconfirmedBlocks } from "./unconfirmed-blocks.ts";
 
 let recorded: RecordedTrails;
 beforeAll(async () => {
@@ -32,7 +33,7 @@ function read(node: number): readonly AuditRecord[] {
 
 /** Returns the blocks that these records prove to anyone who knows the chain's genesis document. */
 function blocksOn(records: readonly AuditRecord[], swarm: Pick<Swarm, "chain"> = recorded.swarm) {
-  const blocks: FinalBlock[] = [];
+  const blocks: CertifiedBlock[] = [];
   const reader = createChainReader(anchorOf(swarm), (proven) => blocks.push(...proven));
   for (const record of records) reader.addRecord(record);
   reader.end();
@@ -92,7 +93,7 @@ describe("the chain anchors trails", () => {
 
 test("memory stays bounded for any chain length, and each final block is emitted once, in order", () => {
   const reported: number[] = [];
-  const anchor = { config: recorded.swarm.genesisConfig, verifyCertificate: () => true };
+  const anchor = { ...anchorOf(recorded.swarm), verifyCertificate: () => true };
   const reader = createChainReader(anchor, (blocks) => reported.push(...blocks.map(({ header }) => header.height)));
   let maxHeld = 0;
   let parent: Block = testBlock(0);
@@ -118,7 +119,7 @@ test("memory stays bounded for any chain length, and each final block is emitted
 
 test("the newest block is final, even if a member that is behind repeats an older finalization", () => {
   const reported: number[] = [];
-  const anchor = { config: recorded.swarm.genesisConfig, verifyCertificate: () => true };
+  const anchor = { ...anchorOf(recorded.swarm), verifyCertificate: () => true };
   const reader = createChainReader(anchor, (blocks) => reported.push(...blocks.map(({ header }) => header.height)));
   const receive = (party: string, message: Gossip) =>
     reader.addRecord({ kind: "message", direction: "received", time: 1, party, content: encodeGossip(message) });
@@ -155,4 +156,19 @@ test("a day's counts cover all blocks below a certified one, or the first missin
   const lacking = countsIn(records.slice(records.length / 2));
   expect(lacking).toBeGreaterThan(0);
   expect(lacking).toBeLessThan(header.height);
+});
+
+test("blocks by retired keys are confirmed only through an unbroken chain to one by today's keys", () => {
+  const blocks = blocksOn(read(2));
+  const retired = recorded.swarm.genesisConfig;
+  const today = { ...retired, members: retired.members.map((each) => ({ ...each, blsKey: "new" })) };
+  const linked = blocks.with(-1, { ...blocks.at(-1)!, signedBy: today });
+  const unconfirmedIn = (chain: readonly CertifiedBlock[]) => {
+    const unconfirmed = createUnconfirmedBlocks(today);
+    for (const block of chain) unconfirmed.add(block);
+    return unconfirmed.heights();
+  };
+  expect(unconfirmedIn(linked)).toBeUndefined();
+  expect(unconfirmedIn(linked.toSpliced(2, 1))).toEqual({ from: 1, to: 2 });
+  expect(unconfirmedIn(blocks)).toEqual({ from: 1, to: blocks.at(-1)!.header.height });
 });

@@ -31,6 +31,11 @@ export interface FinalBlock {
   readonly set: EpochConfig;
 }
 
+export interface CertifiedBlock extends FinalBlock {
+  /** The set whose certificate, of this block or of a descendant, proves it final. */
+  readonly signedBy: EpochConfig;
+}
+
 export interface ChainReader {
   addRecord(record: AuditRecord): void;
   /** Proves the newest blocks. Call this after the last record. */
@@ -58,7 +63,8 @@ interface ObservedHeader {
   readonly header: Header;
   /** Finalization of an ancestor that came with the proposal. */
   readonly finalization: Uint8Array;
-  isFinal: boolean;
+  /** Present once the block is proven final. */
+  signedBy?: EpochConfig;
   /** Whether `onFinal` got the block. */
   isReported: boolean;
 }
@@ -70,7 +76,10 @@ export const maxHeaders = 2_048;
  * Calls `onFinal` with blocks that are proven from genesis on, in order. If two trails show a block at very different
  * times, it may come twice.
  */
-export function createChainReader(anchor: TrustAnchor, onFinal: (blocks: readonly FinalBlock[]) => void): ChainReader {
+export function createChainReader(
+  anchor: TrustAnchor,
+  onFinal: (blocks: readonly CertifiedBlock[]) => void,
+): ChainReader {
   const headers = createCache<string, ObservedHeader>(2 * maxHeaders);
   let added = 0;
   /** Validator sets that can be trusted from genesis on, by epoch. */
@@ -91,38 +100,38 @@ export function createChainReader(anchor: TrustAnchor, onFinal: (blocks: readonl
     if (header.kind === "refused") return;
     // Copied, since a slice would keep the whole record in memory.
     const finalization = Uint8Array.from(proposal.finalization);
-    const observed = { hash: name, header: header.value, finalization, isFinal: false, isReported: false };
+    const observed = { hash: name, header: header.value, finalization, isReported: false };
     headers.set(name, observed);
     if (++added % maxHeaders === 0) emitFinalBlocks();
   }
 
   /** One certificate proves a block and all its ancestors in memory. */
-  function finalizeFrom(block: ObservedHeader | undefined): void {
-    for (let at = block; at && !at.isFinal; at = headers.peek(at.header.parent)) at.isFinal = true;
+  function finalizeFrom(block: ObservedHeader | undefined, set: EpochConfig): void {
+    for (let at = block; at && !at.signedBy; at = headers.peek(at.header.parent)) at.signedBy = set;
   }
 
   function applyFinalization(finalization: Uint8Array): void {
     const certificate = decodeCertificate(finalization);
     const block = certificate.kind === "ok" ? headers.peek(certificate.value.block) : undefined;
     const set = block && sets.get(block.header.epoch);
-    if (certificate.kind === "refused" || !block || block.isFinal || !set) return;
+    if (certificate.kind === "refused" || !block || block.signedBy || !set) return;
     const { value } = certificate;
-    if (finalizes(block.header, value) && anchor.verifyCertificate(value, set)) finalizeFrom(block);
+    if (finalizes(block.header, value) && anchor.verifyCertificate(value, set)) finalizeFrom(block, set);
   }
 
   function emitFinalBlocks(): void {
     const newestFirst = [...headers.values()].reverse().sort((a, b) => order(b.header, a.header));
     for (const finalization of last.values()) applyFinalization(finalization);
-    for (const { header, finalization, isFinal } of newestFirst) {
+    for (const { header, finalization, signedBy } of newestFirst) {
       // The parent may have come later than the certificate.
-      if (isFinal) finalizeFrom(headers.peek(header.parent));
+      if (signedBy) finalizeFrom(headers.peek(header.parent), signedBy);
       applyFinalization(finalization);
     }
     const proven = newestFirst.reverse().flatMap((observed) => {
       const set = sets.get(observed.header.epoch);
-      if (!set || !observed.isFinal || observed.isReported) return [];
+      if (!set || !observed.signedBy || observed.isReported) return [];
       observed.isReported = true;
-      return [{ hash: observed.hash, header: observed.header, set }];
+      return [{ hash: observed.hash, header: observed.header, set, signedBy: observed.signedBy }];
     });
     if (proven.length > 0) onFinal(proven);
   }

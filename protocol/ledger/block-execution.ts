@@ -17,13 +17,12 @@ import { checkCounts, checkInvariants } from "./invariants.ts";
 import { advanceBeacon, mixReveal } from "./leader-election-beacon.ts";
 import { openPayments, type Payments } from "./payment-message-execution.ts";
 import { versionAt } from "./protocol-version.ts";
-import { createHistory, type History, historyLeaf } from "./receipt-history-tree.ts";
+import { createHistory, type EraSource, type History, historyLeaf } from "./receipt-history-tree.ts";
 import { keysDigest, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
 import { createRecentStates } from "./recent-states.ts";
 import { type RuleBook, type Rules, ruleBook } from "./rules-by-version.ts";
-import type { StateProof } from "./settlement-proof-codec.ts";
+import type { Parties, PartiesProof, StateProof } from "./settlement-proof-codec.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot-codec.ts";
-import { rootOf, stateTree } from "./state-root.ts";
 import type { ExecutedBlock, ExecutedKeys, Ledger } from "./types.ts";
 import { pruneFormerKeys, slashAndTrackRotations } from "./validator-set-changes.ts";
 
@@ -36,9 +35,11 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission {
   readonly epochConfig: EpochConfig;
   /**
    * Returns the path from a block's receipts to the root at a later, recent height; undefined if memory does not reach
-   * that far. `leaves`: leaves of the block's era.
+   * that far.
    */
-  stateProof(height: number, rootHeight: number, leaves?: Uint8Array): StateProof | undefined;
+  stateProof(height: number, rootHeight: number, era?: EraSource): StateProof | undefined;
+  /** Returns the owners of two accounts under the root at a recent height; undefined if memory no longer reaches it. */
+  partiesProof(parties: Parties, rootHeight: number): PartiesProof | undefined;
   /** Returns governance and coverage under the root at a recent height; undefined if memory no longer reaches it. */
   components(rootHeight: number): CertifiedComponents | undefined;
   /** Rules that this release lacks and the chain has, or will have from this height on; undefined if none. */
@@ -96,12 +97,8 @@ export function openLedger(
   const accounts = createAccounts(content.accounts);
   const { history } = content;
   let { state, height, time, times, anchor } = content;
-  const recent = createRecentStates(history);
-  function computeRoot(): Digest {
-    const tree = stateTree(state, { height, time, times, anchor }, accounts.root(), history.root());
-    recent.record(height, tree, state);
-    return rootOf(tree);
-  }
+  const recent = createRecentStates(history, accounts);
+  const computeRoot = () => recent.record(state, { height, time, times, anchor });
   const executedNow = (): Ledger["executed"] => {
     const { coverage, governance } = state;
     return { height: toHeight(height), root: computeRoot(), coverage, sequence: governance.sequence };
@@ -209,6 +206,7 @@ export function openLedger(
       return config;
     },
     stateProof: recent.stateProof,
+    partiesProof: recent.partiesProof,
     components: recent.components,
     snapshot: () => {
       if (current) throw new Error("a snapshot is taken between blocks");

@@ -9,9 +9,8 @@ import { bytesEqual, createReader, createWriter } from "../codec/binary-reader-w
 import { decodeHeader } from "../codec/block.ts";
 import { decodeCertificate } from "../codec/certificate.ts";
 import { buildMerkleTree, merklePath, mixedRoot, rootFromPath, verifyMerklePath } from "../codec/merkle.ts";
-import type { Certificate, CoverageState, Digest, EpochConfig, Header } from "../consensus/types.ts";
-import { initialChainState, type ValidatorSet } from "./chain-state.ts";
-import { type Genesis, genesisSchema, parseCanonicalJson } from "./genesis.ts";
+import type { Certificate, CoverageState, Header } from "../consensus/types.ts";
+import { genesisSchema, parseCanonicalJson } from "./genesis.ts";
 import type { Governance } from "./governance-transaction.ts";
 import { protocolSchema } from "./protocol-version.ts";
 import { type HistoryPath, historyLeaf, historyRootOf } from "./receipt-history-tree.ts";
@@ -34,11 +33,10 @@ import {
 import { type Component, componentPathLength, coverageLeaf, decodeCoverage, provesComponent } from "./state-root.ts";
 import {
   finalizes,
-  genesisAnchor,
-  parseHandoverSet,
   type Refused,
   refuse,
-  type TrustAnchor,
+  type SignatureChecks,
+  type TrustedSet,
   verifyHandover,
 } from "./validator-set-handover.ts";
 
@@ -52,35 +50,52 @@ export interface CertifiedComponents {
   readonly coveragePath: Uint8Array;
 }
 
-/** The complete validator set that the reader trusts: members, learners, owners, parameters. */
-export interface TrustedSet {
-  readonly config: EpochConfig;
-  readonly set: ValidatorSet;
-}
-
-/** Checks signatures. `verifyCertificate` is called with unverified sets, and must not throw. */
-export type ReportCrypto = Required<Pick<TrustAnchor, "verifyCertificate" | "provesPossession">>;
-
-/** Returns the set that genesis names, which the reader trusts without proof. */
-export function genesisSet(genesis: Genesis, chainId: Digest, crypto: ReportCrypto): TrustedSet {
-  return { config: genesisAnchor(genesis, chainId, crypto).config, set: initialChainState(genesis, chainId).set };
-}
-
-export type TrustUpdate =
+type TrustUpdate =
   | { readonly kind: "trusted"; readonly next: TrustedSet }
   /** The handover leads to an epoch that is not after the trusted one. */
   | { readonly kind: "passed" }
   | Refused;
 
 /** Passes trust to the set of a handover. Refused, with the reason, if it does not follow from the trusted one. */
-export function advanceTrust({ config }: TrustedSet, bytes: Uint8Array, crypto: ReportCrypto): TrustUpdate {
+export function advanceTrust({ config }: TrustedSet, bytes: Uint8Array, checks: SignatureChecks): TrustUpdate {
   const handover = decodeHandover(bytes);
   if (!handover || !bytesEqual(encodeHandover(handover), bytes)) return refuse("the handover has an invalid layout");
   if (handover.header.epoch <= config.epoch) return { kind: "passed" };
-  const result = verifyHandover({ ...crypto, config }, config, handover);
-  if (result.kind === "refused") return result;
-  const set = parseHandoverSet(handover);
-  return set ? { kind: "trusted", next: { config: result.config, set } } : refuse("the handover has no set");
+  const next = verifyHandover(checks, config, handover);
+  return next.kind === "refused" ? next : { kind: "trusted", next };
+}
+
+/** The parts of a chain report that move an anchor, in their canonical bytes. */
+export interface AnchorReport {
+  readonly handovers: readonly Uint8Array[];
+  readonly header: Uint8Array;
+  readonly finalization: Uint8Array;
+}
+
+/**
+ * Moves trust to the report's header. `partial`: the handovers end before its epoch, so ask again from `next`. The
+ * caller checks the age of `from`, and that `next` is not dated in the future.
+ */
+export function followReport(
+  from: TrustedSet,
+  report: AnchorReport,
+  checks: SignatureChecks,
+): { readonly kind: "reached" | "partial"; readonly next: TrustedSet } | Refused {
+  const read = readFinalHeader(report.header, report.finalization);
+  if (read.kind === "refused") return read;
+  const { header, finalization } = read;
+  if (header.chainId !== from.config.chainId) return refuse("it is of another chain");
+  let next = from;
+  for (const bytes of report.handovers) {
+    const step = advanceTrust(next, bytes, checks);
+    if (step.kind === "refused") return step;
+    if (step.kind === "trusted") ({ next } = step);
+  }
+  if (header.epoch !== next.config.epoch) return { kind: "partial", next };
+  if (!checks.verifyCertificate(finalization, next.config))
+    return refuse(`its header is not signed by a quorum of epoch ${header.epoch}`);
+  const { height, time } = header.height > next.height ? header : next;
+  return { kind: "reached", next: { config: next.config, set: next.set, height, time } };
 }
 
 /** Decodes a header and the certificate that is to finalize its own block. Signatures are not checked here. */

@@ -5,7 +5,7 @@ import { type Certificate, epoch, height, seatIndex, view } from "../consensus/t
 import { restoreLedger } from "./block-execution.ts";
 import { buildTransaction, parseTransaction } from "./governance-transaction.ts";
 import { receiptSource } from "./receipt-tree.ts";
-import { buildProof, decodeProof, encodeProof, genesisAnchor, verifyProof } from "./settlement-proof.ts";
+import { decodeProof, encodeProof, genesisAnchor, proveReceipt, verifyProof } from "./settlement-proof.ts";
 import { batchOf, ledgerOptionsOf, message, testChain } from "./testing/chain.ts";
 
 /** Set `FUZZ_FRAMES=100000` for the long run. */
@@ -63,9 +63,8 @@ function proof(handovers: number): Uint8Array {
   const time = chain.blocks[0]?.header.time ?? 0;
   const place = { height: 1, time, position: 2, messages: sources, governance: [] };
   const handover = { ...state, header, finalization };
-  const bytes = buildProof({ ...place, state, header, finalization, handovers: Array(handovers).fill(handover) });
-  if (!bytes) throw new Error("no proof");
-  return bytes;
+  const parties = chain.ledger.partiesProof({ debtor: 0, creditor: 2 }, 1)!;
+  return encodeProof({ ...proveReceipt(place)!, ...handover, parties, handovers: Array(handovers).fill(handover) });
 }
 
 describe("hostile frames", () => {
@@ -94,13 +93,14 @@ describe("hostile frames", () => {
     const uetr = paid.records.subarray(2 * 80, 2 * 80 + 16);
     // The certificate's signature is the only part that hashes do not protect.
     const stubVerifier = { verifyCertificate: ({ signature }: Certificate) => signature.every((byte) => byte === 1) };
-    const anchor = genesisAnchor(chain.genesis, chain.chainId, stubVerifier);
-    expect(verifyProof(good, anchor).kind).toBe("settled");
+    const anchor = genesisAnchor(chain.genesis, chain.chainId, { ...stubVerifier, provesPossession: () => false });
+    const clock = { now: chain.genesis.time };
+    expect(verifyProof(good, anchor, clock).kind).toBe("settled");
     const next = createRandom(2);
     for (let i = 0; i < frames; i++) {
       const bytes = mutate(good, next);
       if (Buffer.compare(bytes, good) === 0) continue;
-      const verdict = verifyProof(bytes, anchor);
+      const verdict = verifyProof(bytes, anchor, clock);
       // A mutation may remove signers and still cover. A real verifier would reject the signature.
       if (verdict.kind === "settled") expect(verdict.payment.uetr).toEqual(uetr);
     }

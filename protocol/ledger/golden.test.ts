@@ -51,9 +51,9 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
         "6bdd18d5d11107a42c91f0b9d7c1aab773058ad505c97ba87c42b0aeea142efb",
       ],
       "roots": [
-        "6146da4f6b911225f1d8f7c13bf274bc4db54614ddf43a69d90d929289b3b1f9",
-        "9c3977fcd4fa1555eaa5614dd61b7bfba9f2b0952564ba9e4a39a74e9f628754",
-        "8f0a789498beee599b6582051f8e9453c47cfd4a34b4560a21c16b35f8e75bc8",
+        "aacbb0e746413a9128ba76de0664b1c55f8334967fe2053182beb8a982070e69",
+        "05c589c53b850182a5c9d824d2856693bef9edfb33e45cf24504019373ab8608",
+        "38c1d05f93de9068af2d268bd721f057068dd303292e8f472b12f610e3c17c77",
       ],
       "snapshot": [
         "cb931b8735b73670a7639a304545f42ced2fc1e9b5c0da8d075e9731fb8452d4",

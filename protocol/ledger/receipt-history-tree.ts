@@ -28,15 +28,18 @@ export interface History {
   root(): Uint8Array;
   /**
    * Returns the path from a block's leaf to the root of the history at `at` leaves; undefined if a needed era is no
-   * longer in memory. `leaves`: leaves of the block's era, if that is closed.
+   * longer in memory and not given.
    */
-  path(index: number, at: number, leaves?: Uint8Array): HistoryPath | undefined;
+  path(index: number, at: number, given?: EraSource): HistoryPath | undefined;
   /** Returns the era's leaves so far, if they are still in memory. */
   leavesOf(era: number): Uint8Array | undefined;
   /** Returns whether these are all leaves of the era so far. */
   hasEra(era: number, leaves: Uint8Array): boolean;
   encode(): Uint8Array;
 }
+
+/** Stands in for a closed era that has left memory: its leaves, or an earlier path of the same block. */
+export type EraSource = Uint8Array | HistoryPath;
 
 export interface HistoryPath {
   /** 12 siblings within the era. */
@@ -94,10 +97,10 @@ export function createHistory(encoded?: Uint8Array): History {
       const erasThen = Math.floor(at / eraBlocks);
       const closedThen = closed.subarray(0, 32 * erasThen);
       const era = Math.floor(index / eraBlocks);
-      const eraTree = treeOf(era, at, given);
+      const eraTree = treeOf(era, at, given instanceof Uint8Array ? given : undefined);
       const openTree = era === erasThen ? eraTree : treeOf(erasThen, at);
-      if (!eraTree || !openTree) return undefined;
-      const inside = merklePath(eraTree, index % eraBlocks);
+      const inside = eraTree ? merklePath(eraTree, index % eraBlocks) : finalSiblings(given);
+      if (!inside || !openTree) return undefined;
       const current = era === erasThen;
       const eras = current ? new Uint8Array(0) : merklePath(buildMerkleTree(closedThen), era);
       const other = current ? merkleRoot(closedThen) : treeRoot(openTree).slice();
@@ -127,6 +130,11 @@ export function createHistory(encoded?: Uint8Array): History {
     nodes = buildEraTree(input.bytes(32 * (total - count)));
     count = total;
   }
+}
+
+/** Returns an earlier path's siblings within its era, if the era was closed by then: they never change again. */
+function finalSiblings(given: EraSource | undefined): Uint8Array | undefined {
+  return given && !(given instanceof Uint8Array) && !given.current ? given.era : undefined;
 }
 
 const emptyNodes = buildMerkleTree(new Uint8Array(eraBlocks * 32)).nodes;

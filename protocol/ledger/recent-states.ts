@@ -1,26 +1,60 @@
 /** Keeps the newest state trees, to which headers and proofs refer. */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import type { MerkleTree } from "../codec/merkle.ts";
+import type { Digest } from "../consensus/types.ts";
+import { createAccountOwners } from "./account-owners.ts";
+import type { Accounts } from "./accounts.ts";
 import type { CertifiedComponents } from "./chain-report-verification.ts";
 import type { ChainState } from "./chain-state.ts";
 import { canonicalJson } from "./genesis.ts";
-import type { History } from "./receipt-history-tree.ts";
-import type { StateProof } from "./settlement-proof-codec.ts";
-import { componentPath, encodeCoverage, encodeSet } from "./state-root.ts";
+import type { EraSource, History } from "./receipt-history-tree.ts";
+import type { Parties, PartiesProof, StateProof } from "./settlement-proof-codec.ts";
+import {
+  componentPath,
+  encodeCoverage,
+  encodeSet,
+  institutionsDigest,
+  type Position,
+  rootOf,
+  stateTree,
+} from "./state-root.ts";
 
 /** Number of heights whose state trees stay in memory, 500 bytes each. A header's root lags by far less. */
 const maxRecentStates = 1_024;
 
-export function createRecentStates(history: History) {
-  const recent = new Map<number, { readonly tree: MerkleTree; readonly state: ChainState }>();
+interface RecentState {
+  readonly tree: MerkleTree;
+  readonly state: ChainState;
+  /** Number of accounts. */
+  readonly count: number;
+}
+
+export function createRecentStates(history: History, accounts: Accounts) {
+  const recent = new Map<number, RecentState>();
+  const owners = createAccountOwners(accounts);
   return {
-    record(height: number, tree: MerkleTree, state: ChainState): void {
-      recent.set(height, { tree, state });
-      recent.delete(height - maxRecentStates);
+    /** Computes the state's tree, keeps it, and returns its root. */
+    record(state: ChainState, position: Position): Digest {
+      const tree = stateTree(state, position, accounts.root(), history.root(), owners.root(state.institutions));
+      recent.set(position.height, { tree, state, count: accounts.count });
+      recent.delete(position.height - maxRecentStates);
+      return rootOf(tree);
     },
-    stateProof(of: number, rootHeight: number, leaves?: Uint8Array): StateProof | undefined {
+    partiesProof({ debtor, creditor }: Parties, rootHeight: number): PartiesProof | undefined {
       const then = recent.get(rootHeight);
-      const path = history.path(of - 1, rootHeight, leaves);
+      if (!then || Math.max(debtor, creditor) >= then.count) return undefined;
+      const { tree, state, count } = then;
+      return {
+        accounts: count,
+        debtor: owners.prove(state.institutions, count, debtor),
+        creditor: owners.prove(state.institutions, count, creditor),
+        institutions: institutionsDigest(state),
+        path: componentPath(tree, "institutions"),
+      };
+    },
+    stateProof(of: number, rootHeight: number, era?: EraSource): StateProof | undefined {
+      const then = recent.get(rootHeight);
+      const path = history.path(of - 1, rootHeight, era);
       if (!then || !path) return undefined;
       const { tree } = then;
       return {

@@ -4,8 +4,9 @@ import { bytesEqual, createReader, createWriter, type Reader, type Writer } from
 import { decodeHeader, encodeHeader, headerLength } from "../codec/block.ts";
 import { decodeCertificate, encodeCertificate } from "../codec/certificate.ts";
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
-import { strideOf } from "../codec/payment-message.ts";
+import { type PaymentRecord, strideOf } from "../codec/payment-message.ts";
 import type { Certificate, Header } from "../consensus/types.ts";
+import { type AccountOwner, bicLength } from "./account-owners.ts";
 import type { HistoryPath } from "./receipt-history-tree.ts";
 import type { ReceiptContext } from "./receipt-tree.ts";
 import { componentPathLength, decodeCoverage, encodeCoverage, type ProvenCoverage } from "./state-root.ts";
@@ -15,9 +16,8 @@ export interface StateProof extends ProvenCoverage {
   readonly history: HistoryPath;
   readonly historyPath: Uint8Array;
   readonly coveragePath: Uint8Array;
-  /** The validator set in its canonical bytes; empty if the proof does not need it. */
+  /** The validator set in its canonical bytes. */
   readonly set: Uint8Array;
-  /** Empty if `set` is. */
   readonly setPath: Uint8Array;
 }
 
@@ -29,7 +29,22 @@ export interface Handover {
   readonly finalization: Certificate;
 }
 
-export interface Proof extends StateProof, ReceiptContext {
+/** The indexes of a payment's two accounts. */
+export type Parties = Pick<PaymentRecord, "debtor" | "creditor">;
+
+/** The owners of a payment's two accounts, with their paths to a state root. */
+export interface PartiesProof {
+  /** Number of accounts in that state. */
+  readonly accounts: number;
+  readonly debtor: AccountOwner;
+  readonly creditor: AccountOwner;
+  /** Digest of the institutions' table, 32 bytes, which shares a component with the owners. */
+  readonly institutions: Uint8Array;
+  readonly path: Uint8Array;
+}
+
+/** The path from a payment to its block's history leaf. This part of a proof never changes. */
+export interface ReceiptProof extends ReceiptContext {
   /** 80 bytes, or 128 for a bundle entry. */
   readonly record: Uint8Array;
   /** Position of the payment in its block, counted over the executed messages. */
@@ -47,6 +62,10 @@ export interface Proof extends StateProof, ReceiptContext {
   readonly receiptPath: Uint8Array;
   readonly receiptsRoot: Uint8Array;
   readonly keysDigest: Uint8Array;
+}
+
+export interface Proof extends ReceiptProof, StateProof {
+  readonly parties: PartiesProof;
   /** The header that names the state root. */
   readonly header: Header;
   /** Finalizes the header's block. */
@@ -85,6 +104,7 @@ export function encodeProof(proof: Proof): Uint8Array {
   out.bytes(proof.historyPath);
   writeSized(out, encodeCoverage(proof));
   out.bytes(proof.coveragePath);
+  writeParties(out, proof.parties);
   writeHandover(out, proof);
   out.u16(proof.handovers.length);
   for (const handover of proof.handovers) writeHandover(out, handover);
@@ -99,6 +119,27 @@ export function writePath(out: Writer, path: Uint8Array): void {
 function writeSized(out: Writer, bytes: Uint8Array): void {
   out.u32(bytes.length);
   out.bytes(bytes);
+}
+
+function writeParties(out: Writer, { accounts, debtor, creditor, institutions, path }: PartiesProof): void {
+  out.u32(accounts);
+  for (const owner of [debtor, creditor]) {
+    out.bytes(owner.bic);
+    writePath(out, owner.path);
+  }
+  out.bytes(institutions);
+  out.bytes(path);
+}
+
+function readParties(input: Reader): PartiesProof {
+  const readOwner = () => ({ bic: input.bytes(bicLength).slice(), path: readPath(input) });
+  return {
+    accounts: input.u32(),
+    debtor: readOwner(),
+    creditor: readOwner(),
+    institutions: input.bytes(32).slice(),
+    path: input.bytes(componentPathLength).slice(),
+  };
 }
 
 function writeHandover(out: Writer, { set, setPath, header, finalization }: Handover): void {
@@ -148,6 +189,7 @@ export function decodeProof(bytes: Uint8Array): Decoded<Proof> {
   const historyPath = input.bytes(componentPathLength).slice();
   const coverage = decodeCoverage(input.bytes(input.u32()));
   const coveragePath = input.bytes(componentPathLength).slice();
+  const parties = readParties(input);
   const own = readHandover(input);
   const count = input.u16();
   const handovers: Handover[] = [];
@@ -157,7 +199,7 @@ export function decodeProof(bytes: Uint8Array): Decoded<Proof> {
     handovers.push(handover);
   }
   if (input.failed || input.remaining > 0 || !coverage || !own) return refused("proof: invalid layout");
-  const proof: Proof = { ...receipt, history, historyPath, ...coverage, coveragePath, ...own, handovers };
+  const proof: Proof = { ...receipt, history, historyPath, ...coverage, coveragePath, parties, ...own, handovers };
   return bytesEqual(encodeProof(proof), bytes)
     ? decoded(proof)
     : refused("proof: non-canonical encoding", "not-canonical");
@@ -192,7 +234,7 @@ export function readPath(input: Reader): Uint8Array {
 
 function readHandover(input: Reader): Handover | undefined {
   const set = input.bytes(input.u32()).slice();
-  const setPath = set.length === 0 ? new Uint8Array(0) : input.bytes(componentPathLength).slice();
+  const setPath = input.bytes(componentPathLength).slice();
   const header = decodeHeader(input.bytes(headerLength));
   const finalization = decodeCertificate(input.bytes(input.u32()));
   if (header.kind === "refused" || finalization.kind === "refused") return undefined;

@@ -1,28 +1,35 @@
-import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { sealBlock } from "../codec/block.ts";
+import { readRecord } from "../codec/payment-message.ts";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import type { Block, Certificate, EpochConfig, Header } from "../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { type BlsSigner, blsSigner, memberKeys, verifyPossession } from "../crypto/bls.ts";
 import { sha256 } from "../crypto/hash.ts";
 import { assembleCertificate, verifyCertificate } from "../crypto/quorum-certificate-verification.ts";
+import { signatureChecks } from "../crypto/set-signature-checks.ts";
+import { openLedger } from "./block-execution.ts";
 import type { GenesisDocument } from "./genesis.ts";
 import { type ReceiptSource, receiptSource } from "./receipt-tree.ts";
 import {
-  buildProof,
+  checkPaths,
   decodeProof,
   encodeProof,
   genesisAnchor,
   type Handover,
+  proveReceipt,
   satisfiesCoverage,
-  verifyProof,
+  type TrustAnchor,
+  verifyProof as verifyAt,
 } from "./settlement-proof.ts";
 import { decodeHandover, encodeHandover, maxHandovers } from "./settlement-proof-codec.ts";
+import { decodeSnapshot } from "./snapshot-codec.ts";
 import {
   batchOf,
   bundle,
   delegating,
+  ledgerOptionsOf,
   message,
   type PaymentFields,
   signAction,
@@ -30,7 +37,11 @@ import {
   testChain,
 } from "./testing/chain.ts";
 import type { ExecutedBlock } from "./types.ts";
-import { parseHandoverSet, selectHandoverPath } from "./validator-set-handover.ts";
+import { parseHandoverSet, selectHandoverPath, trustedSetOf } from "./validator-set-handover.ts";
+
+/** The verifier's time, and that of the proofs' headers: a day after genesis. */
+const now = 1_767_312_000_000;
+const verifyProof = (bytes: Uint8Array, anchor: TrustAnchor) => verifyAt(bytes, anchor, { now });
 
 const signers = new Map<string, BlsSigner>();
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"] as const;
@@ -80,7 +91,7 @@ function finalizeRoot({ ledger, chainId }: TestChain, seats: readonly number[] =
       height: height(ledger.executed.height + 1),
       parentView: view(899),
       parent: chainId,
-      time: 1_800_000_000_000,
+      time: now,
       proposer: seatIndex(1),
       closing: false,
       rootHeight: ledger.executed.height,
@@ -92,11 +103,7 @@ function finalizeRoot({ ledger, chainId }: TestChain, seats: readonly number[] =
   return { header: block.header, finalization: finalize(config, block.header, block, seats) };
 }
 
-const anchorOf = ({ genesis, chainId }: TestChain) =>
-  genesisAnchor(genesis, chainId, {
-    verifyCertificate: (certificate, config) => verifyCertificate(memberKeys(config), certificate) !== undefined,
-    provesPossession: verifyPossession,
-  });
+const anchorOf = ({ genesis, chainId }: TestChain) => genesisAnchor(genesis, chainId, signatureChecks);
 
 type Message = ReturnType<typeof message>;
 
@@ -145,7 +152,9 @@ function proofOf(
   const time = chain.blocks[executed.height - 1]?.header.time ?? 0;
   const { handovers = [] } = more;
   const source = { height: executed.height, time, position, messages: sourcesOf(messages, executed), governance: [] };
-  return buildProof({ ...source, state, handovers, ...finalizeRoot(chain, more.seats) });
+  const receipt = proveReceipt(source);
+  const parties = receipt && chain.ledger.partiesProof(readRecord(receipt.record, 0), chain.ledger.executed.height);
+  return parties && encodeProof({ ...receipt, ...state, parties, handovers, ...finalizeRoot(chain, more.seats) });
 }
 
 function provenOf(...args: Parameters<typeof proofOf>): Uint8Array {
@@ -263,8 +272,6 @@ describe("trust passes to later sets", () => {
     expect(block.chain.ledger.epochConfig.epoch).toBe(epoch(2));
     const bytes = provenOf(block, 41);
     expect(verifyProof(bytes, anchorOf(block.chain))).toMatchObject({ kind: "settled" });
-    const { provesPossession: _, ...alone } = anchorOf(block.chain);
-    expect(verifyProof(bytes, alone)).toMatchObject({ reason: "it is of epoch 2, the trust anchor of epoch 0 alone" });
   });
 
   test("when too few are left a handover in between leads there; without it the proof is refused", () => {
@@ -275,7 +282,7 @@ describe("trust passes to later sets", () => {
     replaceMember(block.chain, 2, "new-2");
     const anchor = anchorOf(block.chain);
     expect(verifyProof(provenOf(block, 41), anchor)).toMatchObject({
-      reason: "1 power of the set trusted before signed for epoch 3",
+      reason: "1 power of the trusted set of epoch 0 signed for epoch 3",
     });
     const whole = provenOf(block, 41, { handovers: [handover] });
     expect(verifyProof(whole, anchor)).toMatchObject({ kind: "settled" });
@@ -337,20 +344,70 @@ describe("trust passes to later sets", () => {
   });
 });
 
-test("a set that was not asked for is checked like everything else", () => {
-  const block = executePayments();
-  const decoded = decodeProof(provenOf(block, 0));
-  const state = block.chain.ledger.stateProof(1, 1);
-  if (decoded.kind === "refused" || !state) throw new Error("no proof");
-  const { set, setPath } = state;
-  const anchor = anchorOf(block.chain);
-  expect(verifyProof(encodeProof({ ...decoded.value, set, setPath }), anchor).kind).toBe("settled");
-  const tampered = set.slice();
-  tampered[10] = (tampered[10] ?? 0) ^ 1;
-  expect(verifyProof(encodeProof({ ...decoded.value, set: tampered, setPath }), anchor)).toMatchObject({
-    reason: "the validator set is not under the header's root",
+describe("a proof names both banks", () => {
+  test("also a bank and accounts that came after genesis, and neither can be swapped for another", () => {
+    const chain = chainOf();
+    for (const action of [
+      { kind: "add-institution", institution: { bic: "QSWECHZZXXX", key: "ab".repeat(32) } },
+      { kind: "open-account", account: { institution: "QSWADEFFXXX", currency: "CHF", openingBalance: 5_000_00 } },
+      { kind: "open-account", account: { institution: "QSWECHZZXXX", currency: "CHF" } },
+    ] as const)
+      expect(chain.execute([], { governance: [signAction(chain, action)] }).governance).toMatchObject([
+        { granted: true },
+      ]);
+    const messages = [message(chain, "a", [{ id: 1, debtor: 8, creditor: 9, currency: 756 }])];
+    const bytes = provenOf({ chain, messages, executed: chain.execute([batchOf(...messages)]) }, 0);
+    expect(verifyProof(bytes, anchorOf(chain))).toMatchObject({ debtorBic: "QSWADEFFXXX", creditorBic: "QSWECHZZXXX" });
+
+    const proof = unwrap(decodeProof(bytes));
+    // True statements, about other accounts.
+    const others = chain.ledger.partiesProof({ debtor: 2, creditor: 4 }, chain.ledger.executed.height)!;
+    for (const side of ["debtor", "creditor"] as const) {
+      const forged = encodeProof({ ...proof, parties: { ...proof.parties, [side]: others[side] } });
+      expect(verifyProof(forged, anchorOf(chain))).toEqual({
+        kind: "refused",
+        reason: `the owner of the ${side}'s account is not under the header's root`,
+      });
+    }
   });
-  expect(hexToBytes(decoded.value.header.root)).toHaveLength(32);
+
+  test("under a root from before the newest account", () => {
+    const { chain } = executePayments();
+    const before = chain.ledger.partiesProof({ debtor: 0, creditor: 2 }, 1);
+    const action = { kind: "open-account", account: { institution: "QSWADEFFXXX", currency: "CHF" } } as const;
+    chain.execute([], { governance: [signAction(chain, action)] });
+    expect([before?.accounts, chain.ledger.accounts.count]).toEqual([8, 9]);
+    expect(chain.ledger.partiesProof({ debtor: 0, creditor: 2 }, 1)).toEqual(before);
+  });
+});
+
+test("a saved proof holds under a later anchor until its signers have left", () => {
+  const block = executePayments();
+  const saved = provenOf(block, 0);
+  const verdicts = [0, 1, 2].map((seat) => {
+    replaceMember(block.chain, seat, `new-${seat}`);
+    const moved = trustedSetOf(block.chain.ledger.state.set, finalizeRoot(block.chain).header);
+    return verifyProof(saved, { ...signatureChecks, ...moved });
+  });
+  expect(verdicts).toMatchObject([{ kind: "settled" }, { kind: "settled" }, { undecided: "signers-not-trusted" }]);
+});
+
+test("one member that takes every seat of an invented set proves nothing", () => {
+  const block = executePayments();
+  const { chain } = block;
+  const content = unwrap(decodeSnapshot(chain.ledger.snapshot()));
+  const { set } = content.state;
+  const { blsKey, peerKey } = set.members[0]!;
+  const invented = { ...set, epoch: 1, members: set.members.map((each) => ({ ...each, blsKey, peerKey })) };
+  const ledger = openLedger(ledgerOptionsOf(chain), { ...content, state: { ...content.state, set: invented } });
+  const forged = provenOf({ ...block, chain: { ...chain, ledger } }, 0);
+  const proof = unwrap(decodeProof(forged));
+  expect(checkPaths(proof)).toBeUndefined();
+  expect(signatureChecks.verifyCertificate(proof.finalization, ledger.epochConfig)).toBe(true);
+  expect(verifyProof(forged, anchorOf(chain))).toEqual({
+    kind: "refused",
+    reason: "the validator set names a key twice",
+  });
 });
 
 test("a proof may have all its handovers when each set remembers many former keys", () => {

@@ -17,7 +17,8 @@ import {
   strideOf,
 } from "../codec/payment-message.ts";
 import { coversZone, uncoveredRegions } from "../consensus/region-coverage.ts";
-import type { Certificate, EpochConfig, Header, SeatIndex } from "../consensus/types.ts";
+import type { EpochConfig, SeatIndex } from "../consensus/types.ts";
+import { ownersRootOf } from "./account-owners.ts";
 import { historyLeaf, historyRootOf } from "./receipt-history-tree.ts";
 import {
   codeLeaves,
@@ -28,21 +29,15 @@ import {
   receiptLeaves,
   receiptsRoot,
 } from "./receipt-tree.ts";
-import { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./settlement-proof-codec.ts";
-import { coverageLeaf, type ProvenCoverage, provesComponent } from "./state-root.ts";
-import {
-  finalizes,
-  type Refused,
-  refuse,
-  setIsUnderRoot,
-  type TrustAnchor,
-  verifyHandover,
-} from "./validator-set-handover.ts";
+import { decodeProof, type Proof, type ReceiptProof } from "./settlement-proof-codec.ts";
+import { coverageLeaf, institutionsLeaf, type ProvenCoverage, provesComponent } from "./state-root.ts";
+import { checkExpiry, checkHeaderTime, type VerifierClock } from "./trust-anchor.ts";
+import { provenSet, type Refused, refuse, type TrustAnchor, verifyFromAnchor } from "./validator-set-handover.ts";
 
-export { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./settlement-proof-codec.ts";
+export { decodeProof, encodeProof, type Handover, type Proof } from "./settlement-proof-codec.ts";
 export { genesisAnchor, type TrustAnchor } from "./validator-set-handover.ts";
 
-export interface ProofSource {
+interface ProofSource {
   /** Height of the payment's block. */
   readonly height: number;
   readonly time: number;
@@ -50,19 +45,10 @@ export interface ProofSource {
   /** All executed messages of the block in order, and its governance receipts. */
   readonly messages: readonly ReceiptSource[];
   readonly governance: readonly GovernanceReceipt[];
-  readonly state: StateProof;
-  readonly header: Header;
-  readonly finalization: Certificate;
-  /**
-   * Handovers from the trust anchor's set to one that shares more than F power with that of the header's epoch. Empty
-   * if the anchor's set does.
-   */
-  readonly handovers?: readonly Handover[];
 }
 
-/** Returns the canonical bytes of a proof; undefined if the payment at the position did not settle. */
-export function buildProof(source: ProofSource): Uint8Array | undefined {
-  const { messages, governance, height, time, position, state, header, finalization, handovers = [] } = source;
+/** Returns the path from a payment to its block's history leaf; undefined if the payment did not settle. */
+export function proveReceipt({ messages, governance, height, time, position }: ProofSource): ReceiptProof | undefined {
   let first = 0;
   for (const [message, { institution, kind, zone, records, recordsRoot, codes }] of messages.entries()) {
     const index = position - first;
@@ -75,9 +61,7 @@ export function buildProof(source: ProofSource): Uint8Array | undefined {
     const chunks = codeLeaves(codes);
     const chunk = Math.floor(index / 32);
     const leaves = receiptLeaves(messages, governance, { height, time });
-    return encodeProof({
-      ...state,
-      ...(header.epoch === 0 ? { set: new Uint8Array(0), setPath: new Uint8Array(0) } : {}),
+    return {
       record: records.slice(index * strideOf(kind), (index + 1) * strideOf(kind)),
       institution,
       kind,
@@ -97,10 +81,7 @@ export function buildProof(source: ProofSource): Uint8Array | undefined {
       receiptPath: merklePath(buildMerkleTree(leaves), message),
       receiptsRoot: receiptsRoot(leaves),
       keysDigest: keysDigest(messages),
-      header,
-      finalization,
-      handovers,
-    });
+    };
   }
   return undefined;
 }
@@ -133,7 +114,7 @@ function checkCoverage(
 
 /** One verified step of the proof, as text for people. */
 export interface ProofStep {
-  readonly name: "receipt" | "receipts root" | "state root" | "header" | "finalization" | "validator set";
+  readonly name: "receipt" | "receipts root" | "banks" | "state root" | "header" | "finalization" | "validator set";
   readonly detail: string;
 }
 
@@ -142,6 +123,9 @@ export type ProofVerdict =
       readonly kind: "settled";
       readonly payment: PaymentRecord;
       readonly institution: number;
+      /** BICs of the institutions that own the debited and the credited account. */
+      readonly debtorBic: string;
+      readonly creditorBic: string;
       readonly height: number;
       /** Time of the payment's block, ms since the Unix epoch. */
       readonly time: number;
@@ -149,44 +133,35 @@ export type ProofVerdict =
     }
   | Refused;
 
-/** Verifies every step of a proof. Pure: it uses no network, no clock, and no state but the anchor. */
-export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor): ProofVerdict {
+/** Verifies every step of a proof. Pure: it uses no network, and no state but the anchor. */
+export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor, clock: VerifierClock): ProofVerdict {
   const parsed = decodeProof(bytes);
   if (parsed.kind === "refused") return refuse(parsed.error.reason);
   const proof = parsed.value;
   const { header, finalization, record, height, position } = proof;
 
-  const broken = checkReceipt(proof) ?? checkStateProof(proof);
+  const broken = checkPaths(proof);
   if (broken !== undefined) return refuse(broken);
-  let config = anchor.config;
-  for (const handover of proof.handovers) {
-    const next = verifyHandover(anchor, config, handover);
-    if (next.kind === "refused") return next;
-    config = next.config;
-  }
-  if (header.chainId !== config.chainId) return refuse("it is of another chain");
-  if (header.epoch !== config.epoch) {
-    const next = verifyHandover(anchor, config, proof);
-    if (next.kind === "refused") return next;
-    config = next.config;
-  } else {
-    // An unneeded set would be unchecked, so it must be absent or under the root.
-    if (proof.set.length > 0 && !setIsUnderRoot(proof))
-      return refuse("the validator set is not under the header's root");
-    if (!finalizes(header, finalization)) return refuse("the certificate does not finalize the header's block");
-    if (!anchor.verifyCertificate(finalization, config))
-      return refuse("the finalization is not signed by a quorum of the trust anchor's set");
-  }
+  const proven = provenSet(proof);
+  if (proven.kind === "refused") return proven;
+  const trusted =
+    checkExpiry(anchor, clock) ??
+    checkHeaderTime(header, clock) ??
+    verifyFromAnchor(anchor, proof.handovers, { header, finalization, set: proven.set });
+  if (trusted.kind === "refused") return trusted;
+  const { config } = trusted;
   const uncovered = checkCoverage(config, proof, proof.zone, finalization.signers);
   if (uncovered !== undefined) return refuse(uncovered);
 
   const payment = readRecord(record, 0);
   const institution = proof.kind === creditBundle ? readEntry(record, 0).institution : proof.institution;
   const signers = finalization.signers.map((seat) => config.members[seat]?.id ?? `seat ${seat}`);
-  const from = config.epoch === anchor.config.epoch ? "" : `, handed over from epoch ${anchor.config.epoch}`;
+  const from = config.epoch === anchor.config.epoch ? "" : `, trusted through epoch ${anchor.config.epoch}`;
+  const { debtorBic, creditorBic } = bicsOf(proof);
   const steps: ProofStep[] = [
     { name: "receipt", detail: `payment ${position} of block ${height}: settled` },
     { name: "receipts root", detail: toHex(proof.receiptsRoot) },
+    { name: "banks", detail: `account ${payment.debtor} of ${debtorBic}, ${payment.creditor} of ${creditorBic}` },
     { name: "state root", detail: `${header.root} after block ${header.rootHeight}` },
     {
       name: "header",
@@ -195,7 +170,28 @@ export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor): ProofVerdic
     { name: "finalization", detail: `signed by ${signers.join(", ")}` },
     { name: "validator set", detail: `epoch ${config.epoch} of chain ${config.chainId}${from}` },
   ];
-  return { kind: "settled", payment, institution, height, time: proof.time, steps };
+  return { kind: "settled", payment, institution, debtorBic, creditorBic, height, time: proof.time, steps };
+}
+
+/** Returns the BICs that the proof claims. */
+export function bicsOf({ parties: { debtor, creditor } }: Proof) {
+  return { debtorBic: String.fromCharCode(...debtor.bic), creditorBic: String.fromCharCode(...creditor.bic) };
+}
+
+/** Returns why the payment and its banks are not under the root that the header names; undefined if they are. */
+export function checkPaths(proof: Proof): string | undefined {
+  return checkReceipt(proof) ?? checkStateProof(proof) ?? checkParties(proof);
+}
+
+function checkParties({ parties, record, header }: Proof): string | undefined {
+  const payment = readRecord(record, 0);
+  for (const side of ["debtor", "creditor"] as const) {
+    const owners = ownersRootOf(parties[side], payment[side], parties.accounts);
+    const leaf = owners && institutionsLeaf(parties.institutions, owners);
+    if (!leaf || !provesComponent(hexToBytes(header.root), "institutions", leaf, parties.path))
+      return `the owner of the ${side}'s account is not under the header's root`;
+  }
+  return undefined;
 }
 
 /** Returns why the record did not settle according to its block's receipts; undefined if it did. */

@@ -7,6 +7,7 @@ import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { concat, createReader, createWriter, toHex } from "../codec/binary-reader-writer.ts";
 import {
   buildMerkleTree,
+  hashChunks,
   type MerkleTree,
   merklePath,
   mixedRoot,
@@ -122,17 +123,26 @@ export function encodeSet(set: ValidatorSet): Uint8Array {
   return utf8ToBytes(canonicalJson(set));
 }
 
+/** Returns the hash of the institutions' table, 32 bytes. */
+export const institutionsDigest = ({ institutions }: ChainState): Uint8Array => hashOf(institutions);
+
+/** Returns the leaf over the institutions' digest and the root of the account owners, 32 bytes each. */
+export function institutionsLeaf(table: Uint8Array, ownersRoot: Uint8Array): Uint8Array {
+  return hashChunks(concat(table, ownersRoot));
+}
+
 export function stateTree(
   state: ChainState,
   position: Position,
   accountsRoot: Uint8Array,
   historyRoot: Uint8Array,
+  ownersRoot: Uint8Array,
 ): MerkleTree {
   const leaves: Record<Component, Uint8Array> = {
     position: positionLeaf(state, position),
     accounts: accountsRoot,
     history: historyRoot,
-    institutions: hashOf(state.institutions),
+    institutions: institutionsLeaf(institutionsDigest(state), ownersRoot),
     validators: hashOf(state.set),
     governance: hashOf(state.governance),
     coverage: coverageLeaf(state),

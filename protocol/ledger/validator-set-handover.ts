@@ -13,50 +13,66 @@ import { blockHash } from "../codec/block.ts";
 import type { Certificate, Digest, EpochConfig, Header, Member } from "../consensus/types.ts";
 import { epoch, height, zeroDigest } from "../consensus/types.ts";
 import { computeThresholds } from "../consensus/voting-power.ts";
-import type { ValidatorSet } from "./chain-state.ts";
+import { initialChainState, type ValidatorSet } from "./chain-state.ts";
 import { type Genesis, parseCanonicalJson } from "./genesis.ts";
-import { type Handover, maxHandovers } from "./settlement-proof-codec.ts";
+import type { Handover } from "./settlement-proof-codec.ts";
 import { provesComponent } from "./state-root.ts";
 import { parseValidatorSet } from "./state-schema.ts";
 import { type ProvesPossession, possessionHolds } from "./validator-set-changes.ts";
 
-/**
- * The starting point of trust: an epoch's validator set, from genesis or from a checkpoint obtained out of band, with
- * functions that check signatures.
- */
-export interface TrustAnchor {
-  readonly config: EpochConfig;
-  /** Returns whether a quorum of the config's set signed the certificate. */
+export interface SignatureChecks {
+  /** Returns whether a quorum of the config's set signed. It is called with unverified sets, and must not throw. */
   readonly verifyCertificate: (certificate: Certificate, config: EpochConfig) => boolean;
-  /** Absent: later epochs' proofs are refused. A key without proof of possession could cancel out others. */
-  readonly provesPossession?: ProvesPossession;
+  /** A key without proof of possession could cancel out others. */
+  readonly provesPossession: ProvesPossession;
 }
 
-export type Refused = { readonly kind: "refused"; readonly reason: string };
+/** A validator set that the reader trusts, with a block at which it was the chain's. */
+export interface TrustedSet {
+  readonly config: EpochConfig;
+  readonly set: ValidatorSet;
+  readonly height: number;
+  /** Time of that block, ms since the Unix epoch. The trusting period (`trust-anchor.ts`) counts from it. */
+  readonly time: number;
+}
+
+/** The starting point of trust: the set of genesis or of an anchor file, with functions that check signatures. */
+export interface TrustAnchor extends TrustedSet, SignatureChecks {}
+
+export interface Refused {
+  readonly kind: "refused";
+  readonly reason: string;
+  /** Present if the claim may be true, but this reader cannot tell. */
+  readonly undecided?: "anchor-expired" | "signers-not-trusted" | "ahead-of-clock";
+}
 
 export const refuse = (reason: string): Refused => ({ kind: "refused", reason });
 
-/** Returns the anchor with the set of epoch 0 from genesis. */
-export function genesisAnchor(
-  genesis: Genesis,
-  chainId: Digest,
-  crypto: Pick<TrustAnchor, "verifyCertificate" | "provesPossession">,
-): TrustAnchor {
-  const members = genesis.members.map(({ proofOfPossession: _, ...member }) => member);
+/** Returns the set as trusted at a block of the chain. */
+export function trustedSetOf(
+  set: ValidatorSet,
+  block: { readonly chainId: Digest; readonly height: number; readonly time: number },
+): TrustedSet {
+  const { members, faultModel, requiredRegions, parameters } = set;
+  const { chainId, time } = block;
   const config: EpochConfig = {
     chainId,
-    epoch: epoch(0),
+    epoch: epoch(set.epoch),
     members,
-    faultModel: genesis.faultModel,
-    coverage: {
-      requiredRegions: genesis.requiredRegions ?? Object.fromEntries(members.map(({ region }) => [region, 1])),
-    },
-    parameters: genesis.parameters,
+    faultModel,
+    coverage: { requiredRegions },
+    parameters,
     // Proofs do not depend on these two: only voters need the beacon and the anchor.
     beacon: zeroDigest,
-    anchor: { hash: zeroDigest, height: height(0), time: genesis.time, rootHeight: height(0), root: zeroDigest },
+    anchor: { hash: zeroDigest, height: height(0), time, rootHeight: height(0), root: zeroDigest },
   };
-  return { ...crypto, config };
+  return { config, set, height: block.height, time };
+}
+
+/** Returns the anchor with the set of epoch 0 from genesis. */
+export function genesisAnchor(genesis: Genesis, chainId: Digest, checks: SignatureChecks): TrustAnchor {
+  const { set } = initialChainState(genesis, chainId);
+  return { ...checks, ...trustedSetOf(set, { chainId, height: 0, time: genesis.time }) };
 }
 
 /** Returns whether the certificate finalizes the header's own block. */
@@ -69,9 +85,15 @@ export function finalizes(header: Header, certificate: Certificate): boolean {
   );
 }
 
-/** Returns whether the set's canonical bytes are under the root that the header names. */
-export function setIsUnderRoot({ set, setPath, header }: Handover): boolean {
-  return provesComponent(hexToBytes(header.root), "validators", sha256(set), setPath);
+/** Returns the set of the header's epoch, if its canonical bytes are under the root that the header names. */
+export function provenSet(handover: Handover): { readonly kind: "set"; readonly set: ValidatorSet } | Refused {
+  const { header, setPath } = handover;
+  if (!provesComponent(hexToBytes(header.root), "validators", sha256(handover.set), setPath))
+    return refuse("the validator set is not under the header's root");
+  const set = parseHandoverSet(handover);
+  return set?.epoch === header.epoch
+    ? { kind: "set", set }
+    : refuse("the validator set is not that of the header's epoch");
 }
 
 /** Returns a function of a seat of `members`: its power in the trusted set, 0 if it is not the same member there. */
@@ -91,7 +113,7 @@ function trustThreshold({ members, faultModel }: Pick<EpochConfig, "members" | "
   return faultModel === "Byzantine" ? computeThresholds(members, faultModel).fault : 0;
 }
 
-type TrustedSet = Pick<EpochConfig, "members" | "faultModel"> & { readonly epoch: number };
+type Voters = Pick<EpochConfig, "members" | "faultModel"> & { readonly epoch: number };
 
 /** Returns the validator set to which a handover passes trust. */
 export function parseHandoverSet({ set }: Pick<Handover, "set">): ValidatorSet | undefined {
@@ -100,13 +122,12 @@ export function parseHandoverSet({ set }: Pick<Handover, "set">): ValidatorSet |
 
 /**
  * Selects few handovers that lead from a trusted set to the last one, because the verifier checks the signatures of
- * each. `known`: ascending by epoch, read only when needed. Returns undefined if `limit` of them are not enough.
+ * each. `known`: ascending by epoch, read only when needed. Returns undefined if they do not lead there.
  */
 export function selectHandoverPath(
-  from: TrustedSet,
+  from: Voters,
   known: readonly (() => Handover | undefined)[],
   last: Handover,
-  limit = maxHandovers,
 ): readonly Handover[] | undefined {
   const all = [...known, () => last];
   const path: Handover[] = [];
@@ -117,7 +138,6 @@ export function selectHandoverPath(
     if (!step) return undefined;
     ({ at, set: trusted } = step);
     if (step.handover !== last) path.push(step.handover);
-    if (path.length > limit) return undefined;
   }
   return path;
 }
@@ -128,7 +148,7 @@ export function selectHandoverPath(
  * gets slightly longer.
  */
 function findFarthestHandover(
-  trusted: TrustedSet,
+  trusted: Voters,
   all: readonly (() => Handover | undefined)[],
   from: number,
   epoch: number,
@@ -152,38 +172,69 @@ function findFarthestHandover(
   return found;
 }
 
+type Trusted = { readonly kind: "trusted" } & TrustedSet;
+
+/** A final header with the set of its epoch, which the caller has found under the header's root. */
+interface SignedHeader extends Pick<Handover, "header" | "finalization"> {
+  readonly set: ValidatorSet;
+}
+
 /** Passes trust from `trusted` to a later epoch's set. */
-export function verifyHandover(
-  anchor: TrustAnchor,
-  trusted: EpochConfig,
-  handover: Handover,
-): { readonly kind: "trusted"; readonly config: EpochConfig } | Refused {
-  const { header, finalization } = handover;
-  if (header.chainId !== trusted.chainId) return refuse("it is of another chain");
+export function verifyHandover(checks: SignatureChecks, trusted: EpochConfig, handover: Handover): Trusted | Refused {
+  const { header } = handover;
   if (header.epoch <= trusted.epoch)
     return refuse(`it is of epoch ${header.epoch}, the trust anchor of epoch ${trusted.epoch}`);
-  if (!anchor.provesPossession)
-    return refuse(`it is of epoch ${header.epoch}, the trust anchor of epoch ${trusted.epoch} alone`);
-  if (!setIsUnderRoot(handover)) return refuse("the validator set is not under the header's root");
-  const set = parseHandoverSet(handover);
-  if (!set || set.epoch !== header.epoch || set.faultModel !== trusted.faultModel)
-    return refuse("the validator set is not that of the header's epoch");
+  const proven = provenSet(handover);
+  return proven.kind === "refused" ? proven : verifySigners(checks, trusted, { ...handover, set: proven.set });
+}
+
+/**
+ * Verifies a header of any epoch, also of one before the anchor's. The handovers may have been selected for a reader
+ * with another anchor, so those that do not lead on from this one are passed over. The caller checks the anchor's age.
+ */
+export function verifyFromAnchor(
+  anchor: TrustAnchor,
+  handovers: readonly Handover[],
+  last: SignedHeader,
+): Trusted | Refused {
+  let trusted = anchor.config;
+  for (const handover of handovers) {
+    if (handover.header.epoch <= trusted.epoch) continue;
+    const next = verifyHandover(anchor, trusted, handover);
+    if (next.kind === "trusted") trusted = next.config;
+    else if (!next.undecided) return next;
+  }
+  return verifySigners(anchor, trusted, last);
+}
+
+/** Verifies that a quorum of the header's set finalized it, with a correct member of the trusted set among them. */
+function verifySigners(
+  checks: SignatureChecks,
+  trusted: EpochConfig,
+  { set, header, finalization }: SignedHeader,
+): Trusted | Refused {
+  if (header.chainId !== trusted.chainId || set.faultModel !== trusted.faultModel)
+    return refuse("it is of another chain");
+  if (!finalizes(header, finalization)) return refuse("the certificate does not finalize the header's block");
+  // One trusted member could otherwise take every seat of an invented set, and count once for each.
+  if (new Set(set.members.map(({ blsKey }) => blsKey)).size < set.members.length)
+    return refuse("the validator set names a key twice");
 
   const trustedPower = powerIn(trusted.members, set.members);
   const signed = finalization.signers.reduce((sum, seat) => sum + trustedPower(seat), 0);
-  if (signed <= trustThreshold(trusted))
-    return refuse(`${signed} power of the set trusted before signed for epoch ${header.epoch}`);
+  if (signed <= trustThreshold(trusted)) {
+    const reason = `${signed} power of the trusted set of epoch ${trusted.epoch} signed for epoch ${header.epoch}`;
+    return { ...refuse(reason), undecided: "signers-not-trusted" };
+  }
   for (const seat of finalization.signers) {
     const member = set.members[seat];
     if (!member) return refuse("a signer is not in the set");
     if (trustedPower(seat) > 0) continue;
-    if (!possessionHolds(member, set.possession[seat] ?? "", anchor.provesPossession))
+    if (!possessionHolds(member, set.possession[seat] ?? "", checks.provesPossession))
       return refuse(`the proof of possession of ${member.id} is not its key's`);
   }
-  const { members, requiredRegions, parameters } = set;
-  const config = { ...trusted, epoch: header.epoch, members, coverage: { requiredRegions }, parameters };
-  if (!finalizes(header, finalization)) return refuse("the certificate does not finalize the header's block");
-  if (!anchor.verifyCertificate(finalization, config))
+  const next = trustedSetOf(set, header);
+  if (!checks.verifyCertificate(finalization, header.epoch === trusted.epoch ? trusted : next.config))
     return refuse(`the finalization is not signed by a quorum of the set of epoch ${header.epoch}`);
-  return { kind: "trusted", config };
+  return { kind: "trusted", ...next };
 }

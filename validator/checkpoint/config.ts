@@ -1,6 +1,7 @@
 /** The configuration of the checkpoint program: one JSON file, validated before anything starts. */
 import { readFileSync } from "node:fs";
 import { z } from "zod";
+import { parseAnchor } from "../../protocol/ledger/trust-anchor.ts";
 
 const path = z.string().min(1).max(4_096);
 const hash = z.string().regex(/^[0-9a-f]{64}$/);
@@ -10,6 +11,12 @@ const count = z.int().min(0).max(Number.MAX_SAFE_INTEGER);
 const schema = z.strictObject({
   /** Hexadecimal. */
   chainId: hash,
+  /** Content of an anchor file. A checkpoint is taken only if it follows from this set, so retired keys forge none. */
+  anchor: z
+    .unknown()
+    .transform(parseAnchor)
+    .refine((anchor) => anchor !== undefined, "must be the content of an anchor file")
+    .optional(),
   /** Validators to ask. Each identity on a seat has an audit trail of its own. */
   validators: z
     .array(z.strictObject({ identity: z.string().min(1).max(253), url: z.url({ protocol: /^https?$/ }) }))

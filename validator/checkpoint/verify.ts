@@ -19,6 +19,7 @@ import { type Block, height as toHeight } from "../../protocol/consensus/types.t
 import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { parseCanonicalJson, parseGenesis } from "../../protocol/ledger/genesis.ts";
 import { createMemoryKeys } from "../../protocol/ledger/in-memory-executed-keys.ts";
+import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
 import {
   type CheckpointCheck,
   type CheckpointPart,
@@ -121,11 +122,13 @@ const maxHandoverBytes = 256 << 20;
 /**
  * Reads every chunk except the batches of later blocks, and checks everything. Afterwards the executed keys are in the
  * volume. Needs memory for the ledger's state and one chunk. Rejects with `StorageFaultError` when the volume fails.
+ * `anchor`: a recent set from which it must follow; not needed if its digest or root is known from elsewhere.
  */
 export async function verifyStoredCheckpoint(
   store: ObjectStore,
   { manifest }: Pick<OpenedManifest, "manifest">,
   volume: Pick<Store, "keys" | "stageKeys">,
+  anchor?: TrustedSet,
 ): Promise<VerifiedCheckpoint | Failure> {
   const genesis = await readChunk(store, manifest.genesis);
   if (genesis.kind === "failed") return genesis;
@@ -165,7 +168,7 @@ export async function verifyStoredCheckpoint(
       }
   }
   const checked = await importCheckpoint(
-    { chain, keys: genesisKeys(chain), store: volume },
+    { chain, keys: genesisKeys(chain), anchor, store: volume },
     {
       height: toHeight(manifest.height),
       proof: { block, finalization: finalization.value },

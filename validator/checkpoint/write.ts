@@ -18,6 +18,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeBlock, encodeHeader } from "../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
+import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
 import { type CheckpointPart, importCheckpoint } from "../driver/catch-up/checkpoint-verification.ts";
 import { encodeHandovers } from "../driver/catch-up/handover-transfer.ts";
 import type { Store } from "../storage/types.ts";
@@ -38,6 +39,8 @@ export interface WriteOptions {
   readonly source: Source;
   /** Hexadecimal. */
   readonly chainId: string;
+  /** A recent validator set from which the checkpoint must follow. */
+  readonly anchor?: TrustedSet | undefined;
   /** Height of the checkpoint; 0: the newest. */
   readonly height: number;
   /** A checkpoint below this height is stale. */
@@ -84,7 +87,7 @@ export async function writeCheckpoint(options: WriteOptions): Promise<WrittenChe
     if (above.kind === "failed") return above;
     const content = teeStateToStore(above.next, stream, chunks, source.name);
     const checked = await importCheckpoint(
-      { chain, keys: genesisKeys(chain), store: volume },
+      { chain, keys: genesisKeys(chain), anchor: options.anchor, store: volume },
       {
         height: toHeight(head.height),
         proof: head,

@@ -8,10 +8,7 @@ import {
   encodeBlocks,
   encodeCheckpointPart,
 } from "../../protocol/codec/peer-requests.ts";
-import type { Certificate } from "../../protocol/consensus/types.ts";
 import { height } from "../../protocol/consensus/types.ts";
-import { memberKeys } from "../../protocol/crypto/bls.ts";
-import { verifyCertificate as verify } from "../../protocol/crypto/quorum-certificate-verification.ts";
 import { exportedKeyBytes } from "../../protocol/ledger/executed-keys-verification.ts";
 import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { verifyProof } from "../../protocol/ledger/settlement-proof.ts";
@@ -30,7 +27,7 @@ import {
   submitUntilSettled,
   tamperWithReplies,
 } from "./testing/swarm-helpers.ts";
-import { anchorOf } from "./testing/trust-anchor.ts";
+import { anchorOf, clockOf } from "./testing/trust-anchor.ts";
 
 describe("four validators", () => {
   test("a message is accepted, final, executed and settled on every one, and their roots agree", async () => {
@@ -114,10 +111,11 @@ test("a settled payment's proof is verified offline from genesis; one that was r
   const result = await query(swarm.uetr("a", 4));
   expect(result.kind).toBe("proof");
   if (result.kind !== "proof") return;
-  const keys = memberKeys(swarm.genesisConfig);
-  const verifyCertificate = (certificate: Certificate) => verify(keys, certificate) !== undefined;
-  const anchor = { config: swarm.genesisConfig, verifyCertificate };
-  expect(verifyProof(result.bytes, anchor)).toMatchObject({ kind: "settled", institution: 0, payment: { amount: 1 } });
+  expect(verifyProof(result.bytes, anchorOf(swarm), clockOf(swarm))).toMatchObject({
+    kind: "settled",
+    institution: 0,
+    payment: { amount: 1 },
+  });
   const poor = await query(swarm.uetr("poor", 0));
   expect(poor.kind).toBe("none");
   const state = await awaitResult(swarm, swarm.driver(2).services.payment(0, { uetr: swarm.uetr("poor", 0) }), 1_000);
@@ -147,7 +145,10 @@ test("a payment is proven across epochs, from genesis and from a later epoch's s
     expect(result).toMatchObject({ kind: "proof" });
     if (result.kind !== "proof") return;
     const anchor = { ...anchorOf(swarm), config };
-    expect(verifyProof(result.bytes, anchor)).toMatchObject({ kind: "settled", payment: { amount: 1 } });
+    expect(verifyProof(result.bytes, anchor, clockOf(swarm))).toMatchObject({
+      kind: "settled",
+      payment: { amount: 1 },
+    });
   }
   expect(await query(1_000)).toEqual({ kind: "none", reason: "epoch 1000 has not begun" });
 });

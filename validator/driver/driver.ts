@@ -8,6 +8,7 @@ import { createSigningGuard } from "../signing/double-sign-guard.ts";
 import { createAuditLogger } from "./audit-logger.ts";
 import { type CatchUp, createCatchUp } from "./catch-up/catch-up.ts";
 import { recoverCore } from "./catch-up/crash-recovery.ts";
+import { chooseJoinAnchor } from "./catch-up/join-anchor.ts";
 import { openChainPosition } from "./chain-position.ts";
 import { type CoreLoop, createCoreLoop } from "./core-loop.ts";
 import { createEffectDispatcher } from "./effect-dispatcher.ts";
@@ -119,6 +120,7 @@ function createDriverContext(options: DriverOptions, core: CoreLoop, hasStopped:
   const signingGuard = open(signers, store.recovered);
   const position = openChainPosition(options, toHex(signingGuard.keys.peer));
   const { membership } = position;
+  const joinAnchor = chooseJoinAnchor(options, position.keys().config);
   const state = () => core.state;
   const penalizePeer = (peer: PeerName, reason: string) => {
     observe({ kind: "peer-penalized", peer, reason });
@@ -132,7 +134,9 @@ function createDriverContext(options: DriverOptions, core: CoreLoop, hasStopped:
     auditLogger: createAuditLogger({ clock, store, membership, state }),
     runCooperatively: createCooperativeScheduler(clock, verificationSliceMs),
     state,
-    feed: core.feed,
+    joinAnchor,
+    // Retired keys could make the core finalize anything.
+    feed: joinAnchor ? () => {} : core.feed,
     replaceCore: core.replace,
     penalizePeer,
     penalize(seat, reason) {

@@ -18,7 +18,13 @@ export interface Clock {
 export type PeerName = string;
 
 /** A request-response protocol between members. Payloads are the messages of `protocol/proto/validator/v1/peer.proto`. */
-export type StreamProtocol = "batch" | "fetch-batches" | "fetch-blocks" | "fetch-checkpoint" | "fetch-signed";
+export type StreamProtocol =
+  | "batch"
+  | "fetch-batches"
+  | "fetch-blocks"
+  | "fetch-checkpoint"
+  | "fetch-signed"
+  | "fetch-leaves";
 
 export interface PeerAddress {
   readonly peer: PeerName;

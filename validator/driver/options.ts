@@ -3,6 +3,7 @@ import type { CooperativeScheduler } from "../../lib/async/cooperative-scheduler
 import type { State } from "../../protocol/consensus/state.ts";
 import type { Parameters, SeatIndex } from "../../protocol/consensus/types.ts";
 import type { Signers } from "../../protocol/crypto/quorum-certificate-verification.ts";
+import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
 import type { createSigningGuard, SigningGuard } from "../signing/double-sign-guard.ts";
 import type { StorageFault } from "../storage/storage-errors.ts";
 import type { Store } from "../storage/types.ts";
@@ -48,6 +49,11 @@ export interface DriverOptions {
 
 export interface DriverContext extends Omit<DriverOptions, "signers" | "createSigningGuard" | "limits">, ChainPosition {
   readonly limits: Limits;
+  /**
+   * Present if this process's own validator set is no longer trusted. The process then only fetches a checkpoint that
+   * follows from this set, and restarts from it.
+   */
+  readonly joinAnchor: TrustedSet | undefined;
   /** Only the signing guard has the keys. */
   readonly signingGuard: SigningGuard;
   readonly auditLogger: AuditLogger;

@@ -16,6 +16,7 @@ import type {
 import type { CertifiedComponents } from "../../protocol/ledger/chain-report-verification.ts";
 import type { FinalityProof } from "../../protocol/ledger/finality-proof.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
+import type { Proof } from "../../protocol/ledger/settlement-proof-codec.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
 import type { ShadowState } from "./execution/divergence-detector.ts";
@@ -334,6 +335,8 @@ export interface ValidatorServices {
   horizon(): Horizon;
   /** `fromEpoch`: the epoch whose validator set the reader trusts; genesis by default. */
   proof(institution: number, uetr: Uint8Array, fromEpoch?: number): Promise<ProofResult>;
+  /** Returns a saved proof with a path to a recent root, also when the payment's block is no longer kept. */
+  refreshProof(saved: Proof, fromEpoch: number): Promise<ProofResult>;
   /** `height`: height of the block that has the message. Without it only recent blocks are searched. */
   privatePayload(messageHash: Uint8Array, height?: Height): Promise<PrivateResult>;
   /** Returns the directory after the newest block. Cheap enough for every request: rebuilt only after a block. */
@@ -456,6 +459,8 @@ export type DriverEvent =
       readonly others: readonly string[];
     }
   | { readonly kind: "catch-up"; readonly from: number; readonly to: number; readonly source: "blocks" | "checkpoint" }
+  /** The newest validator set known at the start, that of `epoch`, is older than the trusting period. */
+  | { readonly kind: "trust-expired"; readonly epoch: number }
   | { readonly kind: "checkpoint-refused"; readonly peer: string; readonly reason: string }
   | { readonly kind: "checkpoint"; readonly height: number }
   /**

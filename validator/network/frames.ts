@@ -20,6 +20,7 @@ const protocols: readonly Frame["protocol"][] = [
   "fetch-blocks",
   "fetch-checkpoint",
   "fetch-signed",
+  "fetch-leaves",
 ];
 
 export interface Frame {

@@ -57,10 +57,10 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
 
   router.rpc(
     AdminService.method.provideGenesis,
-    unary(async ({ genesis }, context) => {
+    unary(async ({ genesis, anchor }, context) => {
       requireOperator(context, "provide the genesis document");
       if (genesis.length === 0) throw invalid("genesis", "is empty");
-      const result = await host.provideGenesis(genesis);
+      const result = await host.provideGenesis(genesis, anchor);
       if (result.kind === "taken") return { chainId: result.chainId };
       log("genesis-refused", { reason: result.reason });
       throw new ConnectError(result.reason, Code.FailedPrecondition);

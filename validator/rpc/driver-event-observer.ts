@@ -198,6 +198,8 @@ function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): vo
       return log("epoch", { epoch: event.epoch, members: event.powers.length });
     case "catch-up":
       return log("catch-up", { from: event.from, to: event.to, source: event.source });
+    case "trust-expired":
+      return log("trust-expired", { epoch: event.epoch });
     case "checkpoint-refused":
       return log("checkpoint-refused", { peer: event.peer, reason: event.reason });
     case "checkpoint":

@@ -47,8 +47,8 @@ export interface Host {
   readonly services: () => ValidatorServices | undefined;
   /** Resolves when the chain runs, or when the identity proves to be retired. */
   readonly started: Promise<void>;
-  /** Keeps the document on the volume and starts the chain. The same bytes may be given again. */
-  readonly provideGenesis: (document: Uint8Array) => Promise<GenesisResult>;
+  /** Keeps the document and the trust anchor ("": none), and starts the chain. The same bytes may be given again. */
+  readonly provideGenesis: (document: Uint8Array, anchor: string) => Promise<GenesisResult>;
   /** Takes the initial state of a restored chain, part by part. */
   readonly provideState: (part: StatePart) => Promise<StateResult>;
   /** Records an administrator's action in the audit trail. */

@@ -89,6 +89,11 @@ export const logEvents = {
     fields: ["from", "to", "source"],
     help: "This validator was behind, and has fetched blocks or a checkpoint.",
   },
+  "trust-expired": {
+    level: "warn",
+    fields: ["epoch"],
+    help: "The newest validator set that this validator knows is more than 14 days old. It goes on with that set, which is right if the whole chain stood still. Otherwise keys retired since then could mislead it: set `anchor` in its configuration, or replace the seat.",
+  },
   "checkpoint-refused": {
     level: "info",
     fields: ["peer", "reason"],

@@ -15,6 +15,7 @@ import {
 import { height as toHeight } from "../../protocol/consensus/types.ts";
 import { readEntryOutcome } from "../../protocol/ledger/bundle-execution.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
+import { checkPaths, decodeProof } from "../../protocol/ledger/settlement-proof.ts";
 import {
   HorizonSchema,
   SubmitResponse_Outcome as Outcome,
@@ -98,7 +99,7 @@ function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
 export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
   const { host, calls, metrics, telemetry } = options;
   const { unary, stream } = calls;
-  const { actsForAll, actsFor, maySubmit, isOperator, exists, readPayment } = createAccessChecks(options);
+  const { actsForAll, actsFor, maySubmit, isOperator, exists } = createAccessChecks(options);
 
   router.rpc(
     SettlementService.method.submit,
@@ -153,18 +154,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
 
   routeLookups(router, options);
 
-  router.rpc(
-    SettlementService.method.getProof,
-    unary(async ({ institution, uetr, fromEpoch }, context) => {
-      requireLength("uetr", uetr, 16);
-      const from = safeNumber("from_epoch", fromEpoch);
-      if (!exists(institution)) throw new ConnectError("the chain has no such institution", Code.NotFound);
-      await readPayment(context, institution, { uetr });
-      const proof = await requireServices(host).proof(institution, uetr, from);
-      if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
-      return { proof: proof.bytes };
-    }),
-  );
+  routeProofs(router, options);
 
   router.rpc(
     SettlementService.method.getPrivate,
@@ -276,6 +266,38 @@ function parseKeyPairs(keys: Uint8Array): readonly PaymentKeys[] {
     throw invalid("keys", `must be 32 bytes for each of at most ${maxMessagePayments} payments, got ${keys.length}`);
   const keyAt = (at: number) => unlessZero(keys.subarray(at, at + 16));
   return Array.from({ length: keys.length / 32 }, (_, i) => ({ uetr: keyAt(32 * i), reference: keyAt(32 * i + 16) }));
+}
+
+function routeProofs(router: ConnectRouter, options: SettlementOptions): void {
+  const { host } = options;
+  const { unary } = options.calls;
+  const { exists, readPayment } = createAccessChecks(options);
+
+  router.rpc(
+    SettlementService.method.getProof,
+    unary(async ({ institution, uetr, fromEpoch }, context) => {
+      requireLength("uetr", uetr, 16);
+      const from = safeNumber("from_epoch", fromEpoch);
+      if (!exists(institution)) throw new ConnectError("the chain has no such institution", Code.NotFound);
+      await readPayment(context, institution, { uetr });
+      const proof = await requireServices(host).proof(institution, uetr, from);
+      if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
+      return { proof: proof.bytes };
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.refreshProof,
+    unary(async (request) => {
+      const saved = decodeProof(request.proof);
+      if (saved.kind === "refused") throw invalid("proof", saved.error.reason);
+      const broken = checkPaths(saved.value);
+      if (broken !== undefined) throw invalid("proof", broken);
+      const proof = await requireServices(host).refreshProof(saved.value, safeNumber("from_epoch", request.fromEpoch));
+      if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
+      return { proof: proof.bytes };
+    }),
+  );
 }
 
 /** Throws `ConnectError` with a time to wait when the message may be accepted later. */

@@ -42,6 +42,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const calls = createMiddleware({ metrics, log, knows, note: host.note });
   const maxBytesByMethod: Readonly<Record<string, number>> = {
     Submit: maxPaymentMessageBytes + config.limits.privateBytes + framingBytes,
+    RefreshProof: 1 << 20,
     ProvideGenesis: maxGenesisBytes,
     SubmitGovernance: maxGovernanceBytes,
     ProvideState: maxStatePartBytes,

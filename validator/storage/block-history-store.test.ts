@@ -172,3 +172,23 @@ test("older blocks are added below, in any order of the two ends, and go on afte
   }
   expect(await history.leaves(64)).toEqual(Uint8Array.of(7));
 });
+
+test("leaves outlive their blocks up to an eighth of the bound, and yield when the log needs the space", async () => {
+  const disk = createSimDisk(createRandom(11));
+  disk.capacity = 8 << 20;
+  const history = await openHistory(disk, "/h", { bytes: 2 << 20 });
+  const ends = [1, 2, 3];
+  expect(history.hasRoomForLeaves).toBe(true);
+  for (const end of ends) await history.saveLeaves(end, Uint8Array.of(end));
+  const none = new Uint8Array(0);
+  async function* parts() {
+    yield { key: digestOf("a part"), bytes: new Uint8Array(1 << 18) };
+  }
+  for (let at = 1; at <= 14; at++)
+    await history.add({ height: at, block: none, finalization: none, outcome: none }, parts(), 1);
+  await history.flush(1);
+  expect(ends.filter(history.has)).toEqual([]);
+  expect([ends.filter(history.hasLeaves), history.hasRoomForLeaves]).toEqual([[2, 3], false]);
+  await history.reclaimSpace(disk.capacity);
+  expect(ends.filter(history.hasLeaves)).toEqual([]);
+});

@@ -23,8 +23,8 @@ import {
   removeRun,
 } from "./block-history-file.ts";
 import { type Disk, DiskError } from "./disk-interface.ts";
-import { readChecksummed, writeChecksummed } from "./file-helpers.ts";
-import { asStorageFault, rethrowAsFault } from "./storage-errors.ts";
+import { eraBytes, openEraLeaves } from "./era-leaves-store.ts";
+import { asStorageFault } from "./storage-errors.ts";
 
 export interface History {
   has(height: number): boolean;
@@ -50,7 +50,9 @@ export interface History {
   /** Returns the leaves that connect the era ending at this height with later state roots; opaque here. */
   leaves(end: number): Promise<Uint8Array | undefined>;
   hasLeaves(end: number): boolean;
-  /** Saves an era's leaves, durably when it resolves. They are removed with the last block that needs them. */
+  /** False once the leaves have used up their space, so that older ones would be removed again. */
+  readonly hasRoomForLeaves: boolean;
+  /** Saves an era's leaves, durably when it resolves. They outlive its blocks, so that proofs can be refreshed. */
   saveLeaves(end: number, leaves: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
@@ -67,15 +69,14 @@ const minRuns = 16;
 /** Share of the bound from which the history counts as full. */
 const fullShare = 0.9;
 
-/** Finds the runs and leaves in the folder, and removes runs without blocks. */
+/** Share of the bound that leaves may take in addition to it. A leaf has a twentieth of the size of an empty block. */
+const leavesShare = 1 / 8;
+
+/** Finds the runs in the folder, and removes runs without blocks. */
 async function scanHistory(disk: Disk, directory: string) {
   const runs: Run[] = [];
-  /** Last heights of the eras whose leaves are stored. */
-  const eras = new Set<number>();
   const names = await disk.list(directory);
   for (const name of names) {
-    const era = /^([0-9]{16})\.leaves$/.exec(name)?.[1];
-    if (era !== undefined) eras.add(Number(era));
     if (!name.endsWith(indexSuffix)) continue;
     const bare = name.slice(0, -indexSuffix.length);
     try {
@@ -91,12 +92,13 @@ async function scanHistory(disk: Disk, directory: string) {
   for (const name of names)
     if (name.endsWith(blocksSuffix) && !names.includes(name.slice(0, -blocksSuffix.length) + indexSuffix))
       await disk.remove(`${directory}/${name}`);
-  return { runs, eras };
+  return runs;
 }
 
 export async function openHistory(disk: Disk, directory: string, options: HistoryOptions): Promise<History> {
   await disk.makeDirectory(directory);
-  const { runs, eras } = await scanHistory(disk, directory);
+  const runs = await scanHistory(disk, directory);
+  const eras = await openEraLeaves(disk, directory);
   const bytes = () => runs.reduce((sum, run) => sum + run.bytes, 0);
   const writers = new Map<1 | -1, RunWriter>();
   const damaged = new Set<number>();
@@ -109,7 +111,7 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   /** Cache of the last head, because one answer takes several reads of the same block. */
   let last: { readonly run: Run; readonly head: Head } | undefined;
 
-  const leavesPath = (end: number) => `${directory}/${String(end).padStart(16, "0")}.leaves`;
+  const lowest = () => Math.min(...runs.map(lowestOf));
   const has = (height: number) => !damaged.has(height) && runs.some((run) => covers(run, height));
 
   function gapBelow(height: number): number {
@@ -129,8 +131,7 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
     runs.splice(runs.indexOf(oldest), 1);
     version += 1;
     await removeRun(disk, oldest);
-    const lowest = runs.length > 0 ? Math.min(...runs.map(lowestOf)) : 0;
-    for (const era of [...eras]) if (era < lowest && eras.delete(era)) await disk.remove(leavesPath(era));
+    while (eras.bytes > leavesShare * maxBytes() && (await eras.dropOldest(lowest())));
     return true;
   }
 
@@ -138,7 +139,7 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
     for (;;) {
       const now = await disk.free();
       capacityBytes = now + bytes();
-      if (now >= free || !(await dropOldest())) return now;
+      if (now >= free || !((await dropOldest()) || (await eras.dropOldest(lowest())))) return now;
     }
   }
 
@@ -235,17 +236,11 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
     get capacityBytes() {
       return capacityBytes;
     },
-    async leaves(end) {
-      if (!eras.has(end)) return undefined;
-      const leaves = await readChecksummed(disk, leavesPath(end));
-      if (leaves?.length) return leaves;
-      eras.delete(end);
-      return undefined;
-    },
-    hasLeaves: (end) => eras.has(end),
-    async saveLeaves(end, leaves) {
-      await writeChecksummed(disk, leavesPath(end), leaves).catch(rethrowAsFault(directory));
-      eras.add(end);
+    leaves: eras.read,
+    hasLeaves: eras.has,
+    saveLeaves: eras.save,
+    get hasRoomForLeaves() {
+      return eras.bytes + eraBytes <= leavesShare * maxBytes();
     },
     async close() {
       for (const step of [...writers.keys()]) await closeWriter(step);

@@ -54,6 +54,6 @@ function findTrustPath(older: readonly Uint8Array[]): ReadonlySet<number> {
   const [first, ...later] = older.map((bytes) => () => decodeHandover(bytes));
   const [oldest, newest] = [first?.(), later.pop()?.()];
   const trusted = oldest && parseHandoverSet(oldest);
-  const way = trusted && newest && selectHandoverPath(trusted, later, newest, Number.POSITIVE_INFINITY);
+  const way = trusted && newest && selectHandoverPath(trusted, later, newest);
   return new Set([oldest, ...(way ?? []), newest].flatMap((each) => each?.header.epoch ?? []));
 }

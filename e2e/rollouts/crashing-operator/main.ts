@@ -42,7 +42,7 @@ const now = await api.request({ method: "GET", path, signal, deadlineMs });
 const memory = now.kind === "ok" ? memoryOf(now.body) : "";
 
 /** Events, leases and explanations: no plan depends on them. */
-const isInformational = (to: string) => /\/(events|leases)(\/|$)|-explain$/.test(to);
+const isInformational = (to: string) => /\/(events|leases)(\/|$)|-(explain|anchor)$/.test(to);
 
 const versionOf = (object: unknown) => (isRecord(object) ? textAt(object["metadata"], "resourceVersion") : "");
 

@@ -12,6 +12,7 @@ import {
   startSimulatedChain,
   waitForAbort,
 } from "../../../e2e/operator/testing/simulated-validators.ts";
+import { systemClock } from "../../kube/clock.ts";
 import type { Report } from "../../plan/observed-state-types.ts";
 import { createReportCollector } from "./report-collector.ts";
 
@@ -34,7 +35,9 @@ function watch(urls: Readonly<Record<string, string>>, { roundEveryMs = 100 } = 
     changes.push(identity);
     for (const recheck of [...waiting]) recheck();
   };
-  const collector = createReportCollector({ operatorKey: "00", onChange, statusEveryMs: 50, roundEveryMs });
+  // The simulated chain has its own date.
+  const clock = { ...systemClock, wall: () => chain.swarm.chain.genesis.time + performance.now() };
+  const collector = createReportCollector({ clock, operatorKey: "00", onChange, statusEveryMs: 50, roundEveryMs });
   collector.setTargets(Object.entries(urls).map(([identity, url]) => ({ identity, podUid: `uid ${identity}`, url })));
   expect(collector.setGenesis(chain.genesis)).toBe("");
   const until = <T>(find: () => T | undefined): Promise<T> =>

@@ -63,7 +63,7 @@ export interface Connection {
   readonly target: ReportTarget;
   /** These four reject with `ConnectError`. */
   readonly chainReport: (trustedEpoch: number, transactions: readonly Uint8Array[]) => Promise<GetChainReportResponse>;
-  readonly provideGenesis: (document: Uint8Array) => Promise<void>;
+  readonly provideGenesis: (document: Uint8Array, anchor: string) => Promise<void>;
   readonly submitGovernance: (transaction: Uint8Array) => Promise<void>;
   readonly recordCommand: (order: AuditedCommand) => Promise<void>;
   /** Resolves when everything has ended. */
@@ -147,8 +147,8 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
     target,
     chainReport: (trustedEpoch, transactions) =>
       link.large.getChainReport({ trustedEpoch: BigInt(trustedEpoch), transactions: [...transactions] }, call),
-    async provideGenesis(genesis) {
-      await link.small.provideGenesis({ genesis }, call);
+    async provideGenesis(genesis, anchor) {
+      await link.small.provideGenesis({ genesis, anchor }, call);
     },
     async submitGovernance(transaction) {
       await link.small.submitGovernance({ transaction }, call);

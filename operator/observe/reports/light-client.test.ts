@@ -7,7 +7,8 @@ import {
   type GetChainReportResponse,
   GetChainReportResponseSchema,
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { type LightClient, openLightClient } from "./light-client.ts";
+import { clockOf } from "../../../validator/driver/testing/trust-anchor.ts";
+import { type LightClient, openLightClient as open } from "./light-client.ts";
 import { certifiedSets } from "./validator-set-for-planner.ts";
 
 let chain: SimulatedChain;
@@ -21,6 +22,9 @@ beforeAll(async () => {
   await chain.pass(3);
   answer = await chain.answer(0, 0);
 });
+
+const openLightClient = (document: string) =>
+  open(document, "", { now: () => clockOf(chain.swarm).now, sources: () => [] });
 
 function fresh(document = chain.genesis): LightClient {
   const opened = openLightClient(document);

@@ -1,29 +1,25 @@
 /**
  * Light client of one chain: verifies validator sets by epoch, final headers, governance and outcomes, starting from
- * genesis. Data from any validator is accepted only with a proof, so its source does not matter.
+ * the published trust anchor or from genesis. Data from any validator is accepted only with a proof.
  */
 
 import { createCache } from "../../../lib/cache.ts";
-import { tryParseJson } from "../../../lib/json.ts";
 import { blockHash } from "../../../protocol/codec/block.ts";
-import type { CoverageState, Digest, EpochConfig, Header } from "../../../protocol/consensus/types.ts";
-import { type MemberKeys, parseMemberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { verifyCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import type { CoverageState, Digest, Header } from "../../../protocol/consensus/types.ts";
 import {
-  advanceTrust,
-  genesisSet,
   provenCoverage,
   provenGovernance,
   provesOutcome,
-  type ReportCrypto,
   readFinalHeader,
-  type TrustedSet,
 } from "../../../protocol/ledger/chain-report-verification.ts";
-import { parseGenesis } from "../../../protocol/ledger/genesis.ts";
 import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
+import { encodeAnchor } from "../../../protocol/ledger/trust-anchor.ts";
+import type { TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Claim, Shadow, TransactionOutcome } from "../../plan/observed-state-types.ts";
+import { trustAnchorFile, trustGenesis } from "../../settlement-proof-verification.ts";
 import { hex, sanitizeText } from "./parse-unverified-status.ts";
+import { createTrustedSets, type TrustOptions } from "./trusted-sets.ts";
 import { readShadow } from "./verify-shadow-state-root.ts";
 
 /** A governance transaction whose outcome is awaited. */
@@ -46,6 +42,10 @@ export interface LightClient {
   readonly chainId: Digest;
   /** The newest proven set. */
   readonly newest: TrustedSet;
+  /** The text of an anchor file with that set and the newest proven block. */
+  readonly anchor: () => string;
+  /** The epoch from which this pod is to show handovers. */
+  readonly trustedEpoch: (source: string) => number;
   /** The set of a recent epoch; undefined when it is not known. */
   readonly setOf: (epoch: number) => TrustedSet | undefined;
   /** Governance under the newest proven header; undefined until a report has shown it. */
@@ -53,10 +53,11 @@ export interface LightClient {
   readonly coverage: () => CoverageState;
   /** Proven outcomes of the followed transactions. */
   readonly outcomes: () => readonly TransactionOutcome[];
-  /** Verifies a report; never throws, whatever the report contains. */
+  /** Verifies the report of the pod `source`; never throws, whatever the report contains. */
   readonly verifyReport: (
     answer: GetChainReportResponse,
     followed: readonly TrackedTransaction[],
+    source?: string,
   ) => ReportVerification;
   /** Number of headers whose signatures were checked. */
   readonly checked: () => number;
@@ -67,57 +68,24 @@ export type OpenLightClientResult =
   /** A sentence for each invalid field. */
   | { readonly kind: "invalid"; readonly reason: string };
 
-/** Number of epochs whose sets are kept; validators that lag behind are in one of them. */
-const epochsKept = 64;
 const headersKept = 256;
 const allCovered: CoverageState = { modeSeq: 0, degraded: [] };
 const outcomesKept = 256;
 /** Maximum handovers in one report; a longer path is followed over several reports. */
 const maxHandovers = 64;
 
-/** Starts from the genesis document, which is trusted. */
-export function openLightClient(document: string): OpenLightClientResult {
-  const parsed = parseGenesis(tryParseJson(document));
-  if (parsed.kind === "refused") return { kind: "invalid", reason: parsed.reasons.slice(0, 8).join("; ") };
-  const impostor = parsed.genesis.members.find((member) => !verifyPossession(...keysOf(member)));
-  if (impostor) return { kind: "invalid", reason: `${impostor.id} does not prove that it holds its key` };
-
-  const rings = new WeakMap<EpochConfig, MemberKeys>();
-  const crypto: ReportCrypto = {
-    verifyCertificate(certificate, config) {
-      const keys = rings.get(config) ?? parseMemberKeys(config);
-      if (!keys) return false;
-      rings.set(config, keys);
-      return verifyCertificate(keys, certificate) !== undefined;
-    },
-    provesPossession: verifyPossession,
-  };
-
-  const first = genesisSet(parsed.genesis, parsed.chainId, crypto);
-  const sets = createCache<number, typeof first>(epochsKept).set(0, first);
+/** Starts from the text of an anchor file if that is of the genesis document's chain, and otherwise from genesis. */
+export function openLightClient(document: string, anchor: string, options: TrustOptions): OpenLightClientResult {
+  const opened = trustGenesis(document);
+  if (opened.kind === "invalid") return opened;
+  const stored = trustAnchorFile(anchor);
+  const { anchor: first, chainName } = stored?.chainId === opened.genesis.chainId ? stored : opened.genesis;
+  const sets = createTrustedSets(first, options);
   const headers = createCache<Digest, true>(headersKept);
   const outcomes = createCache<string, TransactionOutcome>(outcomesKept);
-  let newest = first;
   let latestGovernance: { readonly governance: Governance; readonly header: Header } | undefined;
   let coverage: { readonly state: CoverageState; readonly height: number } = { state: allCovered, height: 0 };
   let checked = 0;
-
-  function remember(set: TrustedSet): void {
-    const { epoch } = set.config;
-    if (!sets.has(epoch)) sets.set(epoch, set);
-    if (epoch > newest.config.epoch) newest = set;
-  }
-
-  /** Follows the handovers from the newest trusted set as far as they lead. Returns why they end early, or "". */
-  function followHandovers(handovers: readonly Uint8Array[]): string {
-    for (const bytes of handovers) {
-      const result = advanceTrust(newest, bytes, crypto);
-      if (result.kind === "trusted") remember(result.next);
-      // A handover for an older set is skipped: another validator has already shown it.
-      else if (result.kind === "refused") return result.reason;
-    }
-    return "";
-  }
 
   function verifyOutcomes(
     header: Header,
@@ -134,23 +102,28 @@ export function openLightClient(document: string): OpenLightClientResult {
     }
   }
 
-  function verifyReport(answer: GetChainReportResponse, followed: readonly TrackedTransaction[]): ReportVerification {
+  function verifyReport(
+    answer: GetChainReportResponse,
+    followed: readonly TrackedTransaction[],
+    source = "",
+  ): ReportVerification {
     if (answer.header.length === 0) return { kind: "nothing" };
     const read = readFinalHeader(answer.header, answer.finalization);
     if (read.kind === "refused") return read;
     const { header, finalization } = read;
     if (header.chainId !== first.config.chainId) return { kind: "refused", reason: "its header is of another chain" };
     if (answer.handovers.length > maxHandovers) return { kind: "refused", reason: "too many handovers" };
-    const broken = header.epoch > newest.config.epoch ? followHandovers(answer.handovers) : "";
-    const trusted = sets.peek(header.epoch);
-    if (!trusted) return broken === "" ? { kind: "nothing" } : { kind: "refused", reason: broken };
+    const signers = sets.signersOf(header, answer, source);
+    if (signers?.kind !== "trusted") return signers ?? { kind: "nothing" };
+    const { trusted } = signers;
     const hash = blockHash(header);
     if (!headers.has(hash)) {
       checked += 1;
-      if (!crypto.verifyCertificate(finalization, trusted.config))
+      if (!first.verifyCertificate(finalization, trusted.config))
         return { kind: "refused", reason: `its header is not signed by a quorum of epoch ${header.epoch}` };
       headers.set(hash, true);
     }
+    sets.finalized(header);
     if (latestGovernance === undefined || header.height > latestGovernance.header.height) {
       const governance = provenGovernance(header, answer);
       // Keeps the same object while its content is the same, so that callers can compare by reference.
@@ -172,9 +145,11 @@ export function openLightClient(document: string): OpenLightClientResult {
     lightClient: {
       chainId: first.config.chainId,
       get newest() {
-        return newest;
+        return sets.newest();
       },
-      setOf: (epoch) => sets.peek(epoch),
+      anchor: () => encodeAnchor(chainName, sets.anchor()),
+      trustedEpoch: sets.trustedEpoch,
+      setOf: sets.setOf,
       governance: () => latestGovernance,
       coverage: () => coverage.state,
       outcomes: () => [...outcomes.values()].reverse(),
@@ -183,10 +158,6 @@ export function openLightClient(document: string): OpenLightClientResult {
     },
   };
 }
-
-type Keys = { readonly blsKey: string; readonly peerKey: string; readonly proofOfPossession: string };
-const keysOf = ({ blsKey, peerKey, proofOfPossession }: Keys) =>
-  [blsKey, peerKey, proofOfPossession].map((text) => Buffer.from(text, "hex")) as [Buffer, Buffer, Buffer];
 
 /**
  * Keeps the last verified statement while execution is a block behind the newest header, but never hides a mismatch.

@@ -77,7 +77,7 @@ export function createPoller(options: PollerOptions) {
 
   async function pollPod(pod: Pod): Promise<void> {
     const known = lightClient();
-    const { status } = pod.state;
+    const { status, target } = pod.state;
     if (!known || !status) return;
     pod.polling = true;
     pod.pollState = { ...pod.pollState, polledAt: clock.monotonic() };
@@ -86,7 +86,8 @@ export function createPoller(options: PollerOptions) {
     const governed = known.governance()?.governance;
     try {
       const hashes = wanted.slice(0, 16).map(({ hash }) => hash);
-      result = known.verifyReport(await pod.connection.chainReport(known.newest.config.epoch, hashes), wanted);
+      const answer = await pod.connection.chainReport(known.trustedEpoch(target.identity), hashes);
+      result = known.verifyReport(answer, wanted, target.identity);
     } catch (error) {
       pod.lastError = `it gave no chain report: ${sanitizeText(error instanceof Error ? error.message : String(error))}`;
     }

@@ -44,10 +44,10 @@ export interface ReportCollector {
    */
   readonly setTargets: (targets: readonly ReportTarget[]) => void;
   /**
-   * Sets the trust anchor. Repeating the same document changes nothing. Returns "", or a sentence when the document is
-   * invalid.
+   * Sets the chain, and the text of the anchor file to start from. Repeating the same document changes nothing. Returns
+   * "", or a sentence when the document is invalid.
    */
-  readonly setGenesis: (document: string) => string;
+  readonly setGenesis: (document: string, anchor?: string) => string;
   /** Sets the transactions whose outcomes are awaited. */
   readonly follow: (transactions: readonly TrackedTransaction[]) => void;
   readonly report: (identity: string) => Report | undefined;
@@ -106,7 +106,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
   });
 
   function notifyIfChanged(pod: Pod): void {
-    const digest = digestOf(reportOf(pod.state, lightClient, operatorKey));
+    const digest = digestOf(reportOf(pod.state, lightClient, operatorKey)) + provenHourOf(pod);
     if (digest === pod.notifiedDigest) return;
     pod.notifiedDigest = digest;
     notify(pod);
@@ -175,9 +175,9 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
       }
       for (const [identity, target] of wanted) if (!pods.has(identity)) pods.set(identity, open(target));
     },
-    setGenesis(text) {
+    setGenesis(text, anchor = "") {
       if (text === document) return "";
-      const opened = openLightClient(text);
+      const opened = openLightClient(text, anchor, { now: () => clock.wall(), sources: () => [...pods.keys()] });
       if (opened.kind === "invalid") return opened.reason;
       document = text;
       ({ lightClient } = opened);
@@ -194,7 +194,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     lastError: (identity) => pods.get(identity)?.lastError ?? "it has no pod",
     lightClient: () => lightClient,
     refresh: poller.round,
-    provideGenesis: (identity, genesis) => provide(identity, pods.get(identity), genesis),
+    provideGenesis: (identity, genesis) => provide(identity, pods.get(identity), genesis, lightClient?.anchor()),
     submitGovernance: (transaction) => callAll(pods.values(), (each) => each.submitGovernance(transaction)),
     recordCommand: (order) => callAll(pods.values(), (each) => each.recordCommand(order)),
     async close() {
@@ -207,8 +207,14 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
   };
 }
 
-async function provide(identity: string, pod: Pod | undefined, genesis: Uint8Array): Promise<CallResult> {
-  return pod ? call(pod.connection.provideGenesis(genesis)) : { kind: "failed", reason: `${identity} has no pod` };
+/** Changes hourly, so that a swarm at rest is reconciled too and its published trust anchor stays current. */
+const provenHourOf = ({ state: { examined } }: Pod) =>
+  examined.kind === "proven" ? Math.floor(examined.header.time / 3_600_000) : "";
+
+async function provide(identity: string, pod: Pod | undefined, genesis: Uint8Array, anchor = ""): Promise<CallResult> {
+  return pod
+    ? call(pod.connection.provideGenesis(genesis, anchor))
+    : { kind: "failed", reason: `${identity} has no pod` };
 }
 
 /**

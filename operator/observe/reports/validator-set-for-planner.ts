@@ -1,7 +1,7 @@
 /** Converts a proven validator set for the planner. */
 import type { CoverageState } from "../../../protocol/consensus/types.ts";
-import type { TrustedSet } from "../../../protocol/ledger/chain-report-verification.ts";
 import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
+import type { TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
 import type { CertifiedSets } from "../../plan/observed-state-types.ts";
 import type { LightClient } from "./light-client.ts";
 

@@ -94,7 +94,7 @@ export function recordedSource(parts: readonly SourcePart[]): Source {
 export function writeParts(
   parts: readonly SourcePart[],
   scratch: string,
-  target: Pick<WriteOptions, "store" | "chainId" | "notBelow">,
+  target: Pick<WriteOptions, "store" | "chainId" | "notBelow" | "anchor">,
 ) {
   const options = { ...target, height: 0, replay: 1, onProgress: () => {}, signal: new AbortController().signal };
   return withOpenVolume(scratch, (volume) => writeCheckpoint({ ...options, source: recordedSource(parts), volume }));

@@ -9,7 +9,7 @@ import { verifyProof } from "../../../protocol/ledger/settlement-proof.ts";
 import type { PaymentState, ProofResult } from "../service-interfaces.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../testing/swarm.ts";
 import { allMembers, awaitResult, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
-import { anchorOf } from "../testing/trust-anchor.ts";
+import { anchorOf, clockOf } from "../testing/trust-anchor.ts";
 
 const awaitQuery = <T>(swarm: Swarm, query: Promise<T>) => awaitResult(swarm, query, 1_000);
 const optionsOf = (id: string) => ({ id, payments: 10, private: "a name" });
@@ -33,7 +33,7 @@ async function expectProven(swarm: Swarm, index: number, id: string, message: Ui
   }
   expect(proof, id).toMatchObject({ kind: "proof" });
   if (proof.kind !== "proof") return;
-  expect(verifyProof(proof.bytes, anchorOf(swarm))).toMatchObject({
+  expect(verifyProof(proof.bytes, anchorOf(swarm), clockOf(swarm))).toMatchObject({
     kind: "settled",
     institution: 0,
     payment: { amount: 1 },

@@ -63,8 +63,8 @@ type Step =
 /** `stop` resolves when no write is under way. */
 export function createBackfill(options: BackfillOptions): { stop(): Promise<void> } {
   const { clock, runCooperatively, store, guard, membership, ledger, limits } = options;
-  /** Blocks up to this height belong to the chain that this one was restored from. */
-  const restoredHeight = baseHeight(options.chain);
+  /** Blocks up to this height belong to the chain that this one was restored from, or their keys are forgotten. */
+  const floor = () => Math.max(baseHeight(options.chain), ledger().forgotten);
   let stopped = false;
   const ranking = createPeerRanking<PeerName>(clock);
   /** Peers that did not help since the last one that did. */
@@ -107,9 +107,9 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
   async function findMissingBlock(): Promise<MissingBlock | undefined> {
     const lowest = store.lowestHeight;
     if (store.history.isFull) return undefined;
-    // The checkpoint's own block has a header here but no outcome. Leaves are known as far back as executed keys.
+    // The checkpoint's own block has a header here but no outcome.
     const height = (await store.outcome(lowest)) ? store.history.missingBelow(lowest) : lowest;
-    if (height <= restoredHeight || !(await readHistoryLeaf(store, ledger(), toHeight(height)))) return undefined;
+    if (height <= floor() || !(await readHistoryLeaf(store, ledger(), toHeight(height)))) return undefined;
     const child = await store.finalBlock(toHeight(height + 1));
     return child && { height: toHeight(height), hash: child.block.header.parent, finalization: child.finalization };
   }
@@ -120,7 +120,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     if (!guard.healthy || lowest === 0 || lowest >= ledger().executed.height) return { kind: "early" };
     const next = peer === undefined ? undefined : await findMissingBlock();
     if (!next || peer === undefined) return { kind: "nothing" };
-    const limit = Math.min(blocksPerRequest, next.height - restoredHeight);
+    const limit = Math.max(1, Math.min(blocksPerRequest, next.height - floor()));
     const done = await fetchRange(peer, next, limit);
     if (done.kind === "refused") refused.add(peer);
     // A peer that gives less than it could is asked after the others.

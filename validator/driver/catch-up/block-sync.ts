@@ -33,7 +33,7 @@ export interface BlockSync {
 }
 
 export interface BlockSyncOptions
-  extends Pick<DriverContext, "clock" | "keys" | "state" | "feed" | "observe" | "penalizePeer"> {
+  extends Pick<DriverContext, "clock" | "keys" | "state" | "feed" | "observe" | "penalizePeer" | "joinAnchor"> {
   /** The newest members known here, perhaps of a later epoch. */
   readonly membership: () => Membership;
   /** Returns the peer that holds the seat in this process's epoch; undefined for its own seat. */
@@ -166,17 +166,17 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
       return claim !== undefined && claim.finalizedHeight > height && claim.lowestHeight <= needed;
     });
     const isPruned = claims.lowest > needed;
-    const peer = isPruned || isLearnerFarBehind() ? peers.find((each) => !refused.has(each)) : undefined;
+    const peer = isPruned || prefersCheckpoint() ? peers.find((each) => !refused.has(each)) : undefined;
     const recent = claims.finalized - 3 * membership().config.parameters.checkpointInterval;
     const above = toHeight(Math.max(0, isPruned ? claims.lowest - 2 : recent));
     if (peer !== undefined) return { by: "checkpoint", peer, above };
-    return holder === undefined ? undefined : { by: "blocks", peer: holder };
+    return holder === undefined || options.joinAnchor ? undefined : { by: "blocks", peer: holder };
   }
 
-  /** Returns whether this is a learner with a newer checkpoint ahead. It need not execute the blocks before that. */
-  function isLearnerFarBehind(): boolean {
-    const { self, config } = membership();
-    return self === undefined && claims.finalized - options.executed() > 2 * config.parameters.checkpointInterval;
+  /** Returns whether the own set is no longer trusted, or this is a learner, which need not execute old blocks. */
+  function prefersCheckpoint(): boolean {
+    const isFarBehind = claims.finalized - options.executed() > 2 * membership().config.parameters.checkpointInterval;
+    return options.joinAnchor !== undefined || (membership().self === undefined && isFarBehind);
   }
 
   async function syncCheckpoint({ peer, above }: Extract<Step, { by: "checkpoint" }>): Promise<void> {

@@ -15,6 +15,7 @@ import type { Signing } from "../signing/consensus-messaging.ts";
 import { createBackfill } from "./backfill.ts";
 import { createBlockSync } from "./block-sync.ts";
 import { createCheckpointSync } from "./checkpoint-sync.ts";
+import { createEraBackfill } from "./era-backfill.ts";
 import { createMemberDiscovery } from "./member-discovery.ts";
 import { createViewSync } from "./view-sync.ts";
 
@@ -53,19 +54,19 @@ export function createCatchUp(options: CatchUpOptions) {
     // A validator that diverged, or that lacks the chain's rules, must not take over a state that others computed.
     checkpoint: async (peer, above) => !voting.ended && (await restore(peer, above)),
   });
-  let backfill: { stop(): Promise<void> } | undefined;
+  let backfills: readonly { stop(): Promise<void> }[] = [];
   return {
     blocks,
     memberDiscovery,
     fetchViews: createViewSync(options),
-    /** Starts to fetch blocks older than those on the volume. */
+    /** Starts to fetch blocks and eras older than those on the volume. */
     startBackfill() {
-      backfill = createBackfill({ ...options, peers: peers().all });
+      backfills = [createBackfill, createEraBackfill].map((create) => create({ ...options, peers: peers().all }));
     },
     async stop() {
       blocks.stop();
       memberDiscovery.stop();
-      await backfill?.stop();
+      await Promise.all(backfills.map((each) => each.stop()));
     },
   };
 }

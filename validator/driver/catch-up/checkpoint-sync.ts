@@ -156,7 +156,7 @@ export function createCheckpointSync(
   async function applyCheckpoint(fetched: FetchedCheckpoint): Promise<boolean> {
     const from = ledger().executed.height;
     const [first] = fetched.blocks;
-    const isSameEpoch = first !== undefined && isOfEpoch(fetched, keys());
+    const isSameEpoch = first !== undefined && !options.joinAnchor && isOfEpoch(fetched, keys());
     await (isSameEpoch ? fastForward(fetched, first) : installLaterEpoch(fetched));
     options.observe({ kind: "catch-up", from, to: fetched.checkpoint.height, source: "checkpoint" });
     if (!isSameEpoch) options.onMoved();

@@ -39,7 +39,7 @@ export type CheckpointFetch =
   | ({ readonly kind: "fetched" } & FetchedCheckpoint)
   | Exclude<CheckpointCheck, { kind: "verified" }>;
 
-export interface TransferOptions extends Pick<DriverContext, "clock" | "keys" | "chain" | "store"> {
+export interface TransferOptions extends Pick<DriverContext, "clock" | "keys" | "chain" | "store" | "joinAnchor"> {
   readonly network: Pick<Network, "request">;
   readonly limits: Pick<Limits, "requestTimeoutMs" | "replyBlocks">;
 }
@@ -68,7 +68,7 @@ export async function fetchCheckpoint(
   peer: PeerName,
   above: Height,
 ): Promise<CheckpointFetch> {
-  const { network, keys, chain, store, staged, allowance, limits } = options;
+  const { network, keys, chain, store, staged, allowance, limits, joinAnchor: anchor } = options;
   const transfer = beginTransfer(options, peer, allowance.maxDurationMs);
 
   async function fetchPart(height: Height, index: number) {
@@ -113,7 +113,7 @@ export async function fetchCheckpoint(
     parts: streamParts(),
   };
   const closed = (era: number, leaves: Uint8Array) => saveEra(store, era, leaves);
-  const verified = await verifyCheckpointClaim({ chain, keys: keys(), store, staged, closed }, claim);
+  const verified = await verifyCheckpointClaim({ chain, keys: keys(), anchor, store, staged, closed }, claim);
   if (verified.kind !== "verified") return verified;
   const { checkpoint, ledger, handovers, certificate } = verified;
   const found = { kind: "fetched", checkpoint, ledger, keys: verified.keys, handovers } as const;

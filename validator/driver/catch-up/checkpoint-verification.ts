@@ -5,8 +5,11 @@
 import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { checkKeys, type KeysCheckOptions } from "../../../protocol/ledger/executed-keys-verification.ts";
+import { decodeHandover } from "../../../protocol/ledger/settlement-proof-codec.ts";
+import { type Refused, type TrustedSet, verifyFromAnchor } from "../../../protocol/ledger/validator-set-handover.ts";
 import type { StagedKeys } from "../../storage/executed-key-staging.ts";
 import type { Checkpoint, Store } from "../../storage/types.ts";
 import { type Chain, ledgerFromCheckpoint } from "../execution/open-ledger.ts";
@@ -58,6 +61,8 @@ export interface CheckpointTrust {
   readonly chain: Chain;
   /** Keys of the epoch trusted so far. */
   readonly keys: MemberKeys;
+  /** A recent set from which the checkpoint must follow too, because `keys` may be retired. */
+  readonly anchor?: TrustedSet | undefined;
   readonly store: Pick<Store, "keys">;
   /** Receives the executed keys. The caller may adopt them once the checkpoint is verified, and must discard them. */
   readonly staged: StagedKeys;
@@ -110,6 +115,8 @@ export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: Check
   }
   const certified = openCertifiedLedger();
   if (!certified) return wrongState;
+  const untrusted = trust.anchor && checkAgainstAnchor(trust.anchor, { ...path, ledger: certified }, proof);
+  if (untrusted) return none(`it does not follow from the trust anchor: ${untrusted.reason}`);
   const range = { history: certified.history, above: certified.forgotten };
   const keysChecked = await checkKeys({ ...range, scan: staged.parts, closed: trust.closed });
   if (keysChecked.kind === "wrong")
@@ -119,6 +126,21 @@ export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: Check
   const checkpoint: Checkpoint = { height, root: block.header.root, proof, parts: state };
   const { keys, handovers } = path;
   return { kind: "verified", checkpoint, ledger: certified, keys, handovers, certificate };
+}
+
+/** Returns the refusal if the checkpoint's header does not follow from the anchor, whose age the caller checks. */
+function checkAgainstAnchor(
+  anchor: TrustedSet,
+  { handovers, ledger }: Pick<VerifiedCheckpoint, "handovers" | "ledger">,
+  { block: { header }, finalization }: CheckpointClaim["proof"],
+): Refused | undefined {
+  const path = handovers.flatMap(({ bytes }) => decodeHandover(bytes) ?? []);
+  const result = verifyFromAnchor({ ...anchor, ...signatureChecks }, path, {
+    set: ledger.state.set,
+    header,
+    finalization,
+  });
+  return result.kind === "refused" ? result : undefined;
 }
 
 /** Verifies a checkpoint and, on success, adds its executed keys to the store's. */

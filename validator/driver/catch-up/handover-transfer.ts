@@ -2,8 +2,8 @@
 import { bytesEqual, createReader, createWriter } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { FetchCheckpointReply } from "../../../protocol/codec/peer-requests.ts";
 import type { EpochConfig } from "../../../protocol/consensus/types.ts";
-import { type MemberKeys, memberKeys, parseMemberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { verifyCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { type MemberKeys, memberKeys } from "../../../protocol/crypto/bls.ts";
+import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import { decodeHandover, encodeHandover } from "../../../protocol/ledger/settlement-proof-codec.ts";
 import { selectHandoverPath, verifyHandover } from "../../../protocol/ledger/validator-set-handover.ts";
 
@@ -66,7 +66,7 @@ export async function followHandovers(
       if (!handover || !bytesEqual(encodeHandover(handover), bytes))
         return { kind: "byzantine", reason: "a handover that has an invalid layout" };
       if (handover.header.epoch <= trusted.epoch) continue;
-      const result = verifyHandover({ config: trusted, ...crypto }, trusted, handover);
+      const result = verifyHandover(signatureChecks, trusted, handover);
       if (result.kind === "refused") {
         // An honest peer may lack the sets between, and not know that they are needed.
         if (!selectHandoverPath(trusted, [], handover)) return { kind: "none" };
@@ -80,12 +80,3 @@ export async function followHandovers(
   }
   return trusted.epoch === epoch ? { kind: "path", keys: memberKeys(trusted), handovers } : { kind: "none" };
 }
-
-const crypto: Omit<Parameters<typeof verifyHandover>[0], "config"> = {
-  // Called with sets that are not verified yet, so a key in them may be invalid.
-  verifyCertificate(certificate, config) {
-    const keys = parseMemberKeys(config);
-    return keys !== undefined && verifyCertificate(keys, certificate) !== undefined;
-  },
-  provesPossession: verifyPossession,
-};

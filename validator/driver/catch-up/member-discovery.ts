@@ -12,6 +12,7 @@ import {
 } from "../../../protocol/codec/peer-requests.ts";
 import { type Height, type SeatIndex, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
+import { memberKeys } from "../../../protocol/crypto/bls.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
@@ -30,7 +31,7 @@ export interface MemberDiscovery {
 export interface MemberDiscoveryOptions
   extends Pick<
     DriverContext,
-    "clock" | "membership" | "keys" | "signingGuard" | "peerName" | "addressesOf" | "penalizePeer"
+    "clock" | "membership" | "keys" | "signingGuard" | "peerName" | "addressesOf" | "penalizePeer" | "joinAnchor"
   > {
   readonly network: Pick<Network, "request" | "requestAt">;
   readonly limits: Pick<Limits, "requestTimeoutMs">;
@@ -46,11 +47,13 @@ const maxTransferMs = 10_000;
 const noPart = 65_535;
 
 export function createMemberDiscovery(options: MemberDiscoveryOptions): MemberDiscovery {
-  const { clock, network, keys } = options;
+  const { clock, network, joinAnchor } = options;
+  const keys = () => (joinAnchor ? memberKeys(joinAnchor.config) : options.keys());
+  const ownKey = toHex(options.signingGuard.keys.peer);
   let peersAhead = new Set<PeerName>();
   /** Members that sent invalid handovers, which are expensive to verify. They are not asked again. */
   const byzantinePeers = new Set<PeerName>();
-  let later: Membership | undefined;
+  let later = joinAnchor && createMembership(joinAnchor.config, ownKey, options.peerName);
   let stopped = false;
 
   function membership(): Membership {
@@ -93,7 +96,7 @@ export function createMemberDiscovery(options: MemberDiscoveryOptions): MemberDi
       options.penalizePeer(peer, path.reason);
     }
     if (stopped || path.kind !== "path" || epoch <= membership().config.epoch) return;
-    later = createMembership(path.keys.config, toHex(options.signingGuard.keys.peer), options.peerName);
+    later = createMembership(path.keys.config, ownKey, options.peerName);
     options.onFound();
   }
 

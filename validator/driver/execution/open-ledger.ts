@@ -8,10 +8,13 @@ import type { Genesis } from "../../../protocol/ledger/genesis.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import { decodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { ExecutedKeys } from "../../../protocol/ledger/types.ts";
+import type { TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
 
 export interface Chain {
   readonly genesis: Genesis;
   readonly chainId: Digest;
+  /** A recent validator set, from the operator or the configuration. */
+  readonly anchor?: TrustedSet | undefined;
   /** Rules by protocol version; absent: this release's. */
   readonly rules?: RuleBook | undefined;
 }

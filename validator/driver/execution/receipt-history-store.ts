@@ -1,7 +1,9 @@
 /**
- * Keeps the leaves of closed eras of the ledger's history on the volume, as long as blocks are kept that need them for
- * proofs. The ledger itself remembers only the newest eras, and none that closed before a restart.
+ * Keeps the leaves of closed eras of the ledger's history on the volume, where proofs and their refreshing need them.
+ * The ledger itself remembers only the newest eras, and none that closed before a restart.
  */
+
+import { createReader } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { eraBlocks } from "../../../protocol/ledger/receipt-history-tree.ts";
@@ -37,6 +39,25 @@ export async function readHistoryLeaf(
   const leaves = history.leavesOf(Math.floor((height - 1) / eraBlocks)) ?? (await readEraLeaves(store, height));
   const at = 32 * ((height - 1) % eraBlocks);
   return leaves && leaves.length > at ? leaves.subarray(at, at + 32) : undefined;
+}
+
+/** Returns the newest closed era up to `from` whose leaves are neither in memory nor on the volume; -1 if none. */
+export function findMissingEra(
+  store: Pick<Store, "history">,
+  { history }: Pick<SettlementLedger, "history">,
+  from: number,
+): number {
+  let era = Math.min(from, Math.floor(history.count / eraBlocks) - 1);
+  while (era >= 0 && (store.history.hasLeaves(endOf(era)) || history.leavesOf(era))) era -= 1;
+  return era;
+}
+
+/** Answers a peer's `fetch-leaves`, an era's number as u64, with its leaves; with nothing if they are not kept here. */
+export async function serveEraLeaves(store: Pick<Store, "history">, request: Uint8Array): Promise<Uint8Array> {
+  const input = createReader(request);
+  const era = input.u64();
+  if (input.failed || input.remaining > 0) throw new Error("the request names no era");
+  return (await store.history.leaves(endOf(era))) ?? new Uint8Array(0);
 }
 
 /** Returns the last height of an era. */

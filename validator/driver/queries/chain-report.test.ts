@@ -1,29 +1,21 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
-import { memberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { verifyCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import {
   advanceTrust,
-  genesisSet,
   provenCoverage,
   provenGovernance,
   provesOutcome,
-  type ReportCrypto,
-  type TrustedSet,
 } from "../../../protocol/ledger/chain-report-verification.ts";
+import { genesisAnchor, type TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
 import type { ChainReport } from "../service-interfaces.ts";
 import { startSwarm } from "../testing/swarm.ts";
 import { submitUntilAccepted } from "../testing/swarm-helpers.ts";
 
-const crypto: ReportCrypto = {
-  verifyCertificate: (certificate, config) => verifyCertificate(memberKeys(config), certificate) !== undefined,
-  provesPossession: verifyPossession,
-};
-
 function follow(trusted: TrustedSet, report: ChainReport): TrustedSet {
   return report.handovers.reduce((known, bytes) => {
-    const result = advanceTrust(known, bytes, crypto);
+    const result = advanceTrust(known, bytes, signatureChecks);
     if (result.kind !== "trusted") throw new Error(result.kind === "refused" ? result.reason : "passed");
     return result.next;
   }, trusted);
@@ -32,14 +24,14 @@ function follow(trusted: TrustedSet, report: ChainReport): TrustedSet {
 test("a report leads from genesis to the set, the governance set and the outcomes under its newest final header", async () => {
   const swarm = await startSwarm({ seed: 41 });
   const { genesis, chainId } = swarm.chain;
-  const first = genesisSet(genesis, chainId, crypto);
+  const first = genesisAnchor(genesis, chainId, signatureChecks);
   await submitUntilAccepted(swarm, 0, "a");
   const report = (from: number, hashes: readonly Uint8Array[] = []) =>
     swarm.driver(1).services.chainReport(from, hashes);
   await swarm.until(() => swarm.status(1).finalizedHeight >= 2, 20_000);
   const before = await report(0);
   expect(before).toMatchObject({ handovers: [], final: { header: { epoch: 0 } } });
-  expect(crypto.verifyCertificate(before.final!.finalization, first.config)).toBe(true);
+  expect(signatureChecks.verifyCertificate(before.final!.finalization, first.config)).toBe(true);
 
   const valid = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 400 } });
   // Only execution can refuse this one, so it gets into a block and has an outcome.
@@ -58,7 +50,7 @@ test("a report leads from genesis to the set, the governance set and the outcome
   const second = follow(first, after);
   expect(second.config.epoch).toBe(2);
   expect(second.set).toMatchObject({ parameters: { idleInterval: 400 } });
-  expect(crypto.verifyCertificate(finalization, second.config)).toBe(true);
+  expect(signatureChecks.verifyCertificate(finalization, second.config)).toBe(true);
   const outcomes = after.outcomes.map(({ hash, granted, reason }) => ({ hash: Buffer.from(hash), granted, reason }));
   expect(outcomes).toEqual([
     { hash: hashes[0], granted: true, reason: "" },

@@ -19,6 +19,7 @@ import type { HeldCheckpoint } from "../../storage/types.ts";
 import { encodeHandovers, handoversPart } from "../catch-up/handover-transfer.ts";
 import { certificatesOf } from "../catch-up/view-sync.ts";
 import type { ChainView } from "../executed-state-view.ts";
+import { serveEraLeaves } from "../execution/receipt-history-store.ts";
 import type { PeerName, StreamProtocol } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { BatchReceiver } from "../mempool/batch-receiver.ts";
@@ -142,9 +143,7 @@ export function createPeerRequestHandler(
     return { blocks, outcomes, finalization: undefined };
   }
 
-  async function blockOf(hash: Digest): Promise<Block | undefined> {
-    return state().blocks.get(hash) ?? (await store.block(hash));
-  }
+  const blockOf = async (hash: Digest) => state().blocks.get(hash) ?? (await store.block(hash));
 
   /** Returns the newest `limit` blocks of the chain that ends in `tip`. */
   async function chainTo(tip: Digest, above: Height, limit: number): Promise<BlockRange> {
@@ -240,6 +239,8 @@ export function createPeerRequestHandler(
         return serveBlocks(from, bytes);
       case "fetch-checkpoint":
         return serveCheckpoint(from, bytes);
+      case "fetch-leaves":
+        return serveEraLeaves(store, bytes);
       case "fetch-signed":
         return Promise.resolve(options.staleStateCheck.signedBy(from));
     }

@@ -46,6 +46,7 @@ export function createQueryLayer(options: QueryLayerOptions) {
     ...queries,
     received: createReceivedPaymentLookup({ ...options, chain: view }, queries),
     proof: (institution, uetr, from = 0) => proofs.proof(institution, uetr, from),
+    refreshProof: proofs.refresh,
     submit: payload.submit,
     shed: payload.shed,
     settlements: settlement.stream,

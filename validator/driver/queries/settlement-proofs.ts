@@ -3,18 +3,22 @@
  * covers the payment's regions and that a trust anchor can verify.
  */
 import { createMutex } from "../../../lib/async/mutex.ts";
-import { creditTransfer } from "../../../protocol/codec/payment-message.ts";
-import type { Block, Certificate, Digest, Header, Height } from "../../../protocol/consensus/types.ts";
+import { creditTransfer, readRecord } from "../../../protocol/codec/payment-message.ts";
+import type { Block, Certificate, Digest, Header } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { type BlockOutcome, createOutcomeMatcher } from "../../../protocol/ledger/block-outcome.ts";
+import type { HistoryPath } from "../../../protocol/ledger/receipt-history-tree.ts";
 import { type GovernanceReceipt, type ReceiptSource, receiptSource } from "../../../protocol/ledger/receipt-tree.ts";
-import { buildProof, satisfiesCoverage } from "../../../protocol/ledger/settlement-proof.ts";
+import { checkPaths, proveReceipt, satisfiesCoverage } from "../../../protocol/ledger/settlement-proof.ts";
 import {
   decodeHandover,
   encodeHandover,
+  encodeProof,
   type Handover,
   maxHandovers,
+  type Proof,
+  type ReceiptProof,
 } from "../../../protocol/ledger/settlement-proof-codec.ts";
 import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/validator-set-handover.ts";
 import type { AuditLogger } from "../audit-logger.ts";
@@ -30,6 +34,8 @@ export interface Proofs {
   finalized(block: Block, finalization: Certificate): void;
   /** Returns a payment's proof for a reader who trusts the validator set of epoch `from`. */
   proof(institution: number, uetr: Uint8Array, from: number): Promise<ProofResult>;
+  /** Returns a saved proof with a path to a recent root. It needs neither the payment's block nor its key. */
+  refresh(saved: Proof, from: number): Promise<ProofResult>;
   /** Returns the newest final header with its finalization. */
   newest(): { readonly header: Header; readonly finalization: Certificate } | undefined;
   /**
@@ -72,18 +78,6 @@ export function createProofs(options: ProofsOptions): Proofs {
   /** The newest epoch's handover until it is on disk. */
   let saving: { readonly epoch: number; readonly bytes: Uint8Array } | undefined;
   const headers = new Map<Digest, { readonly block: Block; readonly finalization: Certificate }>();
-
-  /** Returns the newest header with a root at or above the height whose finalization covers the payment. */
-  function findCoveringHeader(height: Height, zone: number, leaves: Uint8Array | undefined) {
-    for (const { block, finalization } of [...headers.values()].reverse()) {
-      const { header } = block;
-      if (header.rootHeight < height || header.epoch !== config().epoch) continue;
-      const state = ledger().stateProof(height, header.rootHeight, leaves);
-      if (state && satisfiesCoverage(config(), state, zone, finalization.signers))
-        return { header, finalization, state };
-    }
-    return undefined;
-  }
 
   /** Returns the block's executed messages with their records, in order. */
   async function loadReceiptSources(
@@ -130,24 +124,24 @@ export function createProofs(options: ProofsOptions): Proofs {
   }
 
   /** Returns the handovers from the set of an epoch to that of the header; undefined if some are not kept here. */
-  function findHandovers(from: number, last: Handover, maxCount = maxHandovers): readonly Handover[] | undefined {
+  function findHandovers(from: number, last: Handover): readonly Handover[] | undefined {
     const newer = [...store.handovers].filter(([epoch]) => epoch > from && epoch < last.header.epoch);
     const known = newer.map((kept) => () => decodeHandover(kept[1]));
     const trusted = setAt(from);
-    if (trusted) return selectHandoverPath(trusted, known, last, maxCount);
+    if (trusted) return selectHandoverPath(trusted, known, last);
     // A validator that joined by checkpoint lacks some epochs' sets. The next stored one is the likeliest to be
     // trusted.
     const next = known.shift()?.();
     const set = next && parseHandoverSet(next);
     if (!set) return [];
-    const path = selectHandoverPath(set, known, last, maxCount - 1);
+    const path = selectHandoverPath(set, known, last);
     return path && [next, ...path];
   }
 
   function encodePath(from: number, epoch: number): readonly Uint8Array[] | undefined {
     const bytes = store.handovers.get(epoch) ?? (saving?.epoch === epoch ? saving.bytes : undefined);
     const last = bytes && decodeHandover(bytes);
-    const path = last && findHandovers(from, last, Number.POSITIVE_INFINITY);
+    const path = last && findHandovers(from, last);
     return path && [...path.map(encodeHandover), bytes];
   }
 
@@ -167,6 +161,8 @@ export function createProofs(options: ProofsOptions): Proofs {
     const last = [...headers.values()].at(-1);
     return last && { header: last.block.header, finalization: last.finalization };
   }
+
+  const prove = createProver(options, () => [...headers.values()].reverse(), findHandovers);
 
   return {
     newest,
@@ -194,35 +190,49 @@ export function createProofs(options: ProofsOptions): Proofs {
         headers.delete(hash);
       }
     },
+    refresh: (saved, from) => prove(saved, from, saved.history),
     async proof(institution, uetr, from) {
-      if (from > config().epoch) return none(`epoch ${from} has not begun`);
       const location = store.keys.find(creditTransfer, institution, uetr, 0);
       if (!location) return none("no payment of this UETR was executed");
       const height = toHeight(location.height);
       if (height > settlement.height) return none("its block is not settled yet");
       const final = await store.finalBlock(height);
-      const leaves = await readEraLeaves(store, height);
       const executed = final && (await executedBlock(final.block));
       if (!executed) return none("its block is no longer kept here");
-      const anchor = findCoveringHeader(height, zoneAt(executed.messages, location.position), leaves);
-      if (!anchor) return none("no settled block names a state root after it yet: ask again after the next block");
-      const { position } = location;
-      const { set, setPath } = anchor.state;
-      const path = findHandovers(from, { set, setPath, header: anchor.header, finalization: anchor.finalization });
-      if (!path) return none(`the way from the validator set of epoch ${from} is not kept here`);
-      const source = { height, time: final.block.header.time, position, ...executed, ...anchor };
-      const bytes = buildProof({ ...source, handovers: path });
-      return bytes ? { kind: "proof", bytes } : none("the payment did not settle");
+      const receipt = proveReceipt({ height, time: final.block.header.time, position: location.position, ...executed });
+      return receipt ? prove(receipt, from) : none("the payment did not settle");
     },
   };
 }
 
-/** Returns the zone of the message whose payment has this position in its block. */
-function zoneAt(messages: readonly ReceiptSource[], position: number): number {
-  let first = 0;
-  for (const { codes, zone } of messages) {
-    if (position < first + codes.length) return zone;
-    first += codes.length;
-  }
-  return 0;
+/**
+ * Returns a function that links a receipt to the newest header whose finalization covers the payment, for a reader who
+ * trusts the set of epoch `from`. `earlier`: the history path of a saved proof.
+ */
+function createProver(
+  { store, ledger, keys }: ProofsOptions,
+  newestFirst: () => readonly { readonly block: Block; readonly finalization: Certificate }[],
+  findHandovers: (from: number, last: Handover) => readonly Handover[] | undefined,
+) {
+  return async (receipt: ReceiptProof, from: number, earlier?: HistoryPath): Promise<ProofResult> => {
+    const era = (await readEraLeaves(store, toHeight(receipt.height))) ?? earlier;
+    const { config } = keys();
+    if (from > config.epoch) return none(`epoch ${from} has not begun`);
+    for (const { block, finalization } of newestFirst()) {
+      const { header } = block;
+      if (header.rootHeight < receipt.height || header.epoch !== config.epoch) continue;
+      const parties = ledger().partiesProof(readRecord(receipt.record, 0), header.rootHeight);
+      if (!parties) continue;
+      const state = ledger().stateProof(receipt.height, header.rootHeight, era);
+      if (!state) return none("the history around its block is not kept here");
+      if (!satisfiesCoverage(config, state, receipt.zone, finalization.signers)) continue;
+      const path = findHandovers(from, { ...state, header, finalization });
+      if (!path) return none(`the way from the validator set of epoch ${from} is not kept here`);
+      // A reader's anchor is recent, so it needs the newest handovers.
+      const proof = { ...receipt, ...state, parties, header, finalization, handovers: path.slice(-maxHandovers) };
+      if (checkPaths(proof) !== undefined) return none("the payment is not in this chain's history");
+      return { kind: "proof", bytes: encodeProof(proof) };
+    }
+    return none("no settled block names a state root after it yet: ask again after the next block");
+  };
 }

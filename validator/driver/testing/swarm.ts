@@ -73,6 +73,8 @@ export interface SwarmOptions {
   readonly store?: (node: number, store: Store) => Store;
   /** Rules known to a node's release; absent: this release's. */
   readonly rules?: (node: number) => RuleBook | undefined;
+  /** Trust anchor that a node is given when it starts. */
+  readonly anchor?: (node: number) => Chain["anchor"];
   /** True if nodes keep audit trails. The test publishes them itself. */
   readonly trails?: boolean;
   /** Protocol version that learners try. */
@@ -256,7 +258,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
       clock,
       network: options.port?.(index, node.port) ?? node.port,
       store: options.keys ? Object.create(store, { keys: { value: options.keys(index, opening.store.keys) } }) : store,
-      chain: { ...chain, rules: options.rules?.(index) },
+      chain: { ...chain, rules: options.rules?.(index), anchor: options.anchor?.(index) },
       rehearseProtocol: options.rehearseProtocol,
       signers: options.signers?.(index, signers) ?? signers,
       createSigningGuard(...made) {

@@ -1,11 +1,10 @@
-/** Trust anchor of a reader who knows a test's genesis; signatures are really verified. */
-import { memberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
-import { verifyCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+/** Trust anchor and clock of a reader who knows a test's genesis; signatures are really verified. */
+import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import { genesisAnchor, type TrustAnchor } from "../../../protocol/ledger/validator-set-handover.ts";
+import { simEpochMs } from "../../simulator/ports/sim-clock.ts";
 import type { Swarm } from "./swarm.ts";
 
 export const anchorOf = ({ chain: { genesis, chainId } }: Pick<Swarm, "chain">): TrustAnchor =>
-  genesisAnchor(genesis, chainId, {
-    verifyCertificate: (certificate, config) => verifyCertificate(memberKeys(config), certificate) !== undefined,
-    provesPossession: verifyPossession,
-  });
+  genesisAnchor(genesis, chainId, signatureChecks);
+
+export const clockOf = ({ world }: Pick<Swarm, "world">) => ({ now: simEpochMs + world.now() });

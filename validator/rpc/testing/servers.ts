@@ -254,6 +254,7 @@ export function scriptedServices(): Script {
         institution === 0
           ? { kind: "proof", bytes: Uint8Array.of(1, 2, 3) }
           : { kind: "none", reason: "no such payment" },
+      refreshProof: async () => ({ kind: "none", reason: "no such payment" }),
       privatePayload: async (hash) =>
         hash[0] === 2
           ? { kind: "found", content: Uint8Array.of(9), signed: Uint8Array.of(8), institution: 0, creditors: [1] }

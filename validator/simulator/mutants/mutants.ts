@@ -5,6 +5,7 @@ import { batchMutants } from "./batch-mutants.ts";
 import { gatewayMutants } from "./gateway-mutants.ts";
 import { peerMutants } from "./peer-mutants.ts";
 import { singleMemberMutants } from "./single-member-mutants.ts";
+import { trustMutants } from "./trust-mutants.ts";
 import type { Mutant, ScenarioMutant } from "./types.ts";
 
 /** Changes with which the core forgets a rule of what it may sign. */
@@ -94,6 +95,7 @@ const guardMutant = (name: string, breaks: string, edit: Edit): Mutant => ({
 export const mutants: readonly Mutant[] = [
   ...gatewayMutants,
   ...peerMutants,
+  ...trustMutants,
   ...withAndWithoutGuard(
     "second notarize",
     "rule 1: a leader's second block replaces the first, and is voted for too",

@@ -564,6 +564,31 @@ export declare type GetProofRequest = Message<"validator.v1.GetProofRequest"> & 
 export declare const GetProofRequestSchema: GenMessage<GetProofRequest>;
 
 /**
+ * @generated from message validator.v1.RefreshProofRequest
+ */
+export declare type RefreshProofRequest = Message<"validator.v1.RefreshProofRequest"> & {
+  /**
+   * The saved proof without its handovers, at most 1 MiB.
+   *
+   * @generated from field: bytes proof = 1;
+   */
+  proof: Uint8Array;
+
+  /**
+   * As in GetProofRequest.
+   *
+   * @generated from field: uint64 from_epoch = 2;
+   */
+  fromEpoch: bigint;
+};
+
+/**
+ * Describes the message validator.v1.RefreshProofRequest.
+ * Use `create(RefreshProofRequestSchema)` to create a new message.
+ */
+export declare const RefreshProofRequestSchema: GenMessage<RefreshProofRequest>;
+
+/**
  * @generated from message validator.v1.GetProofResponse
  */
 export declare type GetProofResponse = Message<"validator.v1.GetProofResponse"> & {
@@ -1544,6 +1569,13 @@ export declare type ProvideGenesisRequest = Message<"validator.v1.ProvideGenesis
    * @generated from field: bytes genesis = 1;
    */
   genesis: Uint8Array;
+
+  /**
+   * A recent trust anchor of the chain (docs/reference/formats.md), from which a new validator joins; empty if none.
+   *
+   * @generated from field: string anchor = 2;
+   */
+  anchor: string;
 };
 
 /**
@@ -2022,6 +2054,17 @@ export declare const SettlementService: GenService<{
   getProof: {
     methodKind: "unary";
     input: typeof GetProofRequestSchema;
+    output: typeof GetProofResponseSchema;
+  },
+  /**
+   * Returns a saved proof with a path to a recent state root, signed by today's validators. The payment's block need not
+   * be kept. Whoever holds a proof may refresh it. Fails with NOT_FOUND when the payment is not in the history kept here.
+   *
+   * @generated from rpc validator.v1.SettlementService.RefreshProof
+   */
+  refreshProof: {
+    methodKind: "unary";
+    input: typeof RefreshProofRequestSchema;
     output: typeof GetProofResponseSchema;
   },
   /**

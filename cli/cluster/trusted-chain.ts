@@ -1,0 +1,71 @@
+/** The genesis document or trust anchor from which everything is verified: from a file, or from the API server. */
+import { type TrustedChain, trustAnchorFile, trustGenesis } from "../../operator/settlement-proof-verification.ts";
+import type { Refused } from "../../protocol/ledger/validator-set-handover.ts";
+import { tryReadFile } from "../client/read-file.ts";
+import { exitCodes } from "../output/exit-codes.ts";
+import { type Failed, failed } from "./api-error-messages.ts";
+import { findGenesis, type OpenAccess } from "./find-swarm-endpoints.ts";
+
+type GenesisResult = { readonly kind: "trusted"; readonly genesis: TrustedChain } | Failed;
+
+export async function loadTrustedGenesis(
+  open: OpenAccess,
+  swarm: string | undefined,
+  file: string | undefined,
+): Promise<GenesisResult> {
+  if (file !== undefined) return loadGenesisFile(file);
+  const found = await findGenesis(open, swarm);
+  return found.kind === "failed" ? found : parseTrustedGenesis(found.document, found.name);
+}
+
+export interface TrustOptions {
+  readonly swarm?: string;
+  /** File with the trusted genesis document. */
+  readonly genesis?: string;
+  /** Anchor file. */
+  readonly anchor?: string;
+  /** ms. */
+  readonly trustingPeriod?: number;
+}
+
+/** Loads the file that the options name, or else the anchor that the operator has published, or else genesis. */
+export async function loadTrust(open: OpenAccess, { swarm, genesis, anchor }: TrustOptions): Promise<GenesisResult> {
+  if (anchor !== undefined) return loadAnchorFile(anchor);
+  if (genesis !== undefined) return loadGenesisFile(genesis);
+  const found = await findGenesis(open, swarm);
+  if (found.kind === "failed") return found;
+  const first = parseTrustedGenesis(found.document, found.name);
+  const published = trustAnchorFile(found.anchor);
+  return first.kind === "trusted" && published?.chainId === first.genesis.chainId
+    ? { kind: "trusted", genesis: published }
+    : first;
+}
+
+export function loadAnchorFile(file: string): GenesisResult {
+  const text = tryReadFile(file)?.toString("utf8");
+  if (text === undefined) return failed(exitCodes.usage, `${file} cannot be read.`);
+  const genesis = trustAnchorFile(text);
+  return genesis
+    ? { kind: "trusted", genesis }
+    : failed(exitCodes.usage, `${file} is not an anchor file. Make one with: swarm anchor create FILE`);
+}
+
+/** What the user can do when a verifier cannot decide. */
+export const remedies: Readonly<Record<NonNullable<Refused["undecided"]>, string>> = {
+  "anchor-expired": "Name a current one with --anchor FILE; see swarm anchor --help.",
+  "signers-not-trusted":
+    "It is forged, or validators have had new keys since. If it is genuine, swarm refresh-proof FILE renews it.",
+  "ahead-of-clock": "It is forged, or the clock is wrong.",
+};
+
+export function loadGenesisFile(file: string): GenesisResult {
+  const document = tryReadFile(file)?.toString("utf8");
+  return document === undefined
+    ? failed(exitCodes.usage, `${file} cannot be read.`)
+    : parseTrustedGenesis(document, file);
+}
+
+function parseTrustedGenesis(document: string, name: string): GenesisResult {
+  const trusted = trustGenesis(document);
+  return trusted.kind === "invalid" ? failed(exitCodes.usage, `${name}: ${trusted.reason}.`) : trusted;
+}

@@ -1,0 +1,163 @@
+/** `swarm anchor create`, `update` and `show`: the file with the validator set that a verifier trusts. */
+import { existsSync } from "node:fs";
+import { ConnectError } from "@connectrpc/connect";
+import type { TrustedChain } from "../../operator/settlement-proof-verification.ts";
+import { followReport } from "../../protocol/ledger/chain-report-verification.ts";
+import {
+  checkExpiry,
+  checkHeaderTime,
+  encodeAnchor,
+  expiryOf,
+  fingerprintOf,
+} from "../../protocol/ledger/trust-anchor.ts";
+import type { TrustAnchor, TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
+import { tryReplaceFile } from "../client/replace-file.ts";
+import { green, red } from "../client/terminal-formatting.ts";
+import { type Failed, failed } from "../cluster/api-error-messages.ts";
+import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
+import { loadAnchorFile, loadTrust, type TrustOptions } from "../cluster/trusted-chain.ts";
+import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import type { AnchorOutput } from "./json-output-schemas.ts";
+
+export interface AnchorOptions extends ValidatorOptions, TrustOptions {
+  /** Fingerprint of today's set, from a source that the user trusts. It stands in for an anchor that has expired. */
+  readonly fingerprint?: string;
+}
+
+type Moved = { readonly kind: "moved"; readonly trusted: TrustedSet } | Failed;
+
+const timeoutMs = 10_000;
+/** Maximum reports from one validator, each with up to 64 handovers. */
+const maxReports = 64;
+
+const clockOf = ({ trustingPeriod }: TrustOptions) => ({ now: Date.now(), trustingPeriod });
+
+export async function createAnchor(
+  open: OpenAccess,
+  file: string,
+  options: AnchorOptions,
+  output: Output,
+): Promise<ExitCode> {
+  if (existsSync(file))
+    return output.fail(exitCodes.usage, `${file} exists. Move it on with: swarm anchor update ${file}`);
+  const start = await loadTrust(open, options);
+  if (start.kind === "failed") return output.fail(start.code, start.reason);
+  const { anchor } = start.genesis;
+  // The operator keeps its anchor current, and a cluster's validators cannot be reached from everywhere.
+  const isCopy = !(
+    options.genesis ??
+    options.validator ??
+    options.fingerprint ??
+    checkExpiry(anchor, clockOf(options))
+  );
+  const moved: Moved = isCopy ? { kind: "moved", trusted: anchor } : await moveAnchor(open, anchor, options);
+  return save(file, start.genesis, moved, options, output);
+}
+
+export async function updateAnchor(
+  open: OpenAccess,
+  file: string,
+  options: AnchorOptions,
+  output: Output,
+): Promise<ExitCode> {
+  const start = loadAnchorFile(file);
+  if (start.kind === "failed") return output.fail(start.code, start.reason);
+  return save(file, start.genesis, await moveAnchor(open, start.genesis.anchor, options), options, output);
+}
+
+export function showAnchor(file: string, options: TrustOptions, output: Output): ExitCode {
+  const read = loadAnchorFile(file);
+  if (read.kind === "failed") return output.fail(read.code, read.reason);
+  return print(read.genesis.chainName, read.genesis.anchor, options, output);
+}
+
+/** Asks every validator, and takes the newest block of the keys that most of the valid answers lead to. */
+async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: AnchorOptions): Promise<Moved> {
+  const expired = options.fingerprint === undefined && checkExpiry(anchor, clockOf(options));
+  if (expired)
+    return failed(
+      exitCodes.refused,
+      `${expired.reason}, and its keys may have been retired since. Ask members that you trust for today's fingerprint (swarm anchor show), and name it with --fingerprint.`,
+    );
+  const found = await connectValidators(open, options);
+  if (found.kind === "failed") return found;
+  const answers = await Promise.all(found.validators.map((each) => followValidator(each, anchor, options)));
+  const reached = answers.flatMap((each) => (each.kind === "moved" ? [each.trusted] : []));
+  const byKeys = Map.groupBy(reached, ({ config }) => fingerprintOf(config));
+  const majority = byKeys.values().find((group) => 2 * group.length > reached.length);
+  if (majority) return { kind: "moved", trusted: majority.reduce((a, b) => (b.height > a.height ? b : a)) };
+  if (reached.length > 0)
+    return failed(
+      exitCodes.failed,
+      "validators show different sets. Try again; if that lasts, run swarm verify-chain.",
+    );
+  const failures = answers.filter((each) => each.kind === "failed");
+  const code = failures.find((each) => each.code !== exitCodes.unreachable)?.code ?? exitCodes.unreachable;
+  return failed(code, ["no validator leads to a current set.", ...failures.map(({ reason }) => reason)].join("\n  "));
+}
+
+async function followValidator(
+  { url, admin }: ValidatorClient,
+  anchor: TrustAnchor,
+  options: AnchorOptions,
+): Promise<Moved> {
+  let trusted: TrustedSet = anchor;
+  for (let i = 0; i < maxReports; i++) {
+    const request = { trustedEpoch: BigInt(trusted.config.epoch) };
+    const report = await admin.getChainReport(request, { timeoutMs }).catch(ConnectError.from);
+    if (report instanceof ConnectError) return failed(exitCodes.unreachable, `${url}: ${report.rawMessage}`);
+    if (report.header.length === 0) return failed(exitCodes.unreachable, `${url}: it has no final block yet`);
+    const step = followReport(trusted, report, anchor);
+    if (step.kind === "refused") return failed(exitCodes.failed, `${url}: ${step.reason}`);
+    if (step.kind === "reached") {
+      const problem = checkReached(step.next, options);
+      return problem ? failed(exitCodes.failed, `${url}: ${problem}`) : { kind: "moved", trusted: step.next };
+    }
+    if (step.next === trusted) break;
+    trusted = step.next;
+  }
+  return failed(exitCodes.unreachable, `${url}: it shows no way on from epoch ${trusted.config.epoch}`);
+}
+
+/** Returns why the set cannot be the new anchor; undefined if it can. */
+function checkReached(reached: TrustedSet, options: AnchorOptions): string | undefined {
+  const { fingerprint } = options;
+  if (fingerprint !== undefined && fingerprint !== fingerprintOf(reached.config))
+    return "its validator set has another fingerprint";
+  if (checkExpiry(reached, clockOf(options))) return "its newest block is older than the trusting period";
+  return checkHeaderTime(reached, clockOf(options))?.reason;
+}
+
+function save(
+  file: string,
+  { chainName }: TrustedChain,
+  moved: Moved,
+  options: TrustOptions,
+  output: Output,
+): ExitCode {
+  if (moved.kind === "failed") return output.fail(moved.code, `${file} was not written: ${moved.reason}`);
+  const problem = tryReplaceFile(file, encodeAnchor(chainName, moved.trusted));
+  return problem === "" ? print(chainName, moved.trusted, options, output) : output.fail(exitCodes.usage, problem);
+}
+
+function print(chainName: string, trusted: TrustedSet, options: TrustOptions, output: Output): ExitCode {
+  const { config, height } = trusted;
+  const { chainId, epoch } = config;
+  const clock = clockOf(options);
+  const time = new Date(trusted.time).toISOString();
+  const expires = new Date(expiryOf(trusted, clock)).toISOString();
+  const expired = checkExpiry(trusted, clock) !== undefined;
+  const fingerprint = fingerprintOf(config);
+  const seats = config.members.map(({ id }) => id);
+  const result: AnchorOutput = { chainName, chainId, epoch, height, time, expires, expired, fingerprint, seats };
+  if (output.json) writeJson(output, result);
+  else {
+    output.line(`${expired ? `${red("EXPIRED")} since` : `${green("TRUSTED")} until`} ${expires}: ${chainName}`);
+    output.line(`  block        ${height} of epoch ${epoch}, ${time}`);
+    output.line(`  seats        ${seats.join(", ")}`);
+    output.line(`  fingerprint  ${fingerprint}`);
+  }
+  return expired ? exitCodes.refused : exitCodes.ok;
+}

@@ -1,0 +1,36 @@
+/**
+ * Publishes the light client's trust anchor in the ConfigMap `<swarm>-anchor`. The next operator, checkpoint runs and
+ * `swarm verify-proof` start from it instead of genesis.
+ */
+import { fingerprintOf } from "../../protocol/ledger/trust-anchor.ts";
+import { configMaps } from "../kube/kinds.ts";
+import { objectKey } from "../kube/object-types-and-accessors.ts";
+import { anchorName } from "../objects/names.ts";
+import { anchorObject, readAnchor } from "../objects/state-config-maps.ts";
+import { trustAnchorFile } from "../settlement-proof-verification.ts";
+import type { ReconcileContext } from "./context.ts";
+
+/** Age at which an anchor is replaced although its keys are the same, ms. */
+const republishMs = 3_600_000;
+
+/** Returns the published text; "" if there is none. */
+export function publishedAnchor({ run, object: { metadata } }: Pick<ReconcileContext, "run" | "object">): string {
+  return readAnchor(run.objects.get(configMaps, objectKey(metadata.namespace, anchorName(metadata.name))));
+}
+
+/** An anchor lasts for days, so a failed write is left to the next reconcile. */
+export async function publishAnchor(context: ReconcileContext): Promise<void> {
+  const { options, run, object } = context;
+  const proven = options.validators.anchor(run.key);
+  if (supersedes(proven, publishedAnchor(context)))
+    await run.writer.apply(configMaps, anchorObject(object, proven), { force: true });
+}
+
+/** Returns whether the first anchor file is worth writing over the second. */
+export function supersedes(proven: string, published: string): boolean {
+  const [next, last] = [proven, published].map((text) => trustAnchorFile(text)?.anchor);
+  if (!next) return false;
+  if (last?.config.chainId !== next.config.chainId) return true;
+  if (next.height <= last.height) return false;
+  return next.time >= last.time + republishMs || fingerprintOf(next.config) !== fingerprintOf(last.config);
+}

@@ -1,0 +1,79 @@
+/** Mutants whose verifiers believe retired keys, or claims without proof. */
+import type { Mutant } from "./types.ts";
+
+export const trustMutants: readonly Mutant[] = [
+  {
+    name: "trust: expiry by the proof's own date",
+    breaks: "a set expires by the verifier's clock",
+    edits: [
+      {
+        file: "protocol/ledger/settlement-proof.ts",
+        search: "checkExpiry(anchor, clock)",
+        replace: "checkExpiry(anchor, { ...clock, now: header.time })",
+      },
+    ],
+    test: { file: "validator/driver/retired-keys.test.ts", title: "is believed for 14 days" },
+  },
+  {
+    name: "trust: headers from the future",
+    breaks: "a header may not be ahead of the verifier's clock",
+    edits: [{ file: "protocol/ledger/settlement-proof.ts", search: "checkHeaderTime(header, clock) ??", replace: "" }],
+    test: { file: "validator/driver/retired-keys.test.ts", title: "dated in the verifier's future" },
+  },
+  {
+    name: "trust: any earlier set",
+    breaks: "more than F power of the trusted set must have signed, in earlier epochs too",
+    edits: [
+      {
+        file: "protocol/ledger/validator-set-handover.ts",
+        search: "if (signed <= trustThreshold(trusted))",
+        replace: "if (signed <= trustThreshold(trusted) && header.epoch > trusted.epoch)",
+      },
+    ],
+    test: { file: "protocol/ledger/settlement-proof.test.ts", title: "until its signers have left" },
+  },
+  {
+    name: "trust: one key on every seat",
+    breaks: "a trusted member counts once",
+    edits: [
+      { file: "protocol/ledger/validator-set-handover.ts", search: ".size < set.members.length", replace: ".size < 0" },
+    ],
+    test: { file: "protocol/ledger/settlement-proof.test.ts", title: "takes every seat of an invented set" },
+  },
+  {
+    name: "trust: unproven banks",
+    breaks: "both banks are under the state root",
+    edits: [{ file: "protocol/ledger/settlement-proof.ts", search: " ?? checkParties(proof)", replace: "" }],
+    test: { file: "protocol/ledger/settlement-proof.test.ts", title: "neither can be swapped" },
+  },
+  {
+    name: "trust: joining by an expired set",
+    breaks: "a validator whose set is superseded runs no consensus with it",
+    edits: [{ file: "validator/driver/driver.ts", search: "joinAnchor ? () => {} : core.feed", replace: "core.feed" }],
+    test: { file: "validator/driver/retired-keys.test.ts", title: "follows no chain of retired keys" },
+  },
+  {
+    name: "trust: checkpoints from genesis alone",
+    breaks: "a checkpoint must follow from the anchor",
+    edits: [
+      {
+        file: "validator/driver/catch-up/checkpoint-verification.ts",
+        search: "if (untrusted) return",
+        replace: "if (false) return",
+      },
+    ],
+    test: { file: "validator/driver/retired-keys.test.ts", title: "is not taken for a backup" },
+  },
+  {
+    name: "trust: one pod renews it",
+    breaks: "more than a third of the pods must agree after expiry",
+    edits: [
+      {
+        file: "operator/observe/reports/trusted-sets.ts",
+        search: " || 3 * agreeing.length <= all.length",
+        replace: "",
+      },
+    ],
+    test: { file: "operator/observe/reports/trusted-sets.test.ts", title: "one pod's signatures prove nothing" },
+  },
+];

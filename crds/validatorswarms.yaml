@@ -621,63 +621,63 @@ spec:
                       minimum: 10
                       maximum: 60000
                     maxClockDrift:
-                      description: How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it, ms.
+                      description: How far a block's time may be ahead of a validator's clock or, if it carries payments, behind. Keep clocks within half of it, ms. On a running chain, values outside 500 to 1000 need the governance keys.
                       type: integer
                       default: 500
                       format: int32
                       minimum: 100
                       maximum: 60000
                     maxBlockBatches:
-                      description: Maximum number of batches in one block.
+                      description: Maximum number of batches in one block. On a running chain, values outside 16 to 320 need the governance keys.
                       type: integer
                       default: 256
                       format: int32
                       minimum: 1
                       maximum: 320
                     maxExecutionLag:
-                      description: Maximum number of blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments.
+                      description: Maximum number of blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments. On a running chain, values outside 16 to 1000 need the governance keys.
                       type: integer
                       default: 64
                       format: int32
                       minimum: 1
                       maximum: 10000
                     suspectBlocks:
-                      description: A region is suspected to be down when it is missing from this many finalizations, over at least `suspectAfter`, since one had every region.
+                      description: A region is suspected to be down when it is missing from this many finalizations, over at least `suspectAfter`, since one had every region. On a running chain, values outside 4 to 16 need the governance keys.
                       type: integer
                       default: 8
                       format: int32
                       minimum: 1
                       maximum: 10000
                     suspectAfter:
-                      description: Shortest time without a region's signature after which it is suspected, ms.
+                      description: Shortest time without a region's signature after which it is suspected, ms. On a running chain, values outside 500 to 5000 need the governance keys.
                       type: integer
                       default: 1500
                       format: int32
                       minimum: 0
                       maximum: 3600000
                     epochBlocks:
-                      description: Maximum number of blocks in one epoch.
+                      description: Maximum number of blocks in one epoch. On a running chain, values outside 1000 to 1000000 need the governance keys.
                       type: integer
                       default: 100000
                       format: int32
                       minimum: 2
                       maximum: 100000000
                     checkpointInterval:
-                      description: Blocks between checkpoints.
+                      description: Blocks between checkpoints. On a running chain, values outside 100 to 100000 need the governance keys.
                       type: integer
                       default: 1000
                       format: int32
                       minimum: 2
                       maximum: 1000000
                     revealInterval:
-                      description: In every view divisible by this number, the leader's block contributes to the random beacon that draws leaders.
+                      description: In every view divisible by this number, the leader's block contributes to the random beacon that draws leaders. On a running chain, values outside 4 to 256 need the governance keys.
                       type: integer
                       default: 32
                       format: int32
                       minimum: 1
                       maximum: 10000
                     minReveals:
-                      description: Minimum number of contributions for a new beacon. With fewer, the next beacon is a hash of the previous one.
+                      description: Minimum number of contributions for a new beacon. With fewer, the next beacon is a hash of the previous one. On a running chain, values outside 2 to 64 need the governance keys.
                       type: integer
                       default: 4
                       format: int32

@@ -47,7 +47,7 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option("--payment <uetr>", "show this payment, from its batch to the block that settled it")
     .option("--view <number>", "show the messages of this view", parseCount)
     .option("--member <seat>", "show the records of this validator, and what others received from it", parseName)
-    .option("--party <name>", "show administrative actions of parties whose name contains this")
+    .option("--party <name>", "show administrative actions of parties whose name or public key contains this")
     .option("--since <time>", "records from this time on (ISO 8601)", parseTime)
     .option("--until <time>", "records up to this time (ISO 8601)", parseTime)
     .action((folders: readonly string[], options: AuditShowOptions & OutputOptions) =>

@@ -185,6 +185,11 @@ test("a volume leads from genesis to the present validator set, even if its trai
   const files = await readTrailFiles(swarm, 0);
   const records = [...iterateRecords({ read: (path) => files.get(path) }, verifyFiles(files))];
   const { entry } = records.find(({ record }) => record.kind === "action" && parseAction(record)?.act === "handover")!;
+  // While the records are there, they show what a key did.
+  write(0, files);
+  const signedBy = async (key = "") => (await home.run(["audit", "show", volume(0), "--party", key])).out;
+  expect(await signedBy(swarm.chain.genesis.governance.keys[0])).toContain('"kind":"set-parameters"');
+  expect(await signedBy(swarm.chain.genesis.institutions[0]?.key)).not.toContain("set-parameters");
   for (let bundle = 0; bundle <= entry / tileWidth; bundle++) files.delete(bundlePath(bundle));
   write(0, files);
   writeFileSync(join(home.path, "other.json"), canonicalJson(swarm.chain.genesis));

@@ -6,9 +6,11 @@ import type { SeatIndex } from "../../protocol/consensus/types.ts";
 import { epoch, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { Genesis, GenesisDocument } from "../../protocol/ledger/genesis.ts";
 import { parseGenesis } from "../../protocol/ledger/genesis.ts";
+import { supersededReason } from "../../protocol/ledger/governance-admission.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import { buildTransaction, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
+import { invalid } from "../../validator/rpc/errors.ts";
 import { systemClock } from "../kube/clock.ts";
 import type { Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
 import type { Report } from "../plan/observed-state-types.ts";
@@ -19,6 +21,7 @@ import {
   signTransaction,
 } from "./governance-client.ts";
 import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
+import { submitToAll } from "./reports/submit-governance.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
 const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
@@ -182,8 +185,14 @@ describe("transaction contents", () => {
   });
 });
 
-/** Creates a client with a manual clock, whose first `failures` submissions reach no validator. */
-function createClient(lightClient: () => LightClient | undefined, failures = 0) {
+const validatorThatAnswers = (refusal: string) => ({
+  async submitGovernance() {
+    if (refusal !== "") throw invalid("transaction", refusal);
+  },
+});
+
+/** Creates a client with a manual clock, whose first `failures` submissions reach no validator. `refusals`: by validator, "" to accept. */
+function createClient(lightClient: () => LightClient | undefined, failures = 0, refusals?: readonly string[]) {
   let now = 0;
   const submitted: Uint8Array[] = [];
   let followed: readonly TrackedTransaction[] = [];
@@ -192,6 +201,7 @@ function createClient(lightClient: () => LightClient | undefined, failures = 0) 
     refresh: async () => {},
     submitGovernance: async (bytes) => {
       submitted.push(bytes);
+      if (refusals) return submitToAll(refusals.map(validatorThatAnswers), bytes);
       return submitted.length > failures ? { kind: "done" } : { kind: "failed", reason: "no validator answers" };
     },
     follow: (each) => {
@@ -232,7 +242,7 @@ describe("the governance client", () => {
     let threshold = 2;
     const { governor } = createClient(() => chain({ governance: { threshold, keys: [keyOf(8), keyOf(operator)] } }), 1);
     const outcomes = () =>
-      governor.withSigningFailures([{ outcomes: { kind: "verified", value: [] } } as unknown as Report]);
+      governor.withLocalOutcomes([{ outcomes: { kind: "verified", value: [] } } as unknown as Report]);
     await governor.submit(rotation);
     const reason = expect.stringMatching(/ needs 2 keys of the governance set; the operator holds one$/);
     expect(outcomes()).toEqual([
@@ -241,6 +251,41 @@ describe("the governance client", () => {
     threshold = 1;
     await governor.submit(rotation);
     expect(outcomes()).toEqual([{ outcomes: { kind: "verified", value: [] } }]);
+  });
+
+  const localOutcomes = ({ governor }: ReturnType<typeof createClient>) =>
+    governor.withLocalOutcomes([{ outcomes: { kind: "verified", value: [] } } as unknown as Report])[0]?.outcomes;
+
+  test("reports the validators' third refusal in a row to the planner, until the lock is released", async () => {
+    const client = createClient(() => chain(), 0, ["no"]);
+    client.governor.follow(rotation);
+    for (const value of [[], [], [{ outcome: "refused", reason: "no" }]]) {
+      await client.governor.submit(rotation);
+      expect(localOutcomes(client)).toMatchObject({ value });
+    }
+    client.governor.follow(undefined);
+    expect(localOutcomes(client)).toMatchObject({ value: [] });
+  });
+
+  test("keeps a seat's request pending when another owner ends its epoch, until its own turn has passed", async () => {
+    const first = chain({ owners: [{}, { owner: keyOf(3), delegate: keyOf(operator) }] });
+    const endedBy = (role: string) => {
+      const set = {
+        ...first.newest.set,
+        epoch: 1,
+        requesters: { [role]: { minEpoch: 1, notBefore: 0, admitted: [] } },
+      };
+      return { ...first, newest: { ...first.newest, set, config: { ...first.newest.config, epoch: epoch(1) } } };
+    };
+    let known = first;
+    const client = createClient(() => known);
+    client.governor.follow(rotation);
+    const submitted = await client.governor.submit(rotation);
+    known = endedBy("owner seat-2");
+    expect(await client.governor.submit(rotation)).toEqual(submitted);
+    expect(localOutcomes(client)).toMatchObject({ value: [{ outcome: "pending" }] });
+    known = endedBy("delegate seat-1");
+    expect(localOutcomes(client)).toMatchObject({ value: [] });
   });
 
   test("submits nothing before the chain is known", async () => {
@@ -273,6 +318,22 @@ describe("a user-signed transaction", () => {
     expect(await governor.relay(bytes)).toEqual({ id, outcome: "Granted", message: "" });
     await governor.relay(undefined);
     expect(followed()).toHaveLength(1);
+  });
+
+  test.each([
+    ["all refuse", ["no", "no", "no", "no"], ["Refused", "Refused", "Refused"]],
+    ["one hides the refusal", ["", "no", "no", "no"], ["Pending", "Pending", "Refused"]],
+    ["one invents a refusal", ["no", "", "", ""], ["Pending", "Pending", "Pending"]],
+    ["it may have been granted", [supersededReason], ["Pending", "Pending", "Pending"]],
+  ])("gets the answer of most validators, and a message that rests: %s", async (_, refusals, expected) => {
+    const { governor, advance } = createClient(() => chain(), 0, refusals);
+    const seen = [];
+    for (const after of [0, 1_000, 4_000]) {
+      advance(after);
+      seen.push(await governor.relay(signedBy(operator)));
+    }
+    expect(seen.map((status) => status?.outcome)).toEqual(expected);
+    expect(new Set(seen.map((status) => status?.message)).size).toBe(1);
   });
 
   test("that missed its sequence number is overtaken after the proof timeout", async () => {

@@ -4,7 +4,7 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { seatsOf } from "../../protocol/ledger/governance-authorization.ts";
+import { isStaleTransaction } from "../../protocol/ledger/governance-authorization.ts";
 import {
   type ActionDocument,
   buildOperatorTransaction,
@@ -12,7 +12,9 @@ import {
   buildTransaction,
   delegateKey,
   ownerKey,
+  parseTransaction,
 } from "../../protocol/ledger/governance-transaction.ts";
+import { seatsOf } from "../../protocol/ledger/requester-roles.ts";
 import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
@@ -20,6 +22,7 @@ import type { Report, TransactionOutcome } from "../plan/observed-state-types.ts
 import { createGovernanceRelay, type GovernanceRelay } from "./governance-relay.ts";
 import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
 import type { ReportCollector } from "./reports/report-collector.ts";
+import { managedLearners } from "./reports/validator-set-for-planner.ts";
 
 /** Why a transaction was not signed; `message` is human-readable. */
 export type SigningFailure =
@@ -53,10 +56,10 @@ export interface GovernanceClient {
    */
   readonly submit: (transaction: Transaction) => Promise<SubmitResult>;
   /**
-   * Adds the refusal of a transaction that this key cannot sign. The chain never reports it, so the disruption lock
-   * would otherwise be held until another institution ends the epoch.
+   * Adds what no receipt says of the followed transaction: that this key cannot sign it or validators keep refusing it,
+   * which releases the disruption lock, or that it has outlived its epoch, which keeps the lock.
    */
-  readonly withSigningFailures: (reports: readonly Report[]) => readonly Report[];
+  readonly withLocalOutcomes: (reports: readonly Report[]) => readonly Report[];
   /** Follows the outcome of a transaction that this or an earlier operator submitted; undefined stops following. */
   readonly follow: (transaction: Transaction | undefined) => void;
   /** Submits a user-signed transaction. */
@@ -76,7 +79,9 @@ export function createGovernanceClient(
   const sign = (bytes: Uint8Array) => signer.sign(bytes);
   /** All submitted or possible encodings of one transaction, newest last. */
   let followed: readonly TrackedTransaction[] = [];
-  let unsigned: readonly TransactionOutcome[] = [];
+  let refused: readonly TransactionOutcome[] = [];
+  let current: Transaction | undefined;
+  let refusals = 0;
   const followAll = () => collector.follow([...followed, ...userRelay.followed()]);
   const userRelay = createGovernanceRelay(collector, clock, followAll);
 
@@ -94,15 +99,24 @@ export function createGovernanceClient(
       const known = collector.lightClient();
       if (!known) return refuse("unknown-chain", "The chain has no genesis yet.");
       const signed = signTransaction(transaction, known, publicKey, sign);
-      unsigned = refusalOf(transaction, signed);
+      refused = refusalOf(transaction, signed);
       if (signed.kind !== "signed") return signed;
       add(signed);
       const result = await collector.submitGovernance(signed.bytes);
-      if (result.kind === "failed") return { kind: "not-taken", message: result.reason };
+      refusals = result.kind === "refused" ? refusals + 1 : 0;
+      if (result.kind === "refused" && refusals >= maxRefusals)
+        refused = [{ id: transaction.id, outcome: "refused", reason: result.reason }];
+      if (result.kind !== "done") return { kind: "not-taken", message: result.reason };
       return { kind: "submitted", hash: signed.hash };
     },
-    withSigningFailures: (reports) => reports.map((report) => withOutcomes(report, unsigned)),
+    withLocalOutcomes(reports) {
+      const more = [...refused, ...outlivedOutcome(current, collector.lightClient(), publicKey, sign)];
+      return reports.map((report) => withOutcomes(report, more));
+    },
     follow(transaction) {
+      // The same request may come again under a new lock, when its obstacle is gone.
+      if (transaction?.id !== current?.id) [refused, refusals] = [[], 0];
+      current = transaction;
       if (!transaction) {
         if (followed.length === 0) return;
         followed = [];
@@ -122,6 +136,23 @@ export function createGovernanceClient(
 }
 
 const maxTracked = 8;
+/** Refusals in a row that are final. Right after a rotation validators may not have seen the new member vote. */
+const maxRefusals = 3;
+
+/** Reports a transaction as pending if another has ended its epoch, and it can still be granted. */
+function outlivedOutcome(
+  transaction: Transaction | undefined,
+  known: LightClient | undefined,
+  publicKey: string,
+  sign: Sign,
+): readonly TransactionOutcome[] {
+  if (!transaction || !known || known.newest.config.epoch <= transaction.epoch) return [];
+  const isValid = signTransaction(transaction, known, publicKey, sign).kind === "signed";
+  return isValid ? [{ id: transaction.id, outcome: "pending", reason: "" }] : [];
+}
+
+type Sign = (bytes: Uint8Array) => Uint8Array;
+type KnownChain = Pick<LightClient, "chainId" | "newest" | "setOf" | "governance">;
 
 /** The refusal of a transaction that cannot be signed, however often that is tried. */
 function refusalOf({ id }: Transaction, signed: SignedTransaction | SigningFailure): readonly TransactionOutcome[] {
@@ -142,17 +173,39 @@ function withOutcomes(report: Report, more: readonly TransactionOutcome[]): Repo
  * for a transaction that is still to be granted.
  */
 export function signTransaction(
-  { id, epoch, body }: Transaction,
-  known: Pick<LightClient, "chainId" | "newest" | "setOf" | "governance">,
+  transaction: Transaction,
+  known: KnownChain,
   publicKey: string,
-  sign: (bytes: Uint8Array) => Uint8Array,
+  sign: Sign,
   back = 0,
 ): SignedTransaction | SigningFailure {
+  const { id, epoch } = transaction;
   const newest = known.newest.config.epoch;
+  const otherEpoch = refuse("other-epoch", `"${id}" is for epoch ${epoch}, the chain is in ${newest}.`);
   const trusted = back > 0 ? known.setOf(epoch) : known.newest;
-  if (!trusted || (back === 0 && newest !== epoch))
-    return refuse("other-epoch", `"${id}" is for epoch ${epoch}, the chain is in ${newest}.`);
-  const action = actionOf(body, epoch, trusted);
+  if (!trusted || newest < epoch) return otherEpoch;
+  const signed = signUnder(trusted, transaction, known, publicKey, sign, back);
+  if (back > 0 || newest === epoch) return signed;
+  return signed.kind === "signed" && outlivesEpoch(signed.bytes, known) ? signed : otherEpoch;
+}
+
+/** For the governance set the operator signs with the newest sequence number, which says nothing of the request's age. */
+function outlivesEpoch(bytes: Uint8Array, known: KnownChain): boolean {
+  const parsed = parseTransaction(bytes);
+  const governance = known.governance()?.governance;
+  if (parsed.kind === "refused" || parsed.value.authority === "governance" || !governance) return false;
+  return !isStaleTransaction(bytes, { governance, set: known.newest.set });
+}
+
+function signUnder(
+  trusted: TrustedSet,
+  { id, epoch, body }: Transaction,
+  known: KnownChain,
+  publicKey: string,
+  sign: Sign,
+  back: number,
+): SignedTransaction | SigningFailure {
+  const action = actionOf(body, epoch, trusted, publicKey);
   if (action.kind === "not-possible") return action;
 
   const owners = seatsOf(action)?.map((seat) => trusted.set.owners[seat]) ?? [];
@@ -183,6 +236,7 @@ function actionOf(
   body: TransactionBody,
   epoch: number,
   { set }: TrustedSet,
+  publicKey: string,
 ): ActionDocument | Extract<SigningFailure, { kind: "not-possible" }> {
   switch (body.kind) {
     case "set-members": {
@@ -197,7 +251,7 @@ function actionOf(
       return { kind: "rotate-seat", epoch, seat, currentKey, ...keys, ...kept };
     }
     case "change-learners": {
-      const dismissed = body.dismiss.map((id) => set.learners.find((learner) => learner.id === id));
+      const dismissed = body.dismiss.map((id) => managedLearners(set, publicKey).find((learner) => learner.id === id));
       const unknown = body.dismiss.find((_, i) => dismissed[i] === undefined);
       if (unknown !== undefined) return refuse("not-possible", `The chain has no learner ${unknown}.`);
       const admit = body.admit.map((each) => ({ ...each }));
@@ -208,7 +262,7 @@ function actionOf(
       if (admit.every(({ seat }) => seats.has(seat)) && dismiss.length === dismissed.length)
         return { kind: "change-learners", epoch, admit, dismiss };
       // A future seat has no name on the chain yet, so only the governance set can admit its learner.
-      const remaining = set.learners.filter((learner) => !body.dismiss.includes(learner.id));
+      const remaining = set.learners.filter((learner) => !dismissed.includes(learner));
       const admitted = admit.map(({ seat, learner: id, peerKey }) => ({
         id,
         peerKey,

@@ -14,6 +14,7 @@ import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts"
 import { governanceAnnotation } from "../objects/names.ts";
 import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
 import type { ReportCollector } from "./reports/report-collector.ts";
+import type { SubmissionResult } from "./reports/submit-governance.ts";
 import type { Validators } from "./validator-client-interface.ts";
 
 /** Outcome of the transaction. */
@@ -45,12 +46,15 @@ export function createGovernanceRelay(
   let current: TrackedTransaction | undefined;
   let submittedAt = Number.NEGATIVE_INFINITY;
   let pastSince: number | undefined;
+  /** Answers to the last two submissions, newest first. They stand until the next, so that the status rests. */
+  let answers: readonly SubmissionResult[] = [];
 
   function track(next: TrackedTransaction | undefined): void {
     if (next?.id === current?.id) return;
     current = next;
     submittedAt = Number.NEGATIVE_INFINITY;
     pastSince = undefined;
+    answers = [];
     onFollow();
   }
 
@@ -60,26 +64,37 @@ export function createGovernanceRelay(
       const hash = transaction && sha256(transaction);
       track(hash && { id: bytesToHex(hash), hash });
       if (!transaction) return undefined;
-      const status = evaluateTransaction(transaction, collector.lightClient());
+      const proven = evaluateTransaction(transaction, collector.lightClient());
       const now = clock.monotonic();
-      if (status.outcome === "Superseded") {
-        pastSince ??= now;
-        return now - pastSince < proofTimeoutMs
-          ? { ...status, outcome: "Pending", message: awaitingProofMessage }
-          : status;
+      if (proven.outcome === "Pending" && now - submittedAt >= resubmitIntervalMs) {
+        submittedAt = now;
+        answers = [await collector.submitGovernance(transaction), ...answers.slice(0, 1)];
       }
-      if (status.outcome !== "Pending" || now - submittedAt < resubmitIntervalMs) return status;
-      submittedAt = now;
-      const result = await collector.submitGovernance(transaction);
-      return result.kind === "done"
-        ? status
-        : { ...status, message: `No validator has accepted the transaction yet: ${result.reason}.` };
+      const status = proven.outcome === "Pending" ? withAnswers(proven, answers) : proven;
+      if (status.outcome !== "Superseded") return status;
+      pastSince ??= now;
+      return now - pastSince < proofTimeoutMs
+        ? { ...status, outcome: "Pending", message: awaitingProofMessage }
+        : status;
     },
   };
 }
 
+/** Adds what validators answered to the status of a transaction without a proven outcome. */
+function withAnswers(status: TransactionStatus, [last, previous]: readonly SubmissionResult[]): TransactionStatus {
+  if (!last || last.kind === "done") return status;
+  if (last.kind === "superseded") return { ...status, outcome: "Superseded", message: supersededMessage };
+  if (last.kind !== "refused")
+    return { ...status, message: `No validator has accepted the transaction yet: ${last.reason}.` };
+  // A validator that accepted it gets the time to propose it.
+  const outcome = last.disputed && previous?.kind !== "refused" ? "Pending" : "Refused";
+  return { ...status, outcome, message: `Validators refuse the transaction: ${last.reason}.` };
+}
+
+const supersededMessage =
+  "Another transaction was executed first, and no validator knows this one. Check the current values before you sign again.";
 const awaitingProofMessage =
-  "The chain has executed a transaction with this number. It is not proven yet whether it was this one.";
+  "The chain has executed a transaction of this signer. It is not proven yet whether it was this one.";
 
 /** Evaluates the transaction from certified state only. */
 export function evaluateTransaction(
@@ -94,14 +109,10 @@ export function evaluateTransaction(
   if (found) return found.outcome === "granted" ? statusOf("Granted") : statusOf("Refused", found.reason);
   const governance = known?.governance()?.governance;
   if (!known || !governance) return statusOf("Pending", "No validator has proven yet who governs the chain.");
-  const { set, config } = known.newest;
+  const { set } = known.newest;
   // This check comes first: the transaction may have changed the governance set, and the present keys then say nothing
   // about its signatures.
-  if (isStaleTransaction(transaction, { governance, set: config }))
-    return statusOf(
-      "Superseded",
-      "Another transaction was executed first, and no validator knows this one. Check the current values before you sign again.",
-    );
+  if (isStaleTransaction(transaction, { governance, set })) return statusOf("Superseded", supersededMessage);
   const fault = checkAuthorization({ governance, set }, known.chainId, parsed.value, verifyEd25519);
   return fault === "" ? statusOf("Pending") : statusOf("Refused", `The chain refuses the transaction: ${fault}.`);
 }

@@ -148,7 +148,7 @@ function toCallResult(result: Awaited<ReturnType<GovernanceClient["submit"]>>): 
 }
 
 const reportsOf = (followed: SwarmClients | undefined) =>
-  followed?.governor.withSigningFailures(followed.collector.reports()) ?? [];
+  followed?.governor.withLocalOutcomes(followed.collector.reports()) ?? [];
 
 function lastErrorOf(collector: ReportCollector | undefined, identity: string): string {
   const error = collector?.lastError(identity) ?? "";

@@ -77,17 +77,27 @@ const isSubmitted = ({ submittedAt }: DisruptionLock) => submittedAt !== undefin
 
 /**
  * Submits the lock's transaction, and resubmits it while it has no effect. Once submitted it may be executed at any
- * time in its epoch: resubmitting risks nothing, while not resubmitting could hold the lock forever.
+ * time while it is valid: resubmitting risks nothing, while not resubmitting could hold the lock forever.
  */
-function planSubmission({ chain, now }: Facts, lock: DisruptionLock): readonly Action[] {
+function planSubmission(facts: Facts, lock: DisruptionLock): readonly Action[] {
+  const { chain, now } = facts;
   const { transaction, submittedAt, version } = lock;
-  if (!transaction || chain?.epoch !== transaction.epoch || chain.state !== "current" || chain.pending) return [];
+  if (!transaction || chain?.state !== "current" || chain.pending) return [];
+  if (chain.epoch !== transaction.epoch && !hasOutlivedEpoch(facts, lock)) return [];
   // Without a quorum no transaction is executed, so it is repeated only when there is one.
   const again = chain.available >= chain.quorum && now - (submittedAt ?? now) >= resubmitAfterMs;
   if (submittedAt !== undefined && !again) return [];
   const reason = submittedAt === undefined ? "LockAcquired" : "NotYetExecuted";
   const message = `Asks the chain for: ${transaction.id}.`;
   return [{ kind: "submit-governance", transaction, version, reason, message }];
+}
+
+/** Whether the lock's transaction was submitted and can still be granted, although another has ended its epoch. */
+function hasOutlivedEpoch({ snapshot, now }: Facts, lock: DisruptionLock): boolean {
+  const outcomes = freshReports(snapshot, now).flatMap((each) =>
+    each.outcomes.kind === "verified" ? each.outcomes.value : [],
+  );
+  return isSubmitted(lock) && outcomes.some(({ id, outcome }) => id === lock.transaction?.id && outcome === "pending");
 }
 
 interface Progress {
@@ -121,6 +131,8 @@ function checkTransactionProgress(facts: Facts, chain: Chain, lock: DisruptionLo
   if (refusalOf(facts)) return done(`The chain refused "${lock.id}".`);
   if (chain.epoch <= epoch || !chain.trusted)
     return held(`"${lock.id}" was submitted. The operator waits until a quorum reports the epoch after ${epoch}.`);
+  if (hasOutlivedEpoch(facts, lock))
+    return held(`"${lock.id}" was submitted, and waits behind another party's change.`);
   // In a rollback the new holder is not waited for: it gives the seat back.
   const back = facts.memory.rollout !== undefined && isRollingBack(facts.memory.rollout);
   for (const id of back ? [] : lock.seats) {

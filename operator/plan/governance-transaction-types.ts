@@ -46,8 +46,8 @@ export type TransactionBody =
   | { readonly kind: "activate-protocol"; readonly version: number; readonly height: number };
 
 /**
- * A transaction is valid in the epoch it names and ends that epoch, so resubmitting it is idempotent. The executor
- * writes the epoch into a seat's action; under the governance set's authority it checks the epoch before signing.
+ * A transaction names the epoch in which it was planned and is executed at most once, so resubmitting it is idempotent.
+ * It ends with that epoch, unless reports show it as `pending`.
  */
 export interface Transaction {
   /** Identifies the request: `<epoch> <kind> <what>`. Equal ids ask for the same thing. */

@@ -138,6 +138,8 @@ export interface ValidatorSet {
     | {
         readonly version: number;
         readonly next?: { readonly version: number; readonly height: number } | undefined;
+        /** True until members with a quorum have declared the following version in their blocks. */
+        readonly awaitsDeclarations?: boolean;
       }
     | undefined;
 }
@@ -211,7 +213,8 @@ export interface RehearsedFork {
 export interface TransactionOutcome {
   /** `Transaction.id`. */
   readonly id: string;
-  readonly outcome: "granted" | "refused";
+  /** `pending`: another transaction has ended its epoch, and it can still be granted. */
+  readonly outcome: "granted" | "refused" | "pending";
   /** The chain's reason when refused, as a sentence. */
   readonly reason: string;
 }

@@ -62,6 +62,15 @@ test("nothing is asked for that the chain has, and one version comes after the o
   );
 });
 
+test("it waits until a quorum has declared the version on the chain", () => {
+  const seen = reporting(({ sets }) => {
+    if (sets.kind !== "verified") return {};
+    const current = { ...sets.value.current, protocol: { version: 1, awaitsDeclarations: true } };
+    return { sets: { ...sets, value: { ...sets.value, current } } };
+  });
+  expect(decisionOf(seen)).toMatch(/^ProtocolUnknown: .* have not declared it/);
+});
+
 test("the chain has notice of the height", () => {
   const [claim] = planProtocol(deriveFacts(wanted, snapshot, now));
   const transaction = claim?.kind === "claim" ? claim.claim.transaction : undefined;

@@ -59,6 +59,8 @@ export function planProtocol(facts: Facts): readonly Decision[] {
       `${then} ${names} with ${power} power do not know it. Roll out a release that does.`,
     );
   }
+  if (fresh.some(({ sets }) => sets.kind === "verified" && sets.value.current.protocol?.awaitsDeclarations))
+    return waits("ProtocolUnknown", `${then} members with a quorum have not declared it in their blocks yet.`);
   const trial = compareForks(fresh, wanted);
   if (trial.fault !== "")
     return waits("RehearsalsDiffer", `${then} ${trial.fault} Find out why before it is in force.`);

@@ -2,6 +2,7 @@
 import { toHex } from "../codec/binary-reader-writer.ts";
 import { decodeGossip, type Gossip } from "../codec/gossip.ts";
 import { messageHeaderLength } from "../codec/payment-message.ts";
+import { parseTransaction } from "../ledger/governance-transaction.ts";
 import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
 
 export interface SearchFields {
@@ -33,9 +34,16 @@ export function extractSearchFields(record: AuditRecord): SearchFields {
       return extractBatchFields(Buffer.from(record.content));
     case "action": {
       const act = parseAction(record);
-      return act ? { what: act.act, act } : { what: "unreadable" };
+      return act ? { what: act.act, act: withReadableAction(act) } : { what: "unreadable" };
     }
   }
+}
+
+/** Adds what a governance transaction asked for, as JSON. */
+function withReadableAction(act: AuditAction): AuditAction {
+  if (act.act !== "governance") return act;
+  const parsed = parseTransaction(Buffer.from(String(act["transaction"]), "hex"));
+  return parsed.kind === "ok" ? { action: JSON.stringify(parsed.value.action), ...act } : act;
 }
 
 function extractMessageFields(message: Gossip): SearchFields {

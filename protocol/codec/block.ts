@@ -59,7 +59,8 @@ export function encodeHeader(header: Header): Uint8Array {
   out.u64(header.trail?.trail ?? 0);
   out.u64(header.trail?.size ?? 0);
   out.digest(header.trail?.root ?? zeroDigest);
-  out.zeros(headerLength - 336);
+  out.u32(header.protocol ?? 0);
+  out.zeros(headerLength - 340);
   return out.finish();
 }
 
@@ -83,14 +84,20 @@ export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
   };
   const reveal = input.bytes(revealLength);
   const trail = { trail: input.u64(), size: input.u64(), root: input.digest() };
-  input.zeros(headerLength - 336);
+  const protocol = input.u32();
+  input.zeros(headerLength - 340);
   if (input.failed || input.remaining > 0) return refused("header: invalid layout");
   const [hasReveal, hasTrail] = [(flags & 2) !== 0, (flags & 4) !== 0];
   const isTrailZero = trail.trail === 0 && trail.size === 0 && trail.root === zeroDigest;
   // Every other field has only one encoding.
   if (flags > 7 || (!hasReveal && !isZero(reveal)) || (!hasTrail && !isTrailZero))
     return refused("header: non-canonical encoding", "not-canonical");
-  return decoded({ ...fields, reveal: hasReveal ? reveal.slice() : undefined, ...(hasTrail ? { trail } : {}) });
+  return decoded({
+    ...fields,
+    reveal: hasReveal ? reveal.slice() : undefined,
+    ...(hasTrail ? { trail } : {}),
+    ...(protocol > 0 && { protocol }),
+  });
 }
 
 export function encodeBody(body: Body): Uint8Array {

@@ -115,3 +115,11 @@ test("a transaction that does not fit into a block holds up none behind it", () 
   for (const transaction of [large, small]) one.feed({ kind: "governance", transaction, chargedTo: "A" });
   expect(proposals(one.feed({ kind: "disk", healthy: true }))).toEqual([[small]]);
 });
+
+test("banks' requests, however many, leave room for one that closes the epoch", () => {
+  const one = startMember(config, leaderOfFirst);
+  one.feed({ kind: "disk", healthy: false });
+  for (let i = 0; i < 20; i++) one.feed({ kind: "governance", transaction: request(i), chargedTo: "A" });
+  one.feed({ kind: "governance", transaction: ofSeat, chargedTo: "an owner" });
+  expect(proposals(one.feed({ kind: "disk", healthy: true }))[0]?.at(-1)).toBe(ofSeat);
+});

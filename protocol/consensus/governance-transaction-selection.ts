@@ -146,10 +146,13 @@ function sortByPriority(waiting: readonly PendingTransaction[]): readonly Govern
   const requests = interleaveRoundRobin(of("request"), ({ chargedTo }) => chargedTo).map(
     ({ transaction }) => transaction,
   );
+  const closing = requests.filter(({ closesEpoch }) => closesEpoch);
+  const others = requests.filter(({ closesEpoch }) => !closesEpoch);
   return [
     ...of("evidence").map(({ transaction }) => transaction),
     ...numbered.sort((a, b) => number(a) - number(b)),
-    ...requests.filter(({ closesEpoch }) => !closesEpoch),
-    ...requests.filter(({ closesEpoch }) => closesEpoch),
+    // Banks leave room for a request that closes the epoch, which has to be the last.
+    ...(closing.length > 0 ? others.slice(0, maxGovernance / 2) : others),
+    ...closing,
   ];
 }

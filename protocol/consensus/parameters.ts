@@ -128,6 +128,24 @@ export const parameterTable: readonly ParameterRow[] = [
   },
 ];
 
+/**
+ * Inclusive ranges within which an operator may set parameters. With any combination a swarm on several continents
+ * keeps settling, and neither epochs nor checkpoints flood it. Other values and parameters need the governance set.
+ */
+export const operatorRanges: { readonly [Name in keyof Parameters]?: readonly [number, number] } = {
+  minTimeout: [50, 2_000],
+  maxTimeout: [5_000, 60_000],
+  maxClockDrift: [500, 1_000],
+  maxBlockBatches: [16, 320],
+  maxExecutionLag: [16, 1_000],
+  suspectBlocks: [4, 16],
+  suspectAfter: [500, 5_000],
+  epochBlocks: [1_000, 1_000_000],
+  checkpointInterval: [100, 100_000],
+  revealInterval: [4, 256],
+  minReveals: [2, 64],
+};
+
 /** Values for genesis files that leave parameters out. */
 export const defaultParameters: Parameters = {
   timeoutPolicy: "jacobson",

@@ -167,6 +167,8 @@ export interface Header {
   readonly reveal: Uint8Array | undefined;
   /** The proposer's trail head; absent if no trail is kept. */
   readonly trail?: TrailHead | undefined;
+  /** The newest protocol version that the proposer knows; absent if that is in force. */
+  readonly protocol?: number | undefined;
 }
 
 export interface Body {

@@ -131,6 +131,12 @@ test("every governance transaction is checked for admissibility", () => {
   );
 });
 
+test("nothing follows a transaction that closes the epoch", () => {
+  const governance = [1, 2].map((i) => ({ bytes: Uint8Array.of(i), closesEpoch: true }));
+  expect(check(proposal({ body: { governance: governance.slice(1) } }))).toBe("verified");
+  expect(check(proposal({ body: { governance } }))).toContain("follows one that closes the epoch");
+});
+
 test("a header may contain the head of an audit trail", () => {
   const given = proposal({ header: { trail: { trail: 1, size: 7, root: config.anchor.root } } });
   expect(check(given)).toBe("verified");

@@ -7,7 +7,7 @@ import type {
   CoverageChange,
   EpochConfig,
   GovernanceTransaction,
-  Height,
+  Header,
   Proposal,
   Statement,
   Verified,
@@ -45,7 +45,7 @@ export function verifyStatement(members: MemberKeys, statement: Statement): bool
 
 /** The ledger's current rules for a block. */
 export interface BlockRules {
-  isAdmissibleInBlock(transaction: GovernanceTransaction, at: Height): boolean;
+  isAdmissibleInBlock(transaction: GovernanceTransaction, block: Header): boolean;
 }
 
 /**
@@ -74,9 +74,12 @@ export function* verifyProposal(
     yield;
     if (!provesChange(members, change)) return { kind: "invalid", reason: "a coverage change without its quorum" };
   }
+  // Each is judged by the epoch's first state. One that followed another change could be refused, and lose its turn.
+  if (body.governance.slice(0, -1).some(({ closesEpoch }) => closesEpoch))
+    return { kind: "invalid", reason: "a governance transaction follows one that closes the epoch" };
   for (const transaction of body.governance) {
     yield;
-    if (!rules.isAdmissibleInBlock(transaction, header.height))
+    if (!rules.isAdmissibleInBlock(transaction, header))
       return { kind: "invalid", reason: "a governance transaction that no block may carry now" };
   }
   return { kind: "verified", proposal: proposal as Verified<Proposal> };

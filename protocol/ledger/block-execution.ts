@@ -16,7 +16,7 @@ import { executeGovernance, type LedgerCrypto } from "./governance-execution.ts"
 import { checkCounts, checkInvariants } from "./invariants.ts";
 import { advanceBeacon, mixReveal } from "./leader-election-beacon.ts";
 import { openPayments, type Payments } from "./payment-message-execution.ts";
-import { versionAt } from "./protocol-version.ts";
+import { recordDeclaration, versionAt } from "./protocol-version.ts";
 import { createHistory, type EraSource, type History, historyLeaf } from "./receipt-history-tree.ts";
 import { keysDigest, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
 import { createRecentStates } from "./recent-states.ts";
@@ -156,6 +156,7 @@ export function openLedger(
       const next = pruneFormerKeys(slashAndTrackRotations(state.set, set, header.height));
       state = { ...state, beacon, set: { ...next, epoch: set.epoch + 1 } };
     }
+    state = withDeclaration(state, header, set);
     state = { ...state, settledPayments: outcomes.reduce((sum, { settled }) => sum + settled, state.settledPayments) };
     const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
     history.append(historyLeaf(receipts, keysDigest(sources)));
@@ -175,7 +176,7 @@ export function openLedger(
   }
 
   return {
-    ...createGovernanceAdmission({ book, accounts, crypto, state: () => state, height: () => executed.height }),
+    ...createGovernanceAdmission({ book, accounts, crypto, state: () => state, position: () => ({ height, time }) }),
     get executed() {
       return executed;
     },
@@ -219,6 +220,11 @@ export function openLedger(
 
 function addReceiptsRoot(keys: ExecutedKeys, root: Uint8Array, height: number): void {
   for (const half of [0, 1]) keys.add(receiptsRootKind, 0, root, 16 * half, height, half);
+}
+
+function withDeclaration(state: ChainState, header: Block["header"], before: ChainState["set"]): ChainState {
+  const protocol = recordDeclaration(state.governance.protocol, header, before, state.set);
+  return protocol === state.governance.protocol ? state : { ...state, governance: { ...state.governance, protocol } };
 }
 
 /** Largest set in which checking a quorum's ed25519 signatures one by one costs less than one sum of BLS signatures. */

@@ -12,12 +12,26 @@ export interface InstitutionState {
   readonly suspended: boolean;
   /** Agents for which the institution sends and receives payments (`partySchema`). Absent if there are none. */
   readonly reachableParties?: readonly string[] | undefined;
-  /** Earlier keys, oldest first. Each is valid until block time `until`, ms, and never used again. Absent if none. */
+  /** Recent keys, oldest first. Each is valid until block time `until`, ms, and never used again. Absent if none. */
   readonly retired?: readonly { readonly key: string; readonly until: number }[] | undefined;
   /** The delegate that may also sign payments for the institution. Absent if there is none. */
   readonly delegate?: z.output<typeof delegateSchema> | undefined;
   /** Time of the last change of delegate, ms. Orders signed earlier are void. Absent: unchanged since genesis. */
   readonly delegatedAt?: number | undefined;
+  /** Present if the previous key named `key`, and not the governance set. */
+  readonly selfRotated?: true | undefined;
+  /** Block time before which validators hold back the institution's next request, ms. */
+  readonly notBefore?: number | undefined;
+}
+
+/** What the chain remembers of a seat's owner, a seat's delegate or an operator (`requester-roles.ts`). */
+export interface Requester {
+  /** Requests that name an earlier epoch are void. */
+  readonly minEpoch: number;
+  /** Earliest time of a block with its next request, ms. */
+  readonly notBefore: number;
+  /** Peer keys of the current learners that it admitted. */
+  readonly admitted: readonly string[];
 }
 
 /**
@@ -54,6 +68,8 @@ export interface ValidatorSet {
   readonly learners: readonly Learner[];
   /** Owners and delegates by seat name. Only the governance set acts for a seat without an owner. */
   readonly owners: Readonly<Record<string, SeatOwner>>;
+  /** By `owner SEAT`, `delegate SEAT` or `operator KEY`. A role is absent until it acts or gets another key. */
+  readonly requesters?: Readonly<Record<string, Requester>> | undefined;
   /** Keys that each seat had before its last rotation, to which a rollback may return. */
   readonly predecessors: Readonly<Record<string, { readonly blsKey: string; readonly peerKey: string }>>;
   /** Keys that seats gave up lately, with the epoch's last height. Absent if there are none. */

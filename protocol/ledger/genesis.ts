@@ -25,7 +25,7 @@ export const maxInstitutions = 65_535;
 export const maxAccounts = 1_000_000;
 /** Total of all institutions. */
 export const maxReachableParties = 65_535;
-/** Number for each institution. */
+/** Number for each institution. Older ones are forgotten. */
 export const maxRetiredKeys = 256;
 export const maxGovernanceKeys = 32;
 const maxOperators = 8;
@@ -46,6 +46,7 @@ export const memberSchema = z.strictObject({
 
 /** A process that follows without a vote. `seat`: the seat that it may take over later. */
 export const learnerSchema = z.strictObject({ id: name, peerKey: hex(32), seat: name.optional() });
+/** Maximum in one document or action, and so of learners without a seat. Every seat has room for its own besides. */
 export const maxLearners = 64;
 /** Two: a seat's next identity, and one that failed and is being removed. */
 export const maxLearnersOfSeat = 2;

@@ -3,15 +3,10 @@ import { type Accounts, maxBalance } from "./accounts.ts";
 import type { ChainState, InstitutionState, ValidatorSet } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import { dayMs } from "./duplicate-window.ts";
-import {
-  type Genesis,
-  maxAccounts,
-  maxInstitutions,
-  maxReachableParties,
-  maxRetiredKeys,
-  parametersSchema,
-} from "./genesis.ts";
-import type { Action } from "./governance-transaction.ts";
+import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, parametersSchema } from "./genesis.ts";
+import type { Action, Authority } from "./governance-transaction.ts";
+import { changeInstitutionKeys, type KeyChange } from "./institution-keys.ts";
+import { checkDeclared } from "./protocol-version.ts";
 import {
   type ActionResult,
   changeLearners,
@@ -22,19 +17,22 @@ import {
   rotateSeat,
   setLearners,
   setMembers,
+  setSeatOwner,
 } from "./validator-set-changes.ts";
 
 /** Minimum blocks between granting a version and its first block. Releases without its rules warn meanwhile. */
 export const minActivationDelayBlocks = 64;
 
-/** Time for which an institution's order about its delegate is valid, and how far ahead its clock may be, ms. */
-const delegationValidityMs = 86_400_000;
-const maxClockSkewMs = 60_000;
+/** The block's height and time (ms), and the authority that asks. */
+interface ActionContext {
+  readonly height: number;
+  readonly time: number;
+  readonly authority: Authority;
+}
 
 /**
  * Executes an action whose signatures were verified. Changes `accounts` only if it grants the action. `before` is the
- * current epoch's validator set: all changes of one block together may move at most F power from it. `now`: the block's
- * height and time.
+ * current epoch's validator set: all changes of one block together may move at most F power from it.
  */
 export function applyGovernanceAction(
   state: ChainState,
@@ -42,7 +40,7 @@ export function applyGovernanceAction(
   action: Action,
   before: ValidatorSet,
   possesses: ProvesPossession,
-  now: { readonly height: number; readonly time: number },
+  now: ActionContext,
 ): ActionResult {
   switch (action.kind) {
     case "add-institution": {
@@ -63,32 +61,9 @@ export function applyGovernanceAction(
       const suspended = action.kind === "suspend-institution";
       return grant({ ...state, institutions: state.institutions.with(index, { ...institution, suspended }) });
     }
-    case "rotate-institution": {
-      const index = findInstitution(state, action.bic);
-      const institution = state.institutions[index];
-      if (!institution) return refuse(`${action.bic} is not on the chain`);
-      const { certificateSubject = institution.certificateSubject, currentKey, key, overlapSeconds } = action;
-      if ((currentKey ?? institution.key) !== institution.key) return refuse(`${action.bic} has another key now`);
-      const until = now.time + 1_000 * overlapSeconds;
-      const before = (institution.retired ?? []).map((each) => ({ ...each, until: Math.min(each.until, until) }));
-      const retired = [...before, { key: institution.key, until }];
-      if (retired.some((each) => each.key === key)) return refuse("a key is never used again");
-      if (retired.length > maxRetiredKeys) return refuse(`${action.bic} has had too many keys`);
-      const rotated = { ...institution, key, certificateSubject, retired };
-      return grant({ ...state, institutions: state.institutions.with(index, rotated) });
-    }
-    case "delegate-institution": {
-      const index = findInstitution(state, action.bic);
-      const institution = state.institutions[index];
-      if (!institution) return refuse(`${action.bic} is not on the chain`);
-      const { delegate, signedAt = now.time } = action;
-      if (signedAt < now.time - delegationValidityMs) return refuse("it was signed more than a day ago");
-      // A time in the future would block further orders of the institution until then.
-      if (signedAt > now.time + maxClockSkewMs) return refuse("it was signed by a clock that is ahead");
-      const delegatedAt = Math.max(signedAt, institution.delegatedAt ?? 0);
-      const delegated = { ...institution, delegate, delegatedAt };
-      return grant({ ...state, institutions: state.institutions.with(index, delegated) });
-    }
+    case "rotate-institution":
+    case "delegate-institution":
+      return changeKeys(state, accounts, action, now);
     case "open-account": {
       const { account } = action;
       const institution = findInstitution(state, account.institution);
@@ -127,6 +102,8 @@ export function applyGovernanceAction(
       return rotateSeat(state, action, before, possesses);
     case "delegate-seat":
       return delegateSeat(state, action);
+    case "set-seat-owner":
+      return setSeatOwner(state, action);
     case "change-learners":
       return changeLearners(state, action);
     case "set-learners":
@@ -143,6 +120,8 @@ export function applyGovernanceAction(
       if (action.version !== version + 1) return refuse(`version ${version} is in force, and ${version + 1} the next`);
       const earliest = now.height + minActivationDelayBlocks;
       if (action.height < earliest) return refuse(`at height ${now.height} the first possible one is ${earliest}`);
+      const undeclared = checkDeclared(protocol, state.set);
+      if (undeclared !== "") return refuse(undeclared);
       const next = { version: action.version, height: action.height };
       return grant({ ...state, governance: { ...state.governance, protocol: { ...protocol, next } } });
     }
@@ -154,6 +133,22 @@ export function applyGovernanceAction(
       return grant({ ...state, governance: { ...state.governance, threshold, keys, operators } });
     }
   }
+}
+
+function changeKeys(state: ChainState, accounts: Accounts, action: KeyChange, now: ActionContext): ActionResult {
+  const index = findInstitution(state, action.bic);
+  const institution = state.institutions[index];
+  if (!institution) return refuse(`${action.bic} is not on the chain`);
+  const changed = changeInstitutionKeys(institution, action, now.authority, now.time);
+  if (typeof changed === "string") return refuse(changed);
+  // What one delegate paid today does not count against the next one's limit.
+  if (changed.delegate?.key !== institution.delegate?.key)
+    for (let i = 0; i < accounts.count; i++) {
+      if (accounts.columns.institution[i] !== index) continue;
+      accounts.columns.dayDelegated[i] = 0;
+      accounts.touch(i);
+    }
+  return grant({ ...state, institutions: state.institutions.with(index, changed) });
 }
 
 function routeParties(

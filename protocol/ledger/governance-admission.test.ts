@@ -28,16 +28,17 @@ describe("admission of a governance transaction", () => {
     expect([first, later].map((each) => chain.ledger.isAdmissibleInBlock(each))).toEqual([true, true]);
   });
 
-  test("a seat's is for one epoch: early before, void after, and no block of another may carry it", () => {
+  test("a seat's is early before its epoch, and void once a request of its signer was executed in or after it", () => {
     const chain = ownedChain();
-    const of = [0, 1].map((epoch) => delegate(chain, epoch, "cd".repeat(32)));
+    const of = [0, 1].map((epoch) => delegate(chain, epoch, `c${epoch}`.repeat(32)));
     const seen = () =>
       of.map((each) => [chain.ledger.admissionStatus(each).kind, chain.ledger.isAdmissibleInBlock(each)]);
     expect(seen()).toEqual([
       ["waits", true],
       ["early", false],
     ]);
-    chain.execute([], {}, { closing: true });
+    chain.execute([], { governance: [delegate(chain, 0, "ef".repeat(32))] }, { closing: true });
+    chain.execute([]);
     expect(seen()).toEqual([
       ["void", false],
       ["waits", true],

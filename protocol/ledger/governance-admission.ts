@@ -10,25 +10,40 @@ import type { Accounts } from "./accounts.ts";
 import type { ChainState } from "./chain-state.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./equivocation-evidence.ts";
 import { canonicalJson } from "./genesis.ts";
-import { checkAuthorization, epochOf, isStaleTransaction, requesterOf } from "./governance-authorization.ts";
-import { type Action, closesEpoch, type ParsedTransaction, parseTransaction } from "./governance-transaction.ts";
-import { versionAt } from "./protocol-version.ts";
-import type { RuleBook, Rules } from "./rules-by-version.ts";
-import { findAccountableMember, type ProvesPossession } from "./validator-set-changes.ts";
+import { checkAuthorization, checkTurn, epochOf, isStaleTransaction, requesterOf } from "./governance-authorization.ts";
+import { closesEpoch, type ParsedTransaction, parseTransaction } from "./governance-transaction.ts";
+import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "./institution-keys.ts";
+import { checkDeclared, versionAt } from "./protocol-version.ts";
+import { limitsOf } from "./requester-roles.ts";
+import type { RuleBook } from "./rules-by-version.ts";
+import {
+  type ActionResult,
+  findAccountableMember,
+  grant,
+  type ProvesPossession,
+  refuse,
+} from "./validator-set-changes.ts";
 
+/** `chargedTo`: whose quota the transaction uses in a pool (`consensus/governance-pool.ts`). */
 export type AdmissionStatus =
-  /**
-   * `waits`: a block may grant the transaction, now or when its number is next. `early`: it is for a later epoch.
-   * `chargedTo`: whose quota it uses in a pool (`consensus/governance-pool.ts`).
-   */
-  { readonly kind: "waits" | "early"; readonly chargedTo: string } | { readonly kind: "void"; readonly reason: string };
+  /** A block may grant it, now or when its number is next. `next`: the set that it leads to, if it ends the epoch. */
+  | { readonly kind: "waits"; readonly chargedTo: string; readonly next?: ChainState["set"] | undefined }
+  /** Its signer's rate limit holds it back until this block time, ms; infinite if it is for a later epoch. */
+  | { readonly kind: "early"; readonly chargedTo: string; readonly notBefore: number }
+  | { readonly kind: "void"; readonly reason: string };
+
+/** Height and time (ms) of a block. */
+interface Position {
+  readonly height: number;
+  readonly time: number;
+}
 
 export interface GovernanceAdmission {
   /**
-   * Returns whether a block at this height of the current epoch may carry the transaction. The result is the same on
-   * every member in that epoch, except for an order under a key that not all of them have executed yet.
+   * Returns whether this block of the current epoch, by default the earliest next one, may carry the transaction. The
+   * result is the same on every member in that epoch, except for an order under a key that not all have executed yet.
    */
-  isAdmissibleInBlock(transaction: GovernanceTransaction, height?: number): boolean;
+  isAdmissibleInBlock(transaction: GovernanceTransaction, block?: Position): boolean;
   /** Returns whether a block can still grant the transaction, as far as this member has executed. */
   admissionStatus(transaction: GovernanceTransaction): AdmissionStatus;
 }
@@ -37,80 +52,20 @@ export interface GovernanceAdmissionOptions {
   readonly book: RuleBook;
   readonly accounts: Accounts;
   readonly crypto: EvidenceCrypto & { readonly provesPossession: ProvesPossession };
-  /** The executed state, and its height. */
+  /** The executed state, and its newest block. */
   readonly state: () => ChainState;
-  readonly height: () => number;
+  readonly position: () => Position;
 }
 
 export function createGovernanceAdmission(options: GovernanceAdmissionOptions): GovernanceAdmission {
-  const { book, accounts, crypto, state, height } = options;
-
-  /** Returns why no block of the epoch may carry the transaction under the rules of these versions; "" if one may. */
-  function checkAdmissible(transaction: GovernanceTransaction, versions: readonly number[]): string {
-    const now = state();
-    if (isEvidence(transaction.bytes)) {
-      if (!transaction.closesEpoch) return "evidence closes its epoch";
-      const evidence = parseEvidence(transaction.bytes);
-      if (evidence.kind === "refused") return malformedReason;
-      if (isSlashedOrRemoved(evidence.value.blsKey, now.set)) return supersededReason;
-      return checkEvidence(evidence.value, { chainId: now.chainId, ...now.set }, crypto);
-    }
-    const parsed = parseTransaction(transaction.bytes);
-    if (parsed.kind === "refused") return malformedReason;
-    const { action } = parsed.value;
-    if (versions.some((version) => book.get(version)?.knows(action) === false)) return malformedReason;
-    const { epoch } = now.set;
-    if (transaction.closesEpoch !== closesEpoch(action)) return "its closesEpoch flag contradicts its action";
-    if ((epochOf(parsed.value) ?? epoch) !== epoch) return `it is for another epoch than ${epoch}`;
-    const reason = checkSignatures(parsed.value);
-    if (reason !== "" || !transaction.closesEpoch) return reason;
-    const known = versions.flatMap((version) => book.get(version) ?? []);
-    return known.map((rules) => checkHasEffect(rules, action)).find((why) => why !== "") ?? "";
-  }
-
-  /**
-   * Returns why the signatures do not permit the action; "" if they do. Institutions' keys change within an epoch, so
-   * these can be checked only when the block executes.
-   */
-  function checkSignatures(transaction: ParsedTransaction, institutions?: ChainState["institutions"]): string {
-    const { chainId, governance, set } = state();
-    return checkAuthorization({ governance, set, institutions }, chainId, transaction, crypto.verifyEd25519);
-  }
-
-  /**
-   * Returns why the action would close its epoch for nothing: it would be refused or change nothing. The state that
-   * decides this is fixed for the whole epoch, except for the version in force and the height. Execution checks what
-   * depends on these two.
-   */
-  function checkHasEffect({ govern }: Rules, action: Action): string {
-    if (action.kind === "activate-protocol") return "";
-    const now = state();
-    const granted = govern(now, accounts, action, now.set, crypto.provesPossession, { height: 0, time: 0 });
-    if (granted.kind === "refused") return granted.reason;
-    const fixed = ({ set, governance }: ChainState) => canonicalJson([set, governance]);
-    return fixed(granted.state) === fixed(now) ? "it changes nothing" : "";
-  }
-
   return {
-    isAdmissibleInBlock: (transaction, at = height() + 1) =>
-      checkAdmissible(transaction, [versionAt(state().governance.protocol, at)]) === "" &&
-      !isUnsignedOrder(transaction, state(), crypto),
-    admissionStatus(transaction) {
-      const now = state();
-      if (isObsoleteTransaction(transaction.bytes, now)) return { kind: "void", reason: supersededReason };
-      const parsed = parseTransaction(transaction.bytes);
-      const chargedTo = parsed.kind === "ok" ? requesterOf(now, parsed.value) : offenderOf(transaction.bytes);
-      if (parsed.kind === "ok" && (epochOf(parsed.value) ?? 0) > now.set.epoch) {
-        const reason = checkSignatures(parsed.value);
-        return reason === "" ? { kind: "early", chargedTo } : { kind: "void", reason };
-      }
-      // The transaction may have to wait until the next rules are in force, so those must permit it too.
-      const { version, next } = now.governance.protocol;
-      const reason =
-        checkAdmissible(transaction, next ? [version, next.version] : [version]) ||
-        (parsed.kind === "ok" ? checkSignatures(parsed.value, now.institutions) : "");
-      return reason === "" ? { kind: "waits", chargedTo } : { kind: "void", reason };
+    isAdmissibleInBlock(transaction, block) {
+      if (isUnsignedOrder(transaction, options.state(), options.crypto)) return false;
+      const { height, time } = options.position();
+      const version = versionAt(options.state().governance.protocol, block?.height ?? height + 1);
+      return checkAdmissible(options, transaction, version, block?.time ?? time + 1).kind === "granted";
     },
+    admissionStatus: (transaction) => admissionStatus(options, transaction),
   };
 }
 
@@ -136,11 +91,97 @@ function isUnsignedOrder(
   );
 }
 
+/**
+ * Refuses a transaction that no block of the epoch may carry at this time under this version's rules. Otherwise returns
+ * the state with the transaction's effect on the validator set.
+ */
+function checkAdmissible(
+  options: GovernanceAdmissionOptions,
+  transaction: GovernanceTransaction,
+  version: number,
+  time: number,
+): ActionResult {
+  const { book, accounts, crypto } = options;
+  const now = options.state();
+  const { chainId, governance, set } = now;
+  const unless = (reason: string) => (reason === "" ? grant(now) : refuse(reason));
+  if (isEvidence(transaction.bytes)) return unless(checkEvidenceAdmissible(now, transaction, crypto));
+  const parsed = parseTransaction(transaction.bytes);
+  const rules = book.get(version);
+  if (parsed.kind === "refused" || rules?.knows(parsed.value.action) === false) return refuse(malformedReason);
+  const { action, authority } = parsed.value;
+  if (transaction.closesEpoch !== closesEpoch(action)) return refuse("its closesEpoch flag contradicts its action");
+  // Institutions' keys change within an epoch, so they are not among what is checked here.
+  const reason =
+    checkTurn(now, parsed.value, time) ||
+    checkAuthorization({ governance, set }, chainId, parsed.value, crypto.verifyEd25519);
+  // An activation depends on heights and declarations, which only execution knows.
+  if (reason !== "" || !rules || !transaction.closesEpoch || action.kind === "activate-protocol") return unless(reason);
+  // No epoch ends for an action that would be refused or change nothing.
+  const result = rules.govern(now, accounts, action, set, crypto.provesPossession, { height: 0, time: 0, authority });
+  const fixed = (state: ChainState) => canonicalJson([state.set, state.governance]);
+  return result.kind === "granted" && fixed(result.state) === fixed(now) ? refuse("it changes nothing") : result;
+}
+
+function checkEvidenceAdmissible(now: ChainState, transaction: GovernanceTransaction, crypto: EvidenceCrypto): string {
+  if (!transaction.closesEpoch) return "evidence closes its epoch";
+  const evidence = parseEvidence(transaction.bytes);
+  if (evidence.kind === "refused") return malformedReason;
+  if (isSlashedOrRemoved(evidence.value.blsKey, now.set)) return supersededReason;
+  return checkEvidence(evidence.value, { chainId: now.chainId, ...now.set }, crypto);
+}
+
+function admissionStatus(options: GovernanceAdmissionOptions, transaction: GovernanceTransaction): AdmissionStatus {
+  const now = options.state();
+  if (isObsoleteTransaction(transaction.bytes, now)) return { kind: "void", reason: supersededReason };
+  const parsed = parseTransaction(transaction.bytes);
+  const chargedTo = parsed.kind === "ok" ? requesterOf(now, parsed.value) : offenderOf(transaction.bytes);
+  const { time } = options.position();
+  const notBefore = parsed.kind === "ok" ? earliestTime(now, parsed.value, time, options.crypto) : 0;
+  if (typeof notBefore === "string") return { kind: "void", reason: notBefore };
+  if (notBefore === Number.POSITIVE_INFINITY) return { kind: "early", chargedTo, notBefore };
+  // The transaction may have to wait until the next rules are in force, so those must permit it too.
+  const { version, next } = now.governance.protocol;
+  let result = checkAdmissible(options, transaction, version, notBefore);
+  if (next && options.book.has(next.version) && result.kind === "granted")
+    result = checkAdmissible(options, transaction, next.version, notBefore);
+  if (result.kind === "refused") return { kind: "void", reason: result.reason };
+  if (notBefore > time) return { kind: "early", chargedTo, notBefore };
+  return { kind: "waits", chargedTo, next: transaction.closesEpoch ? result.state.set : undefined };
+}
+
+/**
+ * Returns the block time from which the transaction may execute, or why the executed state refuses it. Pools keep out
+ * what a single key could have refused at execution again and again.
+ */
+function earliestTime(
+  now: ChainState,
+  transaction: ParsedTransaction,
+  time: number,
+  crypto: EvidenceCrypto,
+): number | string {
+  const { authority, action } = transaction;
+  const unauthorized = checkAuthorization(now, now.chainId, transaction, crypto.verifyEd25519);
+  if (authority === "institution" && isKeyChange(action)) {
+    const institution = now.institutions.find(({ bic }) => bic === action.bic);
+    if (institution && isSupersededKeyChange(institution, action)) return supersededReason;
+    if (!institution || unauthorized !== "") return unauthorized;
+    const changed = changeInstitutionKeys(institution, action, authority, time);
+    return typeof changed === "string" ? changed : (institution.notBefore ?? 0);
+  }
+  if (unauthorized !== "") return unauthorized;
+  if ((epochOf(transaction) ?? 0) > now.set.epoch) return Number.POSITIVE_INFINITY;
+  const { protocol } = now.governance;
+  const activates = action.kind === "activate-protocol" && action.version === protocol.version + 1;
+  return (activates && checkDeclared(protocol, now.set)) || limitsOf(now, transaction).notBefore;
+}
+
 const malformedReason = "not a governance transaction";
-const supersededReason = "its turn has passed: it was executed, or another was";
+/** Unlike any other reason for a void transaction, this one leaves open whether it was granted. */
+export const supersededReason = "its turn has passed: it was executed, or another was";
 
 /** Returns whether no block can grant the transaction any more, regardless of its signers. */
-export function isObsoleteTransaction(
+function isObsoleteTransaction(
   transaction: Uint8Array,
   { set, governance }: Pick<ChainState, "set" | "governance">,
 ): boolean {

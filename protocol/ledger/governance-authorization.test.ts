@@ -77,6 +77,7 @@ describe("an operator", () => {
       { kind: "route-parties", parties: ["KLNBDE33XXX"], through: bic },
       { kind: "delegate-institution", bic, signedAt: 1 },
       { kind: "set-governance", threshold: 1, keys: [keyOf(operator)] },
+      { kind: "set-seat-owner", seat: "test-eu-west", owner: keyOf(operator) },
     ];
     const { state } = chain.ledger;
     expect(money.map((action) => executeAsOperator(chain, action))).toEqual(
@@ -149,7 +150,6 @@ describe("an institution's key", () => {
     expect(bank(chain)).toMatchObject({ key: keyOf(12), retired: [{ key: keyOf(11), until: time + 60_000 }] });
     expect(executeAsBank(chain, next(11, 12, 60), 11)).toBe(`not a good signature of ${bic}`);
     expect(executeAsBank(chain, next(12, 11), 12)).toBe("a key is never used again");
-    expect(execute(chain, byGovernance(chain, next(11, 13)))).toBe(`${bic} has another key now`);
     // Revoking a key also ends the overlap of earlier keys.
     expect(execute(chain, byGovernance(chain, next(12, 13)))).toBe("");
     const revoked = chain.blocks.at(-1)!.header.time;

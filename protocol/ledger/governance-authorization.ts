@@ -1,21 +1,22 @@
 /** Authorization of governance transactions, and detection of stale ones. */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import type { Digest, Member } from "../consensus/types.ts";
+import type { Digest } from "../consensus/types.ts";
 import type { InstitutionState, ValidatorSet } from "./chain-state.ts";
 import {
   type Action,
-  type ActionDocument,
   delegateKey,
   type Governance,
   ownerKey,
   type ParsedTransaction,
   parseTransaction,
 } from "./governance-transaction.ts";
+import { checkOperatorLimits, type OwnedSet } from "./operator-limits.ts";
+import { limitsOf, type RoleState, seatsOf } from "./requester-roles.ts";
 
 /** The part of chain state on which authority depends. */
 export interface Authorities {
   readonly governance: Omit<Governance, "protocol">;
-  readonly set: Pick<ValidatorSet, "members" | "owners">;
+  readonly set: OwnedSet & Partial<Pick<ValidatorSet, "predecessors">>;
   /** Absent if unknown here. An institution's signature is then checked at execution. */
   readonly institutions?: readonly InstitutionState[] | undefined;
 }
@@ -46,15 +47,17 @@ export function checkAuthorization(
   if (authority === "governance") {
     const { keys, threshold } = now.governance;
     const good = signatures.filter(({ key, signature }) => signed(keys[key], signature));
-    return good.length >= threshold ? "" : "too few good signatures of the governance set";
+    if (good.length < threshold) return "too few good signatures of the governance set";
+    // Anyone could add one, and have the transaction executed under a hash that its signers do not follow.
+    return good.length === signatures.length ? "" : "one of its signatures is bad";
   }
   const [only, ...others] = signatures;
   if (!only || others.length > 0) return "it needs one signature";
   switch (authority) {
     case "seat":
-      return checkSeatAuthority(now.set, action, only, signed);
+      return checkSeatAuthority(now.set, action, only, signed) || checkPeerKeysFree(now.set, action);
     case "operator":
-      return checkOperatorAuthority(now, action, only, signed);
+      return checkOperatorAuthority(now, action, only, signed) || checkPeerKeysFree(now.set, action);
     case "institution":
       return checkInstitutionAuthority(now, action, only, signed);
   }
@@ -78,6 +81,30 @@ export function requesterOf(now: Authorities, { authority, action, signatures }:
       return (key === ownerKey ? seat?.owner : seat?.delegate) ?? "";
     }
   }
+}
+
+/** Returns the public keys that signed an authorized transaction. */
+export function signersOf(now: Authorities, transaction: ParsedTransaction): readonly string[] {
+  const { authority, signatures } = transaction;
+  if (authority === "governance") return signatures.flatMap(({ key }) => now.governance.keys[key] ?? []);
+  const requester = requesterOf(now, transaction);
+  return [
+    authority === "institution" ? (now.institutions?.find(({ bic }) => bic === requester)?.key ?? "") : requester,
+  ];
+}
+
+/**
+ * Returns why the action takes the peer key of another seat's learner, which that seat could then never use; "" if it
+ * does not. A seat may always return to its predecessor's.
+ */
+function checkPeerKeysFree({ learners = [], predecessors }: Authorities["set"], action: Action): string {
+  const rotated = action.kind === "rotate-seat" ? [{ id: action.seat, peerKey: action.peerKey }] : [];
+  for (const { id, peerKey } of action.kind === "set-members" ? action.members : rotated) {
+    const holder = learners.find((learner) => learner.peerKey === peerKey)?.seat ?? id;
+    if (holder !== id && predecessors?.[id]?.peerKey !== peerKey)
+      return `${id}: a learner of ${holder} has the peer key`;
+  }
+  return "";
 }
 
 type Signature = ParsedTransaction["signatures"][number];
@@ -110,21 +137,19 @@ function checkOperatorAuthority(
   const operator = governance.operators?.[key];
   if (!operatorActions.has(action.kind)) return `${action.kind} is the governance set's to ask for`;
   if (!signed(operator, signature)) return "not a good signature of an operator";
-  const foreign = changedSeats(set.members, action).find((id) => {
-    const seat = set.owners[id];
-    return seat && seat.owner !== operator && seat.delegate !== operator;
-  });
-  return foreign === undefined ? "" : `${foreign} is another's seat`;
+  return checkOperatorLimits(set, operator, action);
 }
 
 function checkInstitutionAuthority(
   { institutions }: Authorities,
   action: Action,
-  { signature }: Signature,
+  { key: position, signature }: Signature,
   signed: SignatureCheck,
 ) {
   if (action.kind !== "rotate-institution" && action.kind !== "delegate-institution")
     return `${action.kind} is the governance set's to ask for`;
+  // The position is not signed. With others anyone could fill the institution's share of a pool with copies.
+  if (position !== 0) return `not a good signature of ${action.bic}`;
   if (!institutions) return "";
   const institution = institutions.find(({ bic }) => bic === action.bic);
   if (!institution || institution.suspended) return `${action.bic} is unknown or suspended`;
@@ -137,52 +162,40 @@ function checkInstitutionAuthority(
   return good ? "" : `not a good signature of ${action.bic}`;
 }
 
-/** Returns the seats whose owners or delegates may ask for the action; undefined if only the governance set may. */
-export function seatsOf(action: ActionDocument): readonly string[] | undefined {
-  switch (action.kind) {
-    case "rotate-seat":
-    case "delegate-seat":
-      return [action.seat];
-    case "change-learners": {
-      const seats = [...action.admit, ...action.dismiss].map(({ seat }) => seat);
-      return seats.length === 0 ? undefined : [...new Set(seats)];
-    }
-    default:
-      return undefined;
-  }
-}
-
-/** Returns the seats whose owner or delegate signed the transaction; none for any other authority. */
-export function requestingSeats(bytes: Uint8Array): readonly string[] {
-  const parsed = parseTransaction(bytes);
-  return parsed.kind === "ok" && parsed.value.authority === "seat" ? (seatsOf(parsed.value.action) ?? []) : [];
-}
-
-/** Returns the seats that the action removes or gives another key, power or owner. */
-function changedSeats(members: readonly Member[], action: Action): readonly string[] {
-  if (action.kind !== "set-members") return seatsOf(action) ?? [];
-  const stays = ({ id, blsKey, power }: Member) =>
-    action.members.some((next) => next.id === id && next.blsKey === blsKey && next.power === power && !next.owner);
-  return members.filter((member) => !stays(member)).map(({ id }) => id);
-}
-
-/** Returns the only epoch in which the transaction is valid; undefined if it is valid in any. */
+/** Returns the epoch that a request of a seat or an operator names; undefined for any other transaction. */
 export function epochOf({ authority, action, sequence }: ParsedTransaction): number | undefined {
   if (authority === "operator") return sequence;
   return authority === "seat" && "epoch" in action ? action.epoch : undefined;
+}
+
+type EpochState = RoleState & { readonly set: Pick<ValidatorSet, "epoch"> };
+
+/**
+ * Returns whether a request is past: a later one of its role was executed, or the role has another key. Others' requests
+ * leave it valid, unless it replaces a whole list and would undo them.
+ */
+function isPastRequest(now: EpochState, transaction: ParsedTransaction): boolean {
+  const { kind } = transaction.action;
+  const replacesList = kind === "set-members" || kind === "set-learners";
+  const minEpoch = replacesList ? now.set.epoch : limitsOf(now, transaction).minEpoch;
+  return (epochOf(transaction) ?? minEpoch) < minEpoch;
+}
+
+/** Returns why a block of the current epoch with this time (ms) may not carry the request; "" if it may. */
+export function checkTurn(now: EpochState, transaction: ParsedTransaction, time: number): string {
+  const named = epochOf(transaction) ?? 0;
+  if (named > now.set.epoch || isPastRequest(now, transaction))
+    return `it is for epoch ${named}, the chain is in ${now.set.epoch}`;
+  return time < limitsOf(now, transaction).notBefore ? "its signer ended an epoch too recently" : "";
 }
 
 /**
  * Returns whether the transaction comes too late: a block with it could only refuse it, and might close an epoch for
  * nothing. Evidence is never too late.
  */
-export function isStaleTransaction(
-  bytes: Uint8Array,
-  now: { readonly governance: Omit<Governance, "protocol">; readonly set: { readonly epoch: number } },
-): boolean {
+export function isStaleTransaction(bytes: Uint8Array, now: EpochState & Pick<Authorities, "governance">): boolean {
   const parsed = parseTransaction(bytes);
   if (parsed.kind === "refused") return false;
   const { authority, sequence } = parsed.value;
-  if (authority === "governance") return sequence < now.governance.sequence;
-  return (epochOf(parsed.value) ?? now.set.epoch) < now.set.epoch;
+  return authority === "governance" ? sequence < now.governance.sequence : isPastRequest(now, parsed.value);
 }

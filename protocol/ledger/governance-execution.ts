@@ -6,9 +6,10 @@ import type { Accounts } from "./accounts.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
 import type { EvidenceCrypto } from "./equivocation-evidence.ts";
 import { checkEvidence, parseEvidence } from "./equivocation-evidence.ts";
-import { checkAuthorization, epochOf } from "./governance-authorization.ts";
+import { checkAuthorization, checkTurn, signersOf } from "./governance-authorization.ts";
 import { closesEpoch, parseTransaction } from "./governance-transaction.ts";
 import type { GovernanceReceipt } from "./receipt-tree.ts";
+import { updateRoles } from "./requester-roles.ts";
 import type { Rules } from "./rules-by-version.ts";
 import type { ProvesPossession } from "./validator-set-changes.ts";
 import { findAccountableMember } from "./validator-set-changes.ts";
@@ -54,9 +55,8 @@ export function executeGovernance(
   if (!rules.knows(action)) return toResult("the rules in force have no such action");
   if (authority === "governance" && sequence !== governance.sequence)
     return toResult(`its sequence is ${sequence}, the chain's ${governance.sequence}`);
-  const { epoch: now } = state.set;
-  const wanted = epochOf(parsed.value) ?? now;
-  if (wanted !== now) return toResult(`it is for epoch ${wanted}, the chain is in ${now}`);
+  const outOfTurn = checkTurn(state, parsed.value, header.time);
+  if (outOfTurn !== "") return toResult(outOfTurn);
   const authError = checkAuthorization(state, chainId, parsed.value, crypto.verifyEd25519);
   if (authError !== "") return toResult(authError);
   if (closesEpoch(action) && !header.closing) return toResult("only a block that closes its epoch may carry it");
@@ -64,8 +64,12 @@ export function executeGovernance(
   // its epoch for nothing.
   const advanced =
     authority === "governance" ? { ...state, governance: { ...governance, sequence: governance.sequence + 1 } } : state;
-  const granted = rules.govern(advanced, accounts, action, before, crypto.provesPossession, header);
-  return granted.kind === "refused" ? toResult(granted.reason, advanced) : toResult("", granted.state);
+  const result = rules.govern(advanced, accounts, action, before, crypto.provesPossession, { ...header, authority });
+  const [reason, next] = result.kind === "refused" ? [result.reason, advanced] : ["", result.state];
+  return {
+    state: closesEpoch(action) ? updateRoles(state, next, parsed.value, header.time) : next,
+    receipt: { ...toResult(reason).receipt, signers: signersOf(state, parsed.value) },
+  };
 }
 
 /** Records a proven offender, for the epoch that follows this block. Returns the reason if it is refused. */

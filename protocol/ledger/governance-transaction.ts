@@ -31,7 +31,7 @@ import type { Protocol } from "./protocol-version.ts";
 
 const bic = institutionSchema.shape.bic;
 const hexKey = institutionSchema.shape.key;
-/** Fields of an action on one seat: the current epoch, so that an old action is void, and the seat's name. */
+/** Fields of an action on one seat: the epoch in which it is signed, which prevents replays, and the seat's name. */
 const seatFields = { epoch: z.int().nonnegative(), seat: memberSchema.shape.id };
 const learnerFields = { seat: seatFields.seat, learner: memberSchema.shape.id };
 const currency = accountSchema.shape.currency;
@@ -48,11 +48,14 @@ export const actionSchema = z.discriminatedUnion("kind", [
   }),
   z.strictObject({ kind: z.literal("suspend-institution"), bic }),
   z.strictObject({ kind: z.literal("resume-institution"), bic }),
-  /** Gives an institution a new key, never used before. The earlier one stays valid for `overlapSeconds`. */
+  /**
+   * Gives an institution a new key, never used before. The earlier one stays valid for `overlapSeconds`. The delegate
+   * stays only if the institution itself asks, with an overlap.
+   */
   z.strictObject({
     kind: z.literal("rotate-institution"),
     bic,
-    /** The key that is replaced. Required if the institution itself asks. */
+    /** The key that is replaced. Required if the institution itself asks, and ignored otherwise. */
     currentKey: hexKey.optional(),
     key: hexKey,
     certificateSubject: institutionSchema.shape.certificateSubject.unwrap().optional(),
@@ -107,6 +110,15 @@ export const actionSchema = z.discriminatedUnion("kind", [
   }),
   /** Names the delegate that may act for the seat beside its owner. Absent: none. */
   z.strictObject({ kind: z.literal("delegate-seat"), ...seatFields, delegate: hexKey.optional() }),
+  /**
+   * Replaces a seat's owner, and ends the earlier one's delegate and learners. It names nothing that an owner can change.
+   */
+  z.strictObject({
+    kind: z.literal("set-seat-owner"),
+    seat: seatFields.seat,
+    owner: hexKey,
+    delegate: hexKey.optional(),
+  }),
   /** Admits learners for seats, which may take these over later, and dismisses others. All changes, or none. */
   z.strictObject({
     kind: z.literal("change-learners"),
@@ -160,7 +172,7 @@ export interface ParsedTransaction {
   readonly chainId: Digest;
   readonly authority: Authority;
   /**
-   * Prevents repetition: the governance set's own counter, or for an operator the epoch, which its action closes.
+   * Prevents repetition: the governance set's own counter, or for an operator the epoch in which it signs.
    * Otherwise 0, because the action itself names the epoch or the key that it ends.
    */
   readonly sequence: number;
@@ -174,6 +186,7 @@ const epochClosingActions: ReadonlySet<Action["kind"]> = new Set([
   "set-members",
   "rotate-seat",
   "delegate-seat",
+  "set-seat-owner",
   "change-learners",
   "set-learners",
   "set-parameters",

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { unwrap } from "../codec/testing/unwrap.ts";
+import { seatIndex } from "../consensus/types.ts";
 import { restoreLedger } from "./block-execution.ts";
 import { minActivationDelayBlocks } from "./governance-action-handlers.ts";
 import type { ActionDocument } from "./governance-transaction.ts";
@@ -22,6 +23,25 @@ function executeAction(chain: TestChain, action: ActionDocument): string {
   );
 }
 
+/** Executes a block of each of these seats. The other blocks are seat 0's, which declares nothing. */
+function declare(chain: TestChain, protocol: number | undefined, ...seats: readonly number[]): void {
+  for (const seat of seats) chain.execute([], {}, { header: { proposer: seatIndex(seat), protocol } });
+}
+
+test("a version needs the declarations of a quorum, and lapses if it has lost them at its height", () => {
+  const chain = testChain();
+  declare(chain, 2, 1, 2, 2);
+  const reason = "members with 2 power have declared version 2, a quorum is 3";
+  expect(chain.ledger.admissionStatus(signAction(chain, activate(2, 70)))).toEqual({ kind: "void", reason });
+  expect(executeAction(chain, activate(2, 70))).toBe(reason);
+  declare(chain, 3, 3);
+  expect(executeAction(chain, activate(2, 70))).toBe("");
+  declare(chain, undefined, 3);
+  while (chain.ledger.executed.height < 71) chain.execute([]);
+  expect(chain.ledger.state.governance.protocol.version).toBe(1);
+  expect(chain.ledger.unknownRules).toBeUndefined();
+});
+
 /** Returns a batch with two payments, the second of which has the amount 0. */
 const half = (chain: TestChain, id: number) => batchOf(message(chain, `m${id}`, [{ id }, { id: id + 1, amount: 0 }]));
 
@@ -31,11 +51,12 @@ test("the next rules apply on every ledger from their height on, and no sooner",
     expect(chain.ledger.state.governance.protocol).toEqual({ version: 1 });
     expect(executeAction(chain, activate(3, 500))).toBe("version 1 is in force, and 2 the next");
     expect(executeAction(chain, activate(2, 60))).toBe("at height 2 the first possible one is 66");
+    declare(chain, 2, 1, 2, 3);
     expect(executeAction(chain, activate(2, 80))).toBe("");
     // The activation may be postponed before its height.
-    expect(executeAction(chain, activate(2, 4 + minActivationDelayBlocks))).toBe("");
+    expect(executeAction(chain, activate(2, 7 + minActivationDelayBlocks))).toBe("");
     const outcomes: number[] = [];
-    for (let height = 5; height <= 70; height++)
+    for (let height = 8; height <= 73; height++)
       outcomes.push(chain.execute([half(chain, 2 * height)], {}, { minutes: 0.1 }).messages[0]?.settled ?? -1);
     expect(outcomes).toEqual([...Array(63).fill(1), ...Array(3).fill(0)]);
     expect(chain.ledger.state.governance.protocol).toEqual({ version: 2 });
@@ -48,6 +69,7 @@ test("the next rules apply on every ledger from their height on, and no sooner",
 test("a release without the rules says so from the grant on, and computes no root of them", () => {
   const chain = testChain();
   expect(chain.ledger.unknownRules).toBeUndefined();
+  declare(chain, 2, 1, 2, 3);
   expect(executeAction(chain, activate(2, 70))).toBe("");
   expect(chain.ledger.unknownRules).toEqual({ version: 2, height: 70 });
   while (chain.ledger.executed.height < 69) chain.execute([], {}, { minutes: 0.1 });

@@ -51,6 +51,8 @@ export interface GovernanceReceipt {
   readonly granted: boolean;
   /** Why the transaction was refused; "" if it was granted. */
   readonly reason: string;
+  /** Public keys that authorized it, hexadecimal, for the audit trail. Absent if none did. */
+  readonly signers?: readonly string[];
 }
 
 /** The block to which receipts belong. */

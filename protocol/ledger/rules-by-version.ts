@@ -30,3 +30,9 @@ const version1: Rules = {
 
 /** All protocol versions known to this release. */
 export const ruleBook: RuleBook = new Map([[1, version1]]);
+
+/** Returns what a proposer declares: the newest version in its book; undefined if that is not above the one in force. */
+export function versionToDeclare(inForce: number, book: RuleBook = ruleBook): number | undefined {
+  const newest = Math.max(...book.keys());
+  return newest > inForce ? newest : undefined;
+}

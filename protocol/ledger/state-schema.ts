@@ -13,6 +13,7 @@ import {
   learnerSchema,
   maxInstitutions,
   maxLearners,
+  maxLearnersOfSeat,
   maxRetiredKeys,
   memberSchema,
   parametersSchema,
@@ -51,8 +52,11 @@ const validatorSet = z
     epoch: count,
     usedKeys: z.array(z.string().regex(/^([0-9a-f]{64}|[0-9a-f]{96})$/)),
     offenders: z.array(id).max(1_024),
-    learners: z.array(learnerSchema).max(maxLearners),
+    learners: z.array(learnerSchema).max(maxLearners + 1_024 * maxLearnersOfSeat),
     owners: z.record(id, z.strictObject({ owner: key, delegate: key.optional() })),
+    requesters: z
+      .record(z.string().max(80), z.strictObject({ minEpoch: count, notBefore: count, admitted: z.array(peerKey) }))
+      .optional(),
     predecessors: z.record(id, z.strictObject({ blsKey, peerKey })),
     rotated: z.array(z.strictObject({ id, blsKey, peerKey, height: count })).optional(),
   })
@@ -85,6 +89,8 @@ const chainState = z.strictObject({
           .optional(),
         delegate: delegateSchema.optional(),
         delegatedAt: count.optional(),
+        selfRotated: z.literal(true).optional(),
+        notBefore: count.optional(),
       }),
     )
     .max(maxInstitutions),

@@ -3,7 +3,7 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { type Member, power } from "../consensus/types.ts";
 import { computeThresholds, isRotatable } from "../consensus/voting-power.ts";
 import { type ChainState, type Learner, memberOf, ownersOf, type ValidatorSet } from "./chain-state.ts";
-import { maxLearners, maxLearnersOfSeat } from "./genesis.ts";
+import { canonicalJson, maxLearnersOfSeat } from "./genesis.ts";
 import type { Action } from "./governance-transaction.ts";
 
 export type ActionResult =
@@ -78,10 +78,9 @@ export function rotateSeat(
   possesses: ProvesPossession,
 ): ActionResult {
   const { set } = state;
-  const stale = checkSeatAndEpoch(set, action);
   const index = set.members.findIndex((member) => member.id === action.seat);
   const seat = set.members[index];
-  if (stale !== "" || !seat) return refuse(stale);
+  if (!seat) return refuse(`no seat ${action.seat}`);
   if (seat.blsKey !== action.currentKey) return refuse(`${action.seat} has another key now`);
   const predecessor = set.predecessors[action.seat];
   const returns = predecessor?.blsKey === action.blsKey && predecessor.peerKey === action.peerKey;
@@ -93,9 +92,9 @@ export function rotateSeat(
   const kept: readonly Learner[] =
     action.keepAs === undefined ? [] : [{ id: action.keepAs, peerKey: seat.peerKey, seat: action.seat }];
   const learners = [...set.learners.filter(({ peerKey }) => peerKey !== action.peerKey), ...kept];
-  const full = checkLearnerLimits(learners, kept);
-  if (full !== "") return refuse(full);
-  const granted = changeSet(state, before, {
+  const fault = checkLearners(set.members.with(index, rotated), learners, kept);
+  if (fault !== "") return refuse(fault);
+  return changeSet(state, before, {
     ...set,
     learners,
     members: set.members.with(index, rotated),
@@ -103,17 +102,12 @@ export function rotateSeat(
     usedKeys: reused ? set.usedKeys : [...set.usedKeys, action.blsKey, action.peerKey],
     predecessors: { ...set.predecessors, [action.seat]: { blsKey: seat.blsKey, peerKey: seat.peerKey } },
   });
-  // Names and keys must be unique among members and learners.
-  return granted.kind === "granted" && kept.length > 0
-    ? setLearners(granted.state, granted.state.set.learners)
-    : granted;
 }
 
 /** Names the delegate that may act for the seat beside its owner. */
 export function delegateSeat(state: ChainState, action: Extract<Action, { kind: "delegate-seat" }>): ActionResult {
   const { set } = state;
-  const stale = checkSeatAndEpoch(set, action);
-  if (stale !== "") return refuse(stale);
+  if (!hasSeat(set.members, action.seat)) return refuse(`no seat ${action.seat}`);
   const seat = set.owners[action.seat];
   if (!seat) return refuse(`${action.seat} has no owner`);
   const { owner } = seat;
@@ -121,14 +115,18 @@ export function delegateSeat(state: ChainState, action: Extract<Action, { kind: 
   return grant({ ...state, set: { ...set, owners: { ...set.owners, [action.seat]: named } } });
 }
 
+/** Names a seat's owner and delegate. `requester-roles.ts` ends what the earlier ones had set up. */
+export function setSeatOwner(state: ChainState, action: Extract<Action, { kind: "set-seat-owner" }>): ActionResult {
+  const { kind: _, seat, ...keys } = action;
+  const { set } = state;
+  if (!hasSeat(set.members, seat)) return refuse(`no seat ${seat}`);
+  return grant({ ...state, set: { ...set, owners: { ...set.owners, [seat]: keys } } });
+}
+
 /** Admits learners for seats and dismisses others. All changes are granted or none. */
 export function changeLearners(state: ChainState, action: Extract<Action, { kind: "change-learners" }>): ActionResult {
   const { set } = state;
-  const { epoch, admit, dismiss } = action;
-  const stale = [...admit, ...dismiss]
-    .map(({ seat }) => checkSeatAndEpoch(set, { epoch, seat }))
-    .find((why) => why !== "");
-  if (stale !== undefined) return refuse(stale);
+  const { admit, dismiss } = action;
   const named = (learner: Learner) =>
     dismiss.some(({ learner: id, seat }) => learner.id === id && learner.seat === seat);
   const missing = dismiss.find(
@@ -136,33 +134,36 @@ export function changeLearners(state: ChainState, action: Extract<Action, { kind
   );
   if (missing) return refuse(`${missing.seat} has no learner ${missing.learner}`);
   const admitted = admit.map(({ learner: id, peerKey, seat }): Learner => ({ id, peerKey, seat }));
-  const learners = [...set.learners.filter((learner) => !named(learner)), ...admitted];
-  const full = checkLearnerLimits(learners, admitted);
-  return full === "" ? setLearners(state, learners) : refuse(full);
-}
-
-/** Returns why there would be too many learners, on the chain or for a seat that gets new ones; "" otherwise. */
-function checkLearnerLimits(learners: readonly Learner[], admitted: readonly Learner[]): string {
-  if (learners.length > maxLearners) return "the chain's table of learners is full";
-  const of = (seat: string | undefined) => learners.filter((learner) => learner.seat === seat).length;
-  const seat = admitted.map((learner) => learner.seat).find((id) => id !== undefined && of(id) > maxLearnersOfSeat);
-  return seat === undefined ? "" : `${seat} would have more than ${maxLearnersOfSeat} learners`;
+  return setLearners(state, [...set.learners.filter((learner) => !named(learner)), ...admitted]);
 }
 
 export function setLearners(state: ChainState, learners: readonly Learner[]): ActionResult {
-  const peers = [...state.set.members, ...learners];
-  const names = [peers.map(({ id }) => id), peers.map(({ peerKey }) => peerKey)];
-  if (names.some((each) => new Set(each).size !== each.length)) return refuse("two of the swarm share a name or a key");
-  const seatless = learners.find(({ seat }) => seat !== undefined && !state.set.members.some(({ id }) => id === seat));
-  if (seatless) return refuse(`${seatless.id}: no seat ${seatless.seat}`);
-  return grant({ ...state, set: { ...state.set, learners } });
+  const { set } = state;
+  const known = new Set(set.learners.map(canonicalJson));
+  const admitted = learners.filter((learner) => !known.has(canonicalJson(learner)));
+  const fault = checkLearners(set.members, learners, admitted);
+  return fault === "" ? grant({ ...state, set: { ...set, learners } }) : refuse(fault);
 }
 
-/** Returns why an action on a seat does not fit the current epoch or set; "" if it does. */
-function checkSeatAndEpoch(set: ValidatorSet, action: { readonly epoch: number; readonly seat: string }): string {
-  if (action.epoch !== set.epoch) return `it is for epoch ${action.epoch}, the chain is in ${set.epoch}`;
-  return set.members.some(({ id }) => id === action.seat) ? "" : `no seat ${action.seat}`;
+/**
+ * Returns why the set cannot have these learners, of which `admitted` are new; "" if it can. Names and room are each
+ * seat's own, so that no owner can take what another's next learner needs.
+ */
+function checkLearners(members: readonly Member[], learners: readonly Learner[], admitted: readonly Learner[]): string {
+  for (const { id, peerKey, seat } of admitted) {
+    if (seat !== undefined && !hasSeat(members, seat)) return `${id}: no seat ${seat}`;
+    const siblings = learners.filter((other) => other.seat === seat);
+    if (seat !== undefined && siblings.length > maxLearnersOfSeat)
+      return `${seat} would have more than ${maxLearnersOfSeat} learners`;
+    if (members.some((member) => member.id === id || member.peerKey === peerKey)) return sharedReason;
+  }
+  const names = [learners.map(({ seat = "", id }) => `${seat} ${id}`), learners.map(({ peerKey }) => peerKey)];
+  return names.some((each) => new Set(each).size !== each.length) ? sharedReason : "";
 }
+
+const sharedReason = "two of the swarm share a name or a key";
+
+const hasSeat = (members: readonly Member[], seat: string): boolean => members.some(({ id }) => id === seat);
 
 /**
  * Returns the next epoch's set, in which proven offenders have no power. An offender keeps its power for another epoch

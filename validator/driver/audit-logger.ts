@@ -124,9 +124,9 @@ export function createAuditLogger({ clock, store: { trail }, membership, state }
       append({ kind: "batch", direction: "done", party: "", content: encodeBatchRecord(batch) });
     },
     logGovernance({ header, body }, { governance }) {
-      for (const [i, { granted, reason }] of governance.entries()) {
+      for (const [i, { granted, reason, signers = [] }] of governance.entries()) {
         const transaction = toHex(body.governance[i]?.bytes ?? new Uint8Array(0));
-        const act = { act: "governance", height: header.height, granted, reason, transaction };
+        const act = { act: "governance", height: header.height, by: signers.join(" "), granted, reason, transaction };
         trail.logRecord(createActionRecord(clock.now().wall, "", act));
       }
     },

@@ -52,7 +52,7 @@ describe("epochs", () => {
 test.each([
   ["granted", { kind: "set-parameters", parameters: { idleInterval: 60 } }],
   // Only execution can refuse this one. Admission refuses other invalid changes before they end an epoch.
-  ["refused", { kind: "activate-protocol", version: 2, height: 1 }],
+  ["refused", { kind: "activate-protocol", version: 3, height: 1 }],
 ] as const)("a transaction that was %s and comes again closes no other epoch", async (_, action) => {
   const swarm = await startSwarm({ seed: 38, parameters: { idleInterval: 50 } });
   const { bytes } = swarm.governance(0, action);

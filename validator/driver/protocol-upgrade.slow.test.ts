@@ -3,6 +3,7 @@ import { parseBatch } from "../../protocol/codec/batch.ts";
 import { minActivationDelayBlocks } from "../../protocol/ledger/governance-action-handlers.ts";
 import { type RuleBook, ruleBook } from "../../protocol/ledger/rules-by-version.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
+import { activateWhenDeclared } from "./testing/governance-transactions.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allSettled, expectSameRoots, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
 
@@ -24,9 +25,8 @@ test("governance brings the next rules into force at a height; a release without
   const swarm = await startSwarm({ seed: 81, parameters, rules: (node) => releases[node] });
   const { status } = swarm;
   await submitUntilAccepted(swarm, 0, "first");
-  const height = status(0).finalizedHeight + minActivationDelayBlocks + 16;
-  const activation = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
-  expect(await swarm.driver(0).services.submitGovernance(activation.bytes)).toMatchObject({ kind: "accepted" });
+  const { height, isAccepted } = await activateWhenDeclared(swarm, 0, minActivationDelayBlocks + 16);
+  expect(isAccepted).toBe(true);
 
   const { events, failures } = swarm.nodes[3]!;
   await swarm.until(() => events.some(({ kind }) => kind === "unsupported-protocol"), 20_000);
@@ -64,9 +64,8 @@ test("governance brings the next rules into force at a height; a release without
 test("payments go on while the next version comes into force", async () => {
   const swarm = await startSwarm({ seed: 83, parameters, rules: () => rulesOfTwo });
   const status = () => swarm.status(0);
-  const height = status().finalizedHeight + minActivationDelayBlocks + 16;
-  const activation = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
-  expect(await swarm.driver(0).services.submitGovernance(activation.bytes)).toMatchObject({ kind: "accepted" });
+  const { height, isAccepted } = await activateWhenDeclared(swarm, 0, minActivationDelayBlocks + 16);
+  expect(isAccepted).toBe(true);
   const order = (n: number) => ({ id: `${n}`, private: "Erika Mustermann" });
   let sent = 0;
   for (; status().executedHeight < height + 8; sent++) {

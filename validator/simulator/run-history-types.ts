@@ -58,6 +58,13 @@ export type Fact = { readonly at: number } & (
   /** The member began an epoch with this set: power by seat. */
   | { readonly kind: "epoch"; readonly node: number; readonly epoch: number; readonly powers: readonly number[] }
   | { readonly kind: "quarantined"; readonly node: number; readonly height: number }
+  /** Governance signed a transaction that revokes a stolen key. `account`: the one that only the thief pays from. */
+  | {
+      readonly kind: "revocation";
+      readonly of: "institution" | "seat" | "operator";
+      readonly sequence: number;
+      readonly account?: number;
+    }
   /** One clock or all jumped ahead by so much, or back. */
   | { readonly kind: "clock-step"; readonly milliseconds: number }
   /** Links, clocks and disks work from now on. The message was submitted afterwards. */

@@ -82,6 +82,8 @@ function describeFact(fact: Fact): string {
       return `${fact.node} enters epoch ${fact.epoch}, powers ${fact.powers.join(" ")}`;
     case "quarantined":
       return `${fact.node} quarantined itself at ${fact.height}`;
+    case "revocation":
+      return `governance revokes the stolen ${fact.of} key`;
     case "clock-step":
       return `clocks step by ${fact.milliseconds} ms`;
     case "healed":

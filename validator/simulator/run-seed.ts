@@ -7,9 +7,11 @@
 
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { minActivationDelayBlocks } from "../../protocol/ledger/governance-action-handlers.ts";
+import { activateWhenDeclared } from "../driver/testing/governance-transactions.ts";
 import { checkTrails } from "./audit-trail-check.ts";
 import { checkAll, checkSafety } from "./checkers/all.ts";
 import { healAll, injectFault, makeDiskFlaky } from "./fault-injection.ts";
+import { createKeyTheft, type KeyTheft } from "./key-theft-workload.ts";
 import { checkPrivateDelivery, createZoneMoves } from "./residency-zone-changes.ts";
 import type { History, Violation } from "./run-history-types.ts";
 import { createTrace } from "./run-log.ts";
@@ -49,10 +51,11 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   world.log(`seed ${seed}: ${describeScenario(scenario)}`);
   let violation: Violation | undefined;
   try {
-    await runFaultPhase(world);
+    const theft = scenario.theft ? createKeyTheft(world) : undefined;
+    await runFaultPhase(world, theft);
     violation = world.violation() ?? checkSafety(world.history())[0];
     if (!violation) {
-      await runRecoveryPhase(world, progress);
+      await runRecoveryPhase(world, progress, theft);
       violation = world.violation() ?? checkAll(world.history(), livenessBoundMs)[0];
       if (!violation && scenario.trails) violation = await checkTrails(world.swarm, world.correct.filter(world.isUp));
     }
@@ -83,7 +86,7 @@ const readinessBoundMs = 15_000;
 const [maxRoundMs, maxOutageMs] = [300, 30_000];
 
 /** Runs the rounds of load and faults. */
-async function runFaultPhase(world: HostileWorld): Promise<void> {
+async function runFaultPhase(world: HostileWorld, theft: KeyTheft | undefined): Promise<void> {
   const { swarm, scenario } = world;
   const { random } = swarm.world;
   for (const node of swarm.nodes.keys()) if (node !== world.newcomer) await world.start(node);
@@ -97,7 +100,9 @@ async function runFaultPhase(world: HostileWorld): Promise<void> {
     submitLoad(world, round);
     for (const { store } of swarm.nodes) store?.trail?.publish().catch(() => {});
     if (random() < 0.8) injectFault(world);
-    if (random() < 0.3) await moveZone();
+    // Both use the governance set's sequence numbers.
+    if (theft) await theft.round();
+    else if (random() < 0.3) await moveZone();
     if (scenario.owned && random() < 0.5) await ownersWork();
     const isOutage = ![...swarm.nodes.keys()].some(world.isUp);
     await world.until(() => false, (isOutage ? maxOutageMs : maxRoundMs) * random());
@@ -108,19 +113,18 @@ async function runFaultPhase(world: HostileWorld): Promise<void> {
   }
 }
 
-/** First height of the invented protocol version. The margin gives the transaction time to get into a block. */
+/** Blocks from the request for the invented protocol version to its first. The margin lets it get into a block. */
 export const upgradeHeight = minActivationDelayBlocks + 12;
 
 /** Activates the invented protocol version, and grows the chain until that is a few blocks away. */
 async function scheduleUpgrade(world: HostileWorld): Promise<void> {
   const { swarm } = world;
   const [node = 0] = world.correct;
-  const { bytes } = swarm.governance(0, { kind: "activate-protocol", version: 2, height: upgradeHeight });
-  await swarm.driver(node).services.submitGovernance(bytes);
-  const isNear = () => (swarm.nodes[node]?.driver?.services.status().executedHeight ?? 0) >= upgradeHeight - 4;
+  const { bytes, height } = await activateWhenDeclared(swarm, node, upgradeHeight);
+  const isNear = () => (swarm.nodes[node]?.driver?.services.status().executedHeight ?? 0) >= height - 4;
   await world.until(isNear, 2_000 * upgradeHeight);
   const report = await swarm.nodes[node]?.driver?.services.chainReport(0, [sha256(bytes)]);
-  if (report?.outcomes[0]?.granted) world.log(`protocol version 2 is granted from block ${upgradeHeight} on`);
+  if (report?.outcomes[0]?.granted) world.log(`protocol version 2 is granted from block ${height} on`);
 }
 
 /** Settles messages until no correct member has the blocks of the first epoch any more. */
@@ -180,9 +184,10 @@ function submitBundles(world: HostileWorld, round: number): void {
 }
 
 /** Heals everything but the Byzantine members, and waits until everything has settled. */
-async function runRecoveryPhase(world: HostileWorld, progress: Progress): Promise<void> {
+async function runRecoveryPhase(world: HostileWorld, progress: Progress, theft: KeyTheft | undefined): Promise<void> {
   if (world.violation()) return;
   await healAll(world);
+  await theft?.finish();
   const { swarm, correct } = world;
   const options = { id: "after", payments: 2 };
   const first = correct.find((node) => world.isUp(node)) ?? 0;

@@ -39,6 +39,8 @@ export interface Scenario {
   readonly aged: boolean;
   /** True if seats have owners, which submit transactions. */
   readonly owned: boolean;
+  /** True if keys are stolen, and revoked during the faults (`key-theft-workload.ts`). */
+  readonly theft: boolean;
   /** True if members keep audit trails. */
   readonly trails: boolean;
   /** True if a disk fails for moments at random writes during the hostile phase: the newcomer's, if there is one. */
@@ -52,6 +54,7 @@ export interface ScenarioOptions {
   readonly members?: number;
   readonly rounds?: number;
   readonly upgrades?: boolean;
+  readonly theft?: boolean;
 }
 
 export function drawScenario(seed: number, options: ScenarioOptions = {}): Scenario {
@@ -65,11 +68,14 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
   const rounds = options.rounds ?? 12;
   const drawn = drawFaulty(powers, isHonest ? [] : options.strategies, random);
   const faulty = options.strategies === undefined ? withWithholding(drawn, createRandom(seed ^ 0x2e0)) : drawn;
+  const upgrades = options.upgrades ?? createRandom(seed ^ 0x4e5)() < 0.05;
+  const theft = !upgrades && (options.theft ?? createRandom(seed ^ 0x7ef7)() < 0.15);
   const scenario = {
     seed,
     powers,
     faultModel,
-    upgrades: options.upgrades ?? createRandom(seed ^ 0x4e5)() < 0.05,
+    upgrades,
+    theft,
     faulty,
     regions: drawRegions(count, createRandom(seed ^ 0x4e61)),
     zone: drawZone({ powers, faulty }, createRandom(seed ^ 0x20e5)),
@@ -87,7 +93,7 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
     },
     segmentBytes: draw([1 << 14, 1 << 16, 1 << 18]),
     rounds,
-    owned: createRandom(seed ^ 0x0e4)() < 0.25,
+    owned: !theft && createRandom(seed ^ 0x0e4)() < 0.25,
     trails: createRandom(seed ^ 0x7a11)() < 0.1,
     flakyDisk: createRandom(seed ^ 0xf1a4)() < 0.2,
   };

@@ -74,7 +74,8 @@ export function createClients({ swarm, recorder, correct }: ClientsOptions) {
         recordSubmission(name, entry);
         return name;
       });
-      submitTo(node, bundle.message, bundle.private, names);
+      // Another delegate may be revoked before a block has the bundle.
+      submitTo(node, bundle.message, bundle.private, entries[0]?.delegate ? [] : names);
     },
   };
 }

@@ -4,6 +4,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
+import { keyNamed, separateOwners } from "../driver/testing/named-keys.ts";
 import type { MessageOptions } from "../driver/testing/payment-messages.ts";
 import { createSwarm, isDiskFailure, type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import { describeStatement } from "../signing/signing-record.ts";
@@ -54,6 +55,12 @@ export interface HostileWorld {
 export const seatOwner = ed25519Signer(new Uint8Array(32).fill(0xee));
 const ownerKey = bytesToHex(seatOwner.publicKey);
 
+/** A theft gets a fifth bank as its victim, so that the other four's accepted payments still have to settle. */
+function authoritiesOf({ owned, theft }: Scenario) {
+  if (theft) return { owners: separateOwners, operators: [keyNamed("operator")], institutions: 5 };
+  return owned ? { owners: () => ({ owner: ownerKey }) } : {};
+}
+
 /** Interval at which conditions are checked, virtual ms, because asking for a status costs more than most events. */
 const pollIntervalMs = 5;
 
@@ -91,7 +98,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     rules: () => (scenario.upgrades ? rulesOfTwo : undefined),
     trails: scenario.trails,
     segmentBytes,
-    ...(scenario.owned ? { owners: () => ({ owner: ownerKey }) } : {}),
+    ...authoritiesOf(scenario),
     regions: scenario.regions,
     zones: powers.map((_, seat) => (scenario.zone.includes(seat) ? [zoneName] : [])),
     // The second process of a twin runs on another machine, whose clock distinguishes the two.

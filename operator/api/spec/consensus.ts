@@ -2,7 +2,7 @@
  * Parameters of the protocol, with the names, bounds and defaults of the validator's own table (docs/reference/parameters.md).
  */
 import { z } from "zod";
-import { defaultParameters, parameterTable } from "../../../protocol/consensus/parameters.ts";
+import { defaultParameters, operatorRanges, parameterTable } from "../../../protocol/consensus/parameters.ts";
 import type { Parameters } from "../../../protocol/consensus/types.ts";
 import { anyText, integer, mapOf } from "./schema-field-builders.ts";
 
@@ -16,12 +16,14 @@ function findParameter(name: keyof Parameters) {
 
 /** Builds a numeric field. */
 function numericField(name: NumericName) {
-  const { range, unit, help } = findParameter(name);
+  const { range, unit, help, scope } = findParameter(name);
   const [min, max] = range;
   if (typeof min !== "number" || typeof max !== "number") throw new Error(`${name} is no number`);
+  const allowed = scope === "governed" ? operatorRanges[name] : undefined;
+  const limit = allowed ? ` On a running chain, values outside ${allowed.join(" to ")} need the governance keys.` : "";
   return integer(min, max)
     .default(defaultParameters[name])
-    .meta({ description: unit === "ms" ? `${help.slice(0, -1)}, ms.` : help });
+    .meta({ description: (unit === "ms" ? `${help.slice(0, -1)}, ms.` : help) + limit });
 }
 
 /** Policy by which a view's timeout adapts to the network. */

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type ReportedFleet, startReportedFleet } from "../../../e2e/operator/testing/real-validators.ts";
+import { buildInstitutionTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../../plan/governance-transaction-types.ts";
 import { maxLearnerLag } from "../../plan/learner-and-parameter-changes.ts";
 import type { Report, ValidatorSet } from "../../plan/observed-state-types.ts";
@@ -47,8 +48,8 @@ const outcomeOf = (id: string) =>
 
 /** The set's members, in the form of a membership change. */
 const membersOf = (set: ValidatorSet): MemberChange[] =>
-  set.members.map(({ id, power, region, blsKey, peerKey }) => {
-    return { id, power, region, zones: [], keys: { blsKey, peerKey }, proofOfPossession: undefined };
+  set.members.map(({ id, power, region, zones, blsKey, peerKey }) => {
+    return { id, power, region, zones, keys: { blsKey, peerKey }, proofOfPossession: undefined };
   });
 
 test("before genesis only statuses and keys are reported; with it, everything is proven", {
@@ -133,6 +134,17 @@ test("four seats become five, and a change above F is refused with the chain's s
     kind: "not-taken",
     message: expect.stringContaining("the change would move 24 power, above F = 11"),
   });
+});
+
+test("a user's transaction that validators refuse has their reason after one submission", async () => {
+  const { governor, reporters } = swarm;
+  const action = { kind: "delegate-institution", bic: "NONEDEFFXXX", signedAt: Date.now() } as const;
+  const { bytes } = buildInstitutionTransaction(reporters.lightClient()!.chainId, action, () => new Uint8Array(64));
+  expect(await governor.relay(bytes)).toMatchObject({
+    outcome: "Refused",
+    message: "Validators refuse the transaction: NONEDEFFXXX is unknown or suspended.",
+  });
+  await governor.relay(undefined);
 });
 
 test("an idle swarm costs only its statuses", { timeout: limit }, async () => {

@@ -3,6 +3,7 @@
  * proofs, are requested from all pods in one round when a status shows something new; so heights are comparable, and an
  * idle swarm costs next to nothing.
  */
+
 import { type Clock, systemClock } from "../../kube/clock.ts";
 import type { Report } from "../../plan/observed-state-types.ts";
 import {
@@ -19,6 +20,7 @@ import { sanitizeText } from "./parse-unverified-status.ts";
 import { digestOf, initialPodState, reportOf } from "./pod-report.ts";
 import { initialPollState } from "./poll-schedule.ts";
 import { createPoller, type Pod } from "./poller.ts";
+import { type SubmissionResult, submitToAll } from "./submit-governance.ts";
 
 export interface ReportCollectorOptions {
   /** The operator's ed25519 public key, hexadecimal; it decides which seats are managed. */
@@ -64,7 +66,7 @@ export interface ReportCollector {
   readonly refresh: () => Promise<void>;
   readonly provideGenesis: (identity: string, document: Uint8Array) => Promise<CallResult>;
   /** Submits a governance transaction to every validator that answers; `done` when one of them accepted it. */
-  readonly submitGovernance: (transaction: Uint8Array) => Promise<CallResult>;
+  readonly submitGovernance: (transaction: Uint8Array) => Promise<SubmissionResult>;
   /** Records the command in the trail of every validator that responds; `done` when one of them did. */
   readonly recordCommand: (order: AuditedCommand) => Promise<CallResult>;
   readonly close: () => Promise<void>;
@@ -195,7 +197,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     lightClient: () => lightClient,
     refresh: poller.round,
     provideGenesis: (identity, genesis) => provide(identity, pods.get(identity), genesis, lightClient?.anchor()),
-    submitGovernance: (transaction) => callAll(pods.values(), (each) => each.submitGovernance(transaction)),
+    submitGovernance: (transaction) => submitToAll(recipientsOf(pods.values()), transaction),
     recordCommand: (order) => callAll(pods.values(), (each) => each.recordCommand(order)),
     async close() {
       closed = true;
@@ -218,13 +220,17 @@ async function provide(identity: string, pod: Pod | undefined, genesis: Uint8Arr
 }
 
 /**
- * Calls every validator that answers; `done` when one of the calls succeeded. When none answers it calls learners: an
- * institution's only seat may be down, while its former holder still reaches the others.
+ * Returns every validator that answers. When none does it returns learners: an institution's only seat may be down,
+ * while its former holder still reaches the others.
  */
-async function callAll(pods: Iterable<Pod>, use: (connection: Connection) => Promise<void>): Promise<CallResult> {
+function recipientsOf(pods: Iterable<Pod>): readonly Connection[] {
   const found = Map.groupBy(pods, ({ state }) => state.status?.role);
-  const recipients = found.get("validator") ?? found.get("learner") ?? [];
-  const results = await Promise.all(recipients.map((pod) => call(use(pod.connection))));
+  return (found.get("validator") ?? found.get("learner") ?? []).map(({ connection }) => connection);
+}
+
+/** Calls every recipient; `done` when one of the calls succeeded. */
+async function callAll(pods: Iterable<Pod>, use: (connection: Connection) => Promise<void>): Promise<CallResult> {
+  const results = await Promise.all(recipientsOf(pods).map((connection) => call(use(connection))));
   const accepted = results.find(({ kind }) => kind === "done");
   return accepted ?? results[0] ?? { kind: "failed", reason: "no validator answers" };
 }

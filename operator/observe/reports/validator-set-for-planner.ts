@@ -1,6 +1,7 @@
 /** Converts a proven validator set for the planner. */
 import type { CoverageState } from "../../../protocol/consensus/types.ts";
 import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
+import { checkDeclared } from "../../../protocol/ledger/protocol-version.ts";
 import type { TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
 import type { CertifiedSets } from "../../plan/observed-state-types.ts";
 import type { LightClient } from "./light-client.ts";
@@ -41,13 +42,12 @@ function buildSets(
   protocol: Governance["protocol"] | undefined,
   operatorKey: string,
 ): CertifiedSets {
-  const { epoch, members, learners, owners, parameters, requiredRegions } = set;
+  const { epoch, members, parameters, requiredRegions } = set;
   return {
     current: {
       epoch,
       members: members.map(({ id, power, region, zones, blsKey, peerKey }) => {
-        const seat = owners[id];
-        const managed = seat === undefined || seat.owner === operatorKey || seat.delegate === operatorKey;
+        const managed = isManaged(set, id, operatorKey);
         return {
           id,
           power,
@@ -59,12 +59,29 @@ function buildSets(
           ...(set.offenders.includes(id) && { offender: true }),
         };
       }),
-      learners: learners.map(({ id, peerKey }) => ({ id, peerKey })),
+      learners: managedLearners(set, operatorKey).map(({ id, peerKey }) => ({ id, peerKey })),
       parameters: { ...parameters },
       requiredRegions,
       degradedRegions: coverage.degraded,
-      ...(protocol ? { protocol } : {}),
+      ...(protocol
+        ? {
+            protocol: {
+              version: protocol.version,
+              next: protocol.next,
+              awaitsDeclarations: checkDeclared(protocol, set) !== "",
+            },
+          }
+        : {}),
     },
     pending: undefined,
   };
 }
+
+function isManaged({ owners }: TrustedSet["set"], id: string, operatorKey: string): boolean {
+  const seat = owners[id];
+  return seat === undefined || seat.owner === operatorKey || seat.delegate === operatorKey;
+}
+
+/** Leaves out the learners of others' seats, whose owners may give them the names of this operator's. */
+export const managedLearners = (set: TrustedSet["set"], operatorKey: string) =>
+  set.learners.filter(({ seat }) => seat === undefined || isManaged(set, seat, operatorKey));

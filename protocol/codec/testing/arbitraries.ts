@@ -80,6 +80,7 @@ export const headers: fc.Arbitrary<Header> = fc.record({
   root: someDigest,
   bodyHash: someDigest,
   reveal: fc.option(bytesOf(96), { nil: undefined }),
+  protocol: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   trail: fc.option(fc.record({ trail: u64, size: u64, root: someDigest }), { nil: undefined }),
 });
 

@@ -100,6 +100,8 @@ export interface TestChain {
       readonly reveal?: Uint8Array;
       readonly closing?: boolean;
       readonly view?: number;
+      /** Replaces fields of the header. */
+      readonly header?: Partial<Block["header"]>;
       /** Whether messages are signed, or a function that is asked for each. */
       readonly authentic?: boolean | (() => boolean);
     },
@@ -131,7 +133,7 @@ export function testChain(
     execute(
       batches,
       body = {},
-      { minutes = 1, reveal, closing = false, authentic = true, view: at = blocks.length + 1 } = {},
+      { minutes = 1, reveal, closing = false, authentic = true, view: at = blocks.length + 1, header: fields } = {},
     ) {
       time += minutes * 60_000;
       const previous = blocks.at(-1);
@@ -153,6 +155,7 @@ export function testChain(
         closing,
         rootHeight: height(0),
         root: chainId,
+        ...fields,
       };
       const block = sealBlock(header, { batches: references, governance: [], coverage: [], ...body }, reveal);
       blocks.push(block);

@@ -34,7 +34,7 @@ function createReceiver(runCooperatively = createCooperativeScheduler(clock)) {
     observe() {},
     membership: () => ({ config, seatOf: (name: string) => (name === "learner" ? undefined : Number(name)) }),
     keys: () => members,
-    ledger: () => ({ isAdmissibleInBlock: (_: unknown, at: number) => checked.push(at) === 0 }),
+    ledger: () => ({ isAdmissibleInBlock: (_: unknown, { height }: { height: number }) => checked.push(height) === 0 }),
     state: () => state,
     feed(input: Input) {
       inputs.push(input.kind);

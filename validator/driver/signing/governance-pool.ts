@@ -5,7 +5,7 @@
  */
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
-import { addToPool } from "../../../protocol/consensus/governance-pool.ts";
+import { addToPool, type PendingTransaction } from "../../../protocol/consensus/governance-pool.ts";
 import { isEvidence, sameBytes } from "../../../protocol/consensus/governance-transaction-header.ts";
 import { ImmutableBoundedMap } from "../../../protocol/consensus/immutable-bounded-map.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
@@ -13,12 +13,7 @@ import type { Block, GovernanceTransaction, Member } from "../../../protocol/con
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { accountableKeys } from "../../../protocol/ledger/chain-state.ts";
 import { parseEvidence } from "../../../protocol/ledger/equivocation-evidence.ts";
-import {
-  isObsoleteTransaction,
-  isSlashedOrRemoved,
-  offenderOf,
-} from "../../../protocol/ledger/governance-admission.ts";
-import { requestingSeats } from "../../../protocol/ledger/governance-authorization.ts";
+import { type AdmissionStatus, isSlashedOrRemoved, offenderOf } from "../../../protocol/ledger/governance-admission.ts";
 import { closesEpoch, parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
@@ -26,6 +21,8 @@ import type { Network, PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
 import type { GovernanceResult } from "../service-interfaces.ts";
 import type { EvidenceStore } from "./evidence-store.ts";
+import { createLivenessTracker } from "./liveness-tracker.ts";
+import { checkNextQuorum } from "./next-quorum-check.ts";
 
 export interface GovernancePoolOptions extends Pick<DriverContext, "ledger" | "state" | "feed"> {
   readonly network: Pick<Network, "broadcast">;
@@ -43,20 +40,13 @@ export interface GovernancePool {
   isAccused(member: Pick<Member, "blsKey">): boolean;
   /** Drops transactions that an executed block made void. Called for every block. */
   executed(block: Block, result: ExecutedBlock): void;
-  /** Returns the pooled transactions that can still be granted in the ledger's epoch. */
+  /** Returns the pooled transactions that a block of the ledger's new epoch may carry, and defers early ones. */
   carriedOver(pool: State["governance"]): State["governance"];
   /** Takes transactions that arrived before their epoch began here. */
   epochChanged(): void;
   /** Reloads the evidence on the volume, after a start. */
   reloadEvidence(): Promise<void>;
 }
-
-/**
- * How long a seat whose owner or delegate ended an epoch waits before it may end another, in chain time. Requests for a
- * seat name their epoch. One owner could sign for many epochs ahead and end each at once, before any other owner has
- * signed for it.
- */
-const cooldownMs = 10_000;
 
 /** How long a client waits before it tries again with a full pool, ms: blocks take several transactions each. */
 const retryAfterMs = 1_000;
@@ -68,35 +58,33 @@ type AddResult = Exclude<GovernanceResult, { kind: "accepted" }> | { readonly ki
 
 export function createGovernancePool(options: GovernancePoolOptions): GovernancePool {
   const { ledger, state, network, feed, auditLogger, evidence, penalize } = options;
-  /** Transactions of epochs that have not begun here, and of seats in their cooldown. */
-  let deferred: State["governance"] = [];
-  const cooldowns = createCooldowns();
+  const deferred = createDeferred();
+  const { statusOf, epochEnds } = createStatusCheck(options);
   const relay = createRelay(network);
 
   const isWaiting = (bytes: Uint8Array) =>
-    [...state().governance, ...deferred].some(({ transaction }) => sameBytes(transaction.bytes, bytes));
+    [...state().governance, ...deferred.all()].some(({ transaction }) => sameBytes(transaction.bytes, bytes));
   const hasEvidenceAgainst = (key: string) => state().governance.some(({ chargedTo }) => chargedTo === key);
 
   function addTransaction(transaction: GovernanceTransaction): AddResult {
     // One proof is enough, whatever else the offender signed.
     const offender = offenderOf(transaction.bytes);
     if (offender !== "" && hasEvidenceAgainst(offender)) return { kind: "added" };
-    const standing = ledger().admissionStatus(transaction);
-    if (standing.kind === "void") return { kind: "refused", reason: standing.reason };
-    const waiting = { transaction, chargedTo: standing.chargedTo };
-    const isDeferred = standing.kind === "early" || cooldowns.appliesTo(transaction.bytes);
-    const pool = addToPool(isDeferred ? deferred : state().governance, waiting);
-    if (!pool) return { kind: "overloaded", retryAfterMs };
-    if (isDeferred) deferred = pool;
-    else feed({ kind: "governance", ...waiting });
+    const status = statusOf(transaction);
+    if (status.kind === "void") return { kind: "refused", reason: status.reason };
+    const waiting = { transaction, chargedTo: status.chargedTo };
+    const fits = status.kind === "early" ? deferred.add(transaction, status) : addToPool(state().governance, waiting);
+    if (!fits) return { kind: "overloaded", retryAfterMs };
+    if (status.kind === "waits") feed({ kind: "governance", ...waiting });
     if (offender !== "") evidence.save(offender, transaction.bytes);
     return { kind: "added" };
   }
 
-  function retryDeferred(): void {
-    const waiting = deferred;
-    deferred = [];
-    for (const { transaction } of waiting) addTransaction(transaction);
+  /** Returns whether a pooled transaction stays in the pool. An early one is deferred. */
+  function stays({ transaction }: PendingTransaction): boolean {
+    const status = statusOf(transaction);
+    if (status.kind === "early") deferred.add(transaction, status);
+    return status.kind === "waits";
   }
 
   return {
@@ -120,15 +108,18 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
     isAccused: ({ blsKey }) => isSlashedOrRemoved(blsKey, ledger().state.set) || hasEvidenceAgainst(blsKey),
     executed(block, result) {
       auditLogger.logGovernance(block, result);
-      const transactions = state()
-        .governance.map(({ transaction }) => transaction)
-        .filter(({ bytes }) => isObsoleteTransaction(bytes, ledger().state));
-      if (transactions.length > 0) feed({ kind: "governance-void", transactions });
-      // A new epoch takes them anyway.
-      if (cooldowns.applyBlock(block) && !block.header.closing) retryDeferred();
+      // A new epoch checks them all anyway.
+      if (block.header.closing) return;
+      const leaving = block.body.governance.length > 0 ? state().governance.filter((each) => !stays(each)) : [];
+      if (leaving.length > 0) feed({ kind: "governance-void", transactions: leaving.map((each) => each.transaction) });
+      deferred.takeDue(block.header.time).forEach(addTransaction);
     },
-    carriedOver: (pool) => pool.filter(({ transaction }) => ledger().admissionStatus(transaction).kind === "waits"),
-    epochChanged: retryDeferred,
+    carriedOver(pool) {
+      const kept = pool.filter(stays);
+      epochEnds();
+      return kept;
+    },
+    epochChanged: () => deferred.takeDue(Number.POSITIVE_INFINITY).forEach(addTransaction),
     async reloadEvidence() {
       const keys = accountableKeys(ledger().state.set).map(({ blsKey }) => blsKey);
       for (const bytes of await evidence.loadAgainst(keys)) addTransaction({ bytes, closesEpoch: true });
@@ -151,22 +142,42 @@ function createRelay(network: GovernancePoolOptions["network"]) {
   };
 }
 
-/** Tracks the seats that recently ended an epoch, and so are in their cooldown. */
-function createCooldowns() {
-  /** The chain time at which each seat's cooldown ends. */
-  const cooldownEnds = new Map<string, number>();
+/** Judges transactions by the ledger, and by the members that this validator sees voting. */
+function createStatusCheck({ ledger, state }: GovernancePoolOptions) {
+  const liveness = createLivenessTracker("blsKey");
   return {
-    /** Returns whether the transaction is a request for a seat in its cooldown. */
-    appliesTo: (transaction: Uint8Array) => requestingSeats(transaction).some((seat) => cooldownEnds.has(seat)),
-    /**
-     * Starts the cooldown of the seats that ended an epoch with this block. Returns whether any cooldown has expired.
-     */
-    applyBlock({ header: { time }, body }: Block): boolean {
-      for (const { bytes, closesEpoch: ends } of body.governance)
-        for (const seat of ends ? requestingSeats(bytes) : []) cooldownEnds.set(seat, time + cooldownMs);
-      const expired = [...cooldownEnds].filter(([, until]) => until <= time);
-      for (const [seat] of expired) cooldownEnds.delete(seat);
-      return expired.length > 0;
+    statusOf(transaction: GovernanceTransaction): AdmissionStatus {
+      const status = ledger().admissionStatus(transaction);
+      // Before the first block no member has had to vote.
+      if (status.kind !== "waits" || !status.next || ledger().executed.height === 0) return status;
+      const reason = checkNextQuorum(ledger().state, transaction.bytes, status.next, liveness.liveMembers(state()));
+      return reason === "" ? status : { kind: "void", reason };
+    },
+    epochEnds: () => liveness.epochChanged(state()),
+  };
+}
+
+/** Holds transactions of later epochs, and those above their signers' rates, within the bounds of a pool. */
+function createDeferred() {
+  let pool: readonly PendingTransaction[] = [];
+  const dueAt = new WeakMap<GovernanceTransaction, number>();
+  return {
+    all: () => pool,
+    /** Returns false if there is no room. */
+    add(
+      transaction: GovernanceTransaction,
+      { chargedTo, notBefore }: Extract<AdmissionStatus, { kind: "early" }>,
+    ): boolean {
+      const next = addToPool(pool, { transaction, chargedTo });
+      dueAt.set(transaction, notBefore);
+      pool = next ?? pool;
+      return next !== undefined;
+    },
+    /** Removes and returns those that are due at this block time, ms. */
+    takeDue(time: number): readonly GovernanceTransaction[] {
+      const due = pool.filter(({ transaction }) => (dueAt.get(transaction) ?? 0) <= time);
+      pool = pool.filter((each) => !due.includes(each));
+      return due.map(({ transaction }) => transaction);
     },
   };
 }

@@ -16,7 +16,8 @@ export interface LivenessTracker {
 
 type LivenessState = Pick<State, "config" | "view" | "rounds" | "activity">;
 
-export function createLivenessTracker(): LivenessTracker {
+/** `by`: the field that names a member. By `blsKey`, a seat with new keys is not live until these have voted. */
+export function createLivenessTracker(by: "id" | "blsKey" = "id"): LivenessTracker {
   /** Number of views since each member's last vote at the end of the previous epoch. */
   let before: ReadonlyMap<string, number> = new Map();
 
@@ -28,7 +29,7 @@ export function createLivenessTracker(): LivenessTracker {
       const age = Math.max(0, view - round.view);
       if (age > livenessWindowViews) continue;
       for (const seat of votersIn(round, activity)) {
-        const id = config.members[seat]?.id;
+        const id = config.members[seat]?.[by];
         if (id !== undefined) found.set(id, Math.min(age, found.get(id) ?? age));
       }
     }

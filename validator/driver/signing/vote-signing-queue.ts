@@ -6,6 +6,7 @@
 import { sealBlock } from "../../../protocol/codec/block.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import type { Broadcast, Digest, Effect, RegionBallot } from "../../../protocol/consensus/types.ts";
+import { versionToDeclare } from "../../../protocol/ledger/rules-by-version.ts";
 import type { Admission } from "../../signing/double-sign-guard.ts";
 import type { Entry, Store } from "../../storage/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
@@ -17,7 +18,7 @@ import { measureStage } from "./stage-timing.ts";
 export interface OutboxOptions
   extends Pick<
     DriverContext,
-    "clock" | "signingGuard" | "observe" | "keys" | "membership" | "state" | "feed" | "onFatal"
+    "clock" | "signingGuard" | "observe" | "keys" | "membership" | "state" | "feed" | "onFatal" | "ledger" | "chain"
   > {
   readonly network: Pick<Network, "broadcast">;
   readonly guard: DiskGuard;
@@ -36,7 +37,7 @@ export interface Outbox {
 }
 
 export function createOutbox(options: OutboxOptions): Outbox {
-  const { clock, network, guard, signingGuard, auditLogger, observe, keys, membership, state, feed, store } = options;
+  const { clock, network, guard, signingGuard, auditLogger, observe, keys, membership, state, feed } = options;
   let tail: Promise<void> = Promise.resolve();
   /** Block written with the newest ballots, so that it is not written twice. */
   let written: Digest | undefined;
@@ -94,9 +95,8 @@ export function createOutbox(options: OutboxOptions): Outbox {
     const { self } = membership();
     if (self === undefined) return;
     syncFinalizedView();
-    const trail = store.trail?.head;
-    const anchoring = trail ? { ...header, trail } : header;
-    const block = sealBlock(anchoring, body, reveal ? signingGuard.reveal(keys().config, header) : undefined);
+    const whole = withOwnFields(header, options);
+    const block = sealBlock(whole, body, reveal ? signingGuard.reveal(keys().config, header) : undefined);
     const sign = unwrapAdmission(signingGuard.proposal(keys(), { block, finalization }), observe);
     if (!sign) return;
     persistThen([{ kind: "proposal", proposal: { block, finalization } }], () => {
@@ -110,6 +110,13 @@ export function createOutbox(options: OutboxOptions): Outbox {
   }
 
   return { cast, castRegion, propose, send, idle: () => tail };
+}
+
+/** Adds what a proposer says about itself: the head of its audit trail, and the protocol version that it knows. */
+function withOwnFields(header: Parameters<typeof sealBlock>[0], { store, ledger, chain }: OutboxOptions) {
+  const trail = store.trail?.head;
+  const protocol = versionToDeclare(ledger().state.governance.protocol.version, chain.rules);
+  return { ...header, ...(trail && { trail }), ...(protocol !== undefined && { protocol }) };
 }
 
 /** Reports a refusal by the signing guard: a bug in the core, which continues with what is allowed. */

@@ -47,3 +47,18 @@ export function seatRotation(swarm: Swarm, seat: number, next: Pick<Signers, "bl
     proofOfPossession: bytesToHex(next.bls.provePossession(next.peer.publicKey)),
   };
 }
+
+/**
+ * Submits governance's first transaction, for protocol version 2 so many blocks later, until the node accepts it: members
+ * have to declare the version first. Gives up after two virtual minutes.
+ */
+export async function activateWhenDeclared(swarm: Swarm, node: number, blocks: number) {
+  for (let attempt = 0; ; attempt++) {
+    const services = swarm.nodes[node]?.driver?.services;
+    const height = (services?.status().executedHeight ?? 0) + blocks;
+    const { bytes } = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
+    const isAccepted = (await services?.submitGovernance(bytes))?.kind === "accepted";
+    if (isAccepted || attempt === 600) return { bytes, height, isAccepted };
+    await swarm.world.runFor(200);
+  }
+}

@@ -1,6 +1,6 @@
 /** Payment messages of a simulated swarm's institutions. Equal options give equal payments. */
 
-import type { Ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { type Ed25519Signer, ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, messageToEntry } from "../../../protocol/codec/payment-bundle.ts";
 import {
@@ -17,6 +17,7 @@ import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { dateAt } from "../../../protocol/ledger/duplicate-window.ts";
 
 export const seeded = (name: string) => sha256(new TextEncoder().encode(name));
+export const signerNamed = (name: string) => ed25519Signer(seeded(name));
 
 /** Life of a message that names none, ms. */
 export const defaultLifetimeMs = 3_600_000;
@@ -38,6 +39,8 @@ export interface MessageOptions {
   readonly zone?: number;
   /** Content of each payment's private part; absent: there is none. */
   readonly private?: string;
+  /** Signs a bundle that begins with this message; absent: the institutions' delegate. */
+  readonly delegate?: Ed25519Signer;
 }
 
 export interface MessagesOptions {
@@ -112,12 +115,12 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
       const fields = {
         chainId,
         zone: each[0]?.zone ?? 0,
-        delegate: delegate.publicKey,
+        delegate: (each[0]?.delegate ?? delegate).publicKey,
         signedAt: wall(),
         privateRoot: items.length > 0 ? privateRoot(items) : new Uint8Array(32),
       };
       return {
-        message: buildBundle(fields, concat(...entries), (bytes) => delegate.sign(bytes)),
+        message: buildBundle(fields, concat(...entries), (each[0]?.delegate ?? delegate).sign),
         private: items.length > 0 ? encodePrivatePayload(items) : undefined,
       };
     },

@@ -31,7 +31,7 @@ import { type Chain, ledgerFromGenesis } from "../execution/open-ledger.ts";
 import type { Network } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverEvent, SettledBlock, SubmitResult, ValidatorStatus } from "../service-interfaces.ts";
-import { createMessages, type MessageOptions, seeded } from "./payment-messages.ts";
+import { createMessages, type MessageOptions, seeded, signerNamed } from "./payment-messages.ts";
 import { trailOptions } from "./trail-options.ts";
 
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"] as const;
@@ -88,6 +88,10 @@ export interface SwarmOptions {
   readonly regions?: readonly string[];
   /** ed25519 keys (hexadecimal) of each seat's owner and delegate. */
   readonly owners?: (seat: number) => { owner: string; delegate?: string };
+  /** ed25519 keys (hexadecimal) of operators. */
+  readonly operators?: string[];
+  /** Number of institutions, up to five; absent: four. */
+  readonly institutions?: number;
 }
 
 interface Node {
@@ -169,7 +173,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
   const keys = Array.from({ length: count + (options.learners ?? 0) }, (_, i) =>
     memberSigners(blsSigner(seeded(`bls ${i}`)), ed25519Signer(seeded(`peer ${i}`))),
   );
-  const institutions = Array.from({ length: 4 }, (_, i) => ed25519Signer(seeded(`institution ${i}`)));
+  const institutions = Array.from({ length: options.institutions ?? 4 }, (_, i) => signerNamed(`institution ${i}`));
   const governor = ed25519Signer(seeded("governance"));
   const delegate = ed25519Signer(seeded("delegate"));
   const genesisKeys = { members: keys.slice(0, count), learners: keys.slice(count), institutions, governor, delegate };
@@ -405,14 +409,14 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     })),
     zones: [...new Set(options.zones?.flat() ?? [])],
     parameters: options.parameters ?? {},
-    governance: { threshold: 1, keys: [bytesToHex(governor.publicKey)] },
+    governance: { threshold: 1, keys: [bytesToHex(governor.publicKey)], operators: options.operators },
     institutions: institutions.map((signer, i) => ({
-      bic: `QSW${"ABCD"[i]}DEFFXXX`,
+      bic: `QSW${"ABCDE"[i]}DEFFXXX`,
       key: bytesToHex(signer.publicKey),
       delegate: { key: bytesToHex(delegate.publicKey), limits },
     })),
     accounts: institutions.map((_, i) => ({
-      institution: `QSW${"ABCD"[i]}DEFFXXX`,
+      institution: `QSW${"ABCDE"[i]}DEFFXXX`,
       currency: "EUR",
       openingBalance,
     })),

@@ -12,6 +12,7 @@ import { checkAccusations } from "./no-false-accusations.ts";
 import { checkCheckpoints } from "./no-needless-checkpoint-sync.ts";
 import { checkReadiness } from "./readiness.ts";
 import { checkCoverage, checkPrivates } from "./region-coverage.ts";
+import { checkRevokedKeys } from "./revoked-keys.ts";
 import { checkSigningRules } from "./signing-rules.ts";
 import { checkElectorates } from "./validator-set-changes.ts";
 
@@ -40,5 +41,6 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkPayments(history),
     ...checkConservation(history),
     ...checkConvictions(history),
+    ...checkRevokedKeys(history),
   ];
 }

@@ -3,6 +3,7 @@
 import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import { batchMutants } from "./batch-mutants.ts";
 import { gatewayMutants } from "./gateway-mutants.ts";
+import { keyMutants } from "./key-mutants.ts";
 import { peerMutants } from "./peer-mutants.ts";
 import { singleMemberMutants } from "./single-member-mutants.ts";
 import { trustMutants } from "./trust-mutants.ts";
@@ -215,6 +216,7 @@ export const mutants: readonly Mutant[] = [
   },
   ...batchMutants,
   ...singleMemberMutants,
+  ...keyMutants,
   {
     name: "quarantine on a mere proposal",
     breaks: "Execution: one faulty leader makes correct members doubt their own state",
@@ -401,8 +403,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "validator/driver/signing/governance-pool.ts",
-        search: 'ledger().admissionStatus(transaction).kind === "waits"',
-        replace: "transaction.bytes.length > 0",
+        search: 'return status.kind === "waits";',
+        replace: "return true;",
       },
     ],
     scenario: "governors-replaced",

@@ -18,6 +18,7 @@ import { joinedZone } from "./joined-zone.ts";
 import { leaderRestarts } from "./leader-restarts.ts";
 import { longPartition } from "./long-partition.ts";
 import { powerCut } from "./power-cut.ts";
+import { randomKeyTheft } from "./random-key-theft.ts";
 import { regionCensorship } from "./region-censorship.ts";
 import { replayedTransaction } from "./replayed-transaction.ts";
 import { returnByCheckpoint } from "./return-by-checkpoint.ts";
@@ -27,6 +28,7 @@ import { slowLinks } from "./slow-links.ts";
 import { splitEquivocation } from "./split-equivocation.ts";
 import { staleVolume } from "./stale-volume.ts";
 import { stalledExecution } from "./stalled-execution.ts";
+import { epochEndingOwner, stolenBankKey, stolenOperatorKey } from "./stolen-keys.ts";
 import { wrongRoot } from "./wrong-root.ts";
 
 export const scenarios: readonly Scenario[] = [
@@ -49,6 +51,10 @@ export const scenarios: readonly Scenario[] = [
   powerCut,
   regionCensorship,
   staleVolume,
+  stolenBankKey,
+  stolenOperatorKey,
+  epochEndingOwner,
+  randomKeyTheft,
   returnByCheckpoint,
   signingRecord,
   skippedView,

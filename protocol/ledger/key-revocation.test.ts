@@ -1,0 +1,240 @@
+/** For each kind of key: what ends with it, and what it cannot keep from others. */
+import { describe, expect, test } from "vitest";
+import type { GovernanceTransaction } from "../consensus/types.ts";
+import { restoreLedger } from "./block-execution.ts";
+import { maxLearners, maxRetiredKeys } from "./genesis.ts";
+import {
+  type ActionDocument,
+  buildInstitutionTransaction,
+  buildOperatorTransaction,
+  buildSeatTransaction,
+  buildTransaction,
+  delegateKey,
+  ownerKey,
+} from "./governance-transaction.ts";
+import { batchOf, bundle, ledgerOptionsOf, testChain, testGenesis } from "./testing/chain.ts";
+
+const hex = (n: number, bytes = 32) => n.toString(16).padStart(2 * bytes, "0");
+/** A test signature is the public key twice. */
+const signer = (who: number, key = 0) => ({ key, sign: () => Buffer.from(hex(who).repeat(2), "hex") });
+const verify = (key: Uint8Array, _: Uint8Array, signature: Uint8Array) =>
+  Buffer.from(key).equals(signature.subarray(32));
+const [governor, second, operator, bank, thief, next] = [99, 98, 97, 200, 66, 55];
+const [alice, bob, deputy] = [10, 11, 12];
+const bic = "QSWADEFFXXX";
+const members = testGenesis().genesis.members.map((member, i) => ({
+  ...member,
+  id: "abcd".charAt(i),
+  zones: i === 3 ? ["EU"] : [],
+}));
+
+/** Seat a is Alice's, with a delegate, and b is Bob's. Blocks are a minute apart. */
+function setUp() {
+  const owners = [{ owner: hex(alice), delegate: hex(deputy) }, { owner: hex(bob) }];
+  const governance = { threshold: 1, keys: [hex(governor), hex(second)], operators: [hex(operator)] };
+  const chain = testChain(
+    { members: members.map((member, i) => ({ ...member, ...owners[i] })), governance },
+    { verify },
+  );
+  const { chainId, ledger } = chain;
+  const receiptOf = (transaction: GovernanceTransaction, minutes = 1) =>
+    chain.execute([], { governance: [transaction] }, { closing: transaction.closesEpoch, minutes }).governance[0];
+  const run = (transaction: GovernanceTransaction, minutes = 1) => receiptOf(transaction, minutes)?.reason;
+  const dated = (action: ActionDocument) => ("epoch" in action ? { ...action, epoch: ledger.state.set.epoch } : action);
+  return {
+    chain,
+    ledger,
+    run,
+    receiptOf,
+    govern: (action: ActionDocument) =>
+      run(buildTransaction(chainId, ledger.state.governance.sequence, action, [signer(governor)])),
+    byBank: (who: number, action: ActionDocument) => buildInstitutionTransaction(chainId, action, signer(who).sign),
+    bySeat: (who: number, action: ActionDocument, key = ownerKey) =>
+      buildSeatTransaction(chainId, dated(action), signer(who, key)),
+    byOperator: (action: ActionDocument) =>
+      buildOperatorTransaction(chainId, ledger.state.set.epoch, action, signer(operator)),
+    now: () => chain.blocks.at(-1)?.header.time ?? chain.genesis.time,
+    learners: () => ledger.state.set.learners.map(({ id }) => id),
+  };
+}
+
+const rotation = (from: number, to: number, overlapSeconds = 0) =>
+  ({ kind: "rotate-institution", bic, currentKey: hex(from), key: hex(to), overlapSeconds }) as const;
+const delegation = (who: number, signedAt: number): ActionDocument => {
+  const limits = [{ currency: "EUR", perPaymentLimit: 100, perDayLimit: 100 }];
+  return { kind: "delegate-institution", bic, delegate: { key: hex(who), limits }, signedAt };
+};
+const naming = (seat: string, who: number): ActionDocument => ({
+  kind: "delegate-seat",
+  epoch: 0,
+  seat,
+  delegate: hex(who),
+});
+const admission = (seat: string, learner: string, key: number): ActionDocument => {
+  return { kind: "change-learners", epoch: 0, admit: [{ seat, learner, peerKey: hex(key) }], dismiss: [] };
+};
+const newKeys = (seat: string, from: number, to: number): ActionDocument => {
+  const keys = { blsKey: hex(to, 48), peerKey: hex(to), proofOfPossession: hex(to, 96) };
+  return { kind: "rotate-seat", epoch: 0, seat, currentKey: hex(from, 48), ...keys };
+};
+
+describe("a bank's key", () => {
+  test.each([
+    ["governance", 0, undefined],
+    ["governance", 60, undefined],
+    ["the bank", 0, undefined],
+    ["the bank", 60, hex(thief)],
+  ])("keeps its delegate only in a planned rotation: by %s, with %i s of overlap", (who, overlap, expected) => {
+    const { run, govern, byBank, now, ledger } = setUp();
+    expect(run(byBank(bank, delegation(thief, now())))).toBe("");
+    const action = rotation(bank, next, overlap);
+    expect(who === "governance" ? govern(action) : run(byBank(bank, action))).toBe("");
+    expect(ledger.state.institutions[0]?.delegate?.key).toBe(expected);
+  });
+
+  test("cannot prevent its revocation by any number of rotations, nor hold up its successor", () => {
+    const { run, govern, byBank, now, ledger, chain } = setUp();
+    const last = bank + maxRetiredKeys + 1;
+    for (let key = bank; key < last; key++) expect(run(byBank(key, rotation(key, key + 1, 86_400)), 0)).toBe("");
+    const valid = () => ledger.state.institutions[0]?.retired?.filter(({ until }) => until > now());
+    expect(valid()).toHaveLength(2);
+    expect(run(byBank(last, delegation(thief, now() + 60_000)), 0)).toBe("");
+    expect(ledger.admissionStatus(byBank(last, rotation(last, thief))).kind).toBe("early");
+    expect(restoreLedger(ledgerOptionsOf(chain), ledger.snapshot(), ledger.executed.root).kind).toBe("ok");
+    expect(run(buildTransaction(chain.chainId, 0, rotation(bank, next), [signer(governor)]), 0)).toBe("");
+    expect(valid()).toEqual([]);
+    expect(ledger.admissionStatus(byBank(next, delegation(deputy, now() + 1))).kind).toBe("waits");
+    expect(govern(rotation(next, next))).toBe("a key is never used again");
+  });
+
+  test("cannot name a certificate, which would outlast it", () => {
+    const { run, byBank, ledger } = setUp();
+    const request = byBank(bank, { ...rotation(bank, thief), certificateSubject: "CN=thief" });
+    const reason = "only the governance set changes the certificate's subject";
+    expect(ledger.admissionStatus(request)).toEqual({ kind: "void", reason });
+    expect(run(request)).toBe(reason);
+  });
+
+  test("has its request in one form only, and is named in the receipt", () => {
+    const { receiptOf, byBank, ledger } = setUp();
+    const request = byBank(bank, rotation(bank, next));
+    expect(ledger.isAdmissibleInBlock({ ...request, bytes: request.bytes.with(-66, 1) })).toBe(false);
+    expect(receiptOf(request)).toMatchObject({ granted: true, signers: [hex(bank)] });
+  });
+});
+
+test("a bank's delegate does not use up the day's limit of the next one", () => {
+  const { run, byBank, now, chain } = setUp();
+  const pays = (who: number, id: number) =>
+    chain.execute([batchOf(bundle(chain, [{ id, message: `m${id}` }], { delegate: hex(who), signedAt: now() }))])
+      .messages[0]?.settled;
+  run(byBank(bank, delegation(thief, now())));
+  expect([pays(thief, 1), pays(thief, 2)]).toEqual([1, 0]);
+  run(byBank(bank, delegation(next, now())));
+  expect([pays(thief, 3), pays(next, 4), pays(next, 5)]).toEqual([0, 1, 0]);
+});
+
+describe("a seat's owner", () => {
+  test("takes its delegate, learners and open requests along, while the seat's keys stand", () => {
+    const { run, govern, bySeat, ledger, learners, chain } = setUp();
+    for (const action of [naming("a", thief), admission("a", "spy", 700), newKeys("a", 1, 701)])
+      expect(run(bySeat(alice, action))).toBe("");
+    expect(run(bySeat(bob, admission("b", "honest", 702)))).toBe("");
+    const open = [bySeat(alice, naming("a", 67)), bySeat(thief, newKeys("a", 701, 703), delegateKey)];
+    const kinds = () => open.map((each) => ledger.admissionStatus(each).kind);
+    expect(kinds()).toEqual(["waits", "waits"]);
+    expect(govern({ kind: "set-seat-owner", seat: "a", owner: hex(next) })).toBe("");
+    expect([kinds(), learners()]).toEqual([["void", "void"], ["honest"]]);
+    expect(run(bySeat(next, newKeys("a", 701, 704)), 0)).toBe("");
+    expect(restoreLedger(ledgerOptionsOf(chain), ledger.snapshot(), ledger.executed.root).kind).toBe("ok");
+  });
+
+  test("voids no request of another owner, the operator or governance; each is executed once", () => {
+    const { run, govern, bySeat, byOperator, ledger } = setUp();
+    const others = [bySeat(bob, naming("b", next)), byOperator(admission("c", "own", 700))];
+    expect(run(bySeat(alice, naming("a", thief)))).toBe("");
+    expect(others.map((each) => run(each, 0))).toEqual(["", ""]);
+    expect(govern(naming("b", deputy))).toBe("");
+    expect(govern({ kind: "set-learners", learners: [] })).toBe("");
+    expect(others.map((each) => ledger.isAdmissibleInBlock(each))).toEqual([false, false]);
+  });
+
+  test("ends one epoch in 10 s of block time, and its delegate cannot use up that turn", () => {
+    const { run, bySeat, ledger, now, learners } = setUp();
+    const revocation = bySeat(alice, naming("a", next));
+    expect(run(bySeat(deputy, admission("a", "spy", 700), delegateKey))).toBe("");
+    expect([run(revocation, 0), learners()]).toEqual(["", []]);
+    for (const request of [bySeat(alice, naming("a", 67)), bySeat(next, newKeys("a", 1, 701), delegateKey)])
+      expect([9_999, 10_000].map((ms) => ledger.isAdmissibleInBlock(request, { height: 3, time: now() + ms }))).toEqual(
+        [false, true],
+      );
+  });
+
+  test("that is its own delegate has no request replayed in the other role", () => {
+    const { run, govern, bySeat } = setUp();
+    expect(run(bySeat(alice, naming("a", alice)))).toBe("");
+    const [request, copy] = [ownerKey, delegateKey].map((key) => bySeat(alice, admission("a", "once", 700), key));
+    expect([run(request!), govern({ kind: "set-learners", learners: [] })]).toEqual(["", ""]);
+    expect(run(copy!)).toContain("it is for epoch 1");
+  });
+
+  test("takes neither the name, the key nor the room of another seat's learner", () => {
+    const { run, bySeat, byOperator } = setUp();
+    const learners = Array.from({ length: maxLearners }, (_, i) => ({ id: `filler-${i}`, peerKey: hex(900 + i) }));
+    expect(run(byOperator({ kind: "set-learners", learners }))).toBe("");
+    expect(run(bySeat(alice, admission("a", "b-g2", 700)))).toBe("");
+    expect(run(bySeat(bob, admission("b", "b-g2", 701)))).toBe("");
+    expect(run(bySeat(alice, newKeys("a", 1, 701)))).toBe("a: a learner of b has the peer key");
+    expect(run(bySeat(bob, newKeys("b", 2, 701)))).toBe("");
+    // Nor the key to which that seat may roll back.
+    expect(run(bySeat(alice, admission("a", "squatter", 2)))).toBe("");
+    expect(run(bySeat(bob, newKeys("b", 701, 2)))).toBe("");
+  });
+});
+
+describe("an operator's key", () => {
+  test("names no owner, empties no zone, and leaves the places and learners of others' seats alone", () => {
+    const { run, bySeat, byOperator } = setUp();
+    const change = (i: number, fields: object) =>
+      run(byOperator({ kind: "set-members", members: members.with(i, { ...members[i]!, ...fields }) }));
+    expect(change(2, { owner: hex(thief) })).toBe("only the governance set names owners");
+    expect(change(3, { zones: [] })).toBe("only the governance set takes the last seat from zone EU");
+    for (const fields of [{ zones: ["EU"] }, { region: "mars" }]) expect(change(1, fields)).toBe("b is another's seat");
+    expect(change(2, { zones: ["EU"] })).toBe("");
+    run(bySeat(bob, admission("b", "honest", 700)));
+    expect(run(byOperator({ kind: "set-learners", learners: [] }))).toBe("b is another's seat");
+  });
+
+  test("ends eight epochs at once, then one in 2 s", () => {
+    const { run, byOperator, ledger, now } = setUp();
+    const change = (n: number) => byOperator({ kind: "set-parameters", parameters: { epochBlocks: 1_000 + n } });
+    for (let n = 0; n < 8; n++) expect(run(change(n), 0)).toBe("");
+    expect(ledger.admissionStatus(change(8))).toMatchObject({ kind: "early", notBefore: now() + 2_000 });
+  });
+
+  test("takes its learners and open requests along, even if it is named again", () => {
+    const { run, govern, byOperator, ledger, learners } = setUp();
+    expect(govern(admission("c", "honest", 700))).toBe("");
+    expect(run(byOperator(admission("c", "spy", 701)))).toBe("");
+    const open = byOperator(admission("d", "later", 702));
+    for (const operators of [[], [hex(operator)]]) {
+      expect(govern({ kind: "set-governance", threshold: 1, keys: [hex(governor)], operators })).toBe("");
+      expect([ledger.admissionStatus(open).kind, learners()]).toEqual(["void", ["honest"]]);
+    }
+  });
+});
+
+test("a governor below the threshold uses up no sequence number, and its signatures end with its key", () => {
+  const { run, govern, chain, ledger } = setUp();
+  const keys = [governor, second, thief].map((who) => hex(who));
+  expect(govern({ kind: "set-governance", threshold: 2, keys })).toBe("");
+  const [one, two, stolen] = [signer(governor), signer(second, 1), signer(thief, 2)];
+  const funding = (sequence: number, ...signers: (typeof one)[]) =>
+    buildTransaction(chain.chainId, sequence, { kind: "fund", institution: bic, currency: "EUR", amount: 1 }, signers);
+  expect(run(funding(1, stolen))).toBe("too few good signatures of the governance set");
+  expect(run(funding(1, one, two, signer(0, 2)))).toBe("one of its signatures is bad");
+  expect(ledger.admissionStatus(funding(2, one, stolen)).kind).toBe("waits");
+  const replacement = { kind: "set-governance", threshold: 2, keys: keys.with(2, hex(next)) } as const;
+  expect(run(buildTransaction(chain.chainId, 1, replacement, [one, two]))).toBe("");
+  expect(ledger.admissionStatus(funding(2, one, stolen)).kind).toBe("void");
+});

@@ -1,0 +1,17 @@
+/**
+ * Limits how often one key's requests execute: a token bucket in block time, kept as one number, the earliest time of
+ * the next request.
+ */
+
+const rates = {
+  seat: { intervalMs: 10_000, burst: 1 },
+  // A rollout rotates all seats one after the other.
+  operator: { intervalMs: 2_000, burst: 8 },
+  institution: { intervalMs: 10_000, burst: 16 },
+} as const;
+
+/** Returns the earliest block time of the request after one that executed at `time`, ms. `notBefore`: that one's. */
+export function nextRequestTime(authority: keyof typeof rates, time: number, notBefore = 0): number {
+  const { intervalMs, burst } = rates[authority];
+  return Math.max(notBefore, time - (burst - 1) * intervalMs) + intervalMs;
+}

@@ -1,0 +1,133 @@
+/** Mutants of the rules that limit a stolen key. */
+import type { Mutant } from "./types.ts";
+
+export const keyMutants: readonly Mutant[] = [
+  {
+    name: "delegate survives revocation",
+    breaks: "a revoked bank key's delegate keeps paying",
+    edits: [{ file: "protocol/ledger/institution-keys.ts", search: "delegate: undefined, ", replace: "" }],
+    scenario: "stolen-bank-key",
+    seeds: 1,
+    violates: ["revocation"],
+  },
+  {
+    name: "revocation forestalled",
+    breaks: "a thief who names governance's new key first keeps the stolen one",
+    edits: [
+      { file: "protocol/ledger/institution-keys.ts", search: "institution.selfRotated === true", replace: "false" },
+    ],
+    scenario: "stolen-bank-key",
+    seeds: 1,
+    violates: ["revocation"],
+  },
+  {
+    name: "overlap survives revocation",
+    breaks: "an overlap that the thief chose outlasts the revocation",
+    edits: [
+      {
+        file: "protocol/ledger/institution-keys.ts",
+        search: "Math.min(each.until, ",
+        replace: "Math.max(each.until, ",
+      },
+    ],
+    scenario: "random-key-theft",
+    seeds: 4,
+    violates: ["revocation"],
+  },
+  {
+    name: "undeclared version activated",
+    breaks: "the chain activates a version that no quorum knows",
+    edits: [{ file: "protocol/ledger/protocol-version.ts", search: "power >= quorum", replace: "true" }],
+    scenario: "stolen-operator-key",
+    seeds: 1,
+    violates: ["no key ends the chain"],
+  },
+  {
+    name: "operator sets any parameter",
+    breaks: "an online key chooses parameters that flood or stall the chain",
+    edits: [{ file: "protocol/ledger/operator-limits.ts", search: "value < min || value > max", replace: "false" }],
+    scenario: "stolen-operator-key",
+    seeds: 1,
+    violates: ["no key ends the chain"],
+  },
+  {
+    name: "seats given to dead keys",
+    breaks: "one key rotates seats until those that vote are no quorum",
+    edits: [{ file: "validator/driver/signing/next-quorum-check.ts", search: "live >= quorum", replace: "true" }],
+    scenario: "stolen-operator-key",
+    seeds: 1,
+    violates: ["no key ends the chain"],
+  },
+  {
+    name: "rate limit only in pools",
+    breaks: "a leader that owns its seat ends an epoch with each block",
+    edits: [
+      {
+        file: "protocol/ledger/governance-authorization.ts",
+        search: "time < limitsOf(now, transaction).notBefore",
+        replace: "false",
+      },
+    ],
+    scenario: "epoch-ending-owner",
+    seeds: 1,
+    violates: ["each key has its own turn"],
+  },
+  {
+    name: "requests end with their epoch",
+    breaks: "one owner's change voids another's request",
+    edits: [
+      { file: "protocol/ledger/governance-authorization.ts", search: "replacesList ? now", replace: "true ? now" },
+    ],
+    scenario: "epoch-ending-owner",
+    seeds: 1,
+    violates: ["each key has its own turn"],
+  },
+  {
+    name: "learners survive revocation",
+    breaks: "a revoked key's learners keep following the chain",
+    edits: [{ file: "protocol/ledger/requester-roles.ts", search: "!orphans.includes(peerKey)", replace: "true" }],
+    test: { file: "protocol/ledger/key-revocation.test.ts", title: "takes its learners and open requests along" },
+  },
+  {
+    name: "bank names its certificate",
+    breaks: "a thief's certificate outlasts the stolen key",
+    edits: [
+      {
+        file: "protocol/ledger/institution-keys.ts",
+        search: "isOwn && certificateSubject",
+        replace: "false && certificateSubject",
+      },
+    ],
+    test: { file: "protocol/ledger/key-revocation.test.ts", title: "cannot name a certificate" },
+  },
+  {
+    name: "delegates share a day limit",
+    breaks: "a revoked delegate has used up its successor's limit",
+    edits: [
+      {
+        file: "protocol/ledger/governance-action-handlers.ts",
+        search: "accounts.columns.dayDelegated[i] = 0;",
+        replace: "",
+      },
+    ],
+    test: { file: "protocol/ledger/key-revocation.test.ts", title: "does not use up the day's limit" },
+  },
+  {
+    name: "learner key taken",
+    breaks: "an owner takes the key that another seat is about to get",
+    edits: [{ file: "protocol/ledger/governance-authorization.ts", search: "holder !== id", replace: "false" }],
+    test: { file: "protocol/ledger/key-revocation.test.ts", title: "takes neither the name, the key nor the room" },
+  },
+  {
+    name: "operator names owners",
+    breaks: "an operator keeps its seats after its revocation",
+    edits: [{ file: "protocol/ledger/operator-limits.ts", search: "owner ?? delegate", replace: "false" }],
+    test: { file: "protocol/ledger/key-revocation.test.ts", title: "names no owner" },
+  },
+  {
+    name: "granted version never lapses",
+    breaks: "a version comes into force after members went back to another release",
+    edits: [{ file: "protocol/ledger/protocol-version.ts", search: "next && !lapses", replace: "next" }],
+    test: { file: "protocol/ledger/protocol-version.test.ts", title: "a version needs the declarations of a quorum" },
+  },
+];

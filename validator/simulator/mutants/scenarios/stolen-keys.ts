@@ -1,0 +1,146 @@
+/** One online key in the wrong hands: a bank's, a seat owner's, the operator's. */
+import type { GovernanceTransaction } from "../../../../protocol/consensus/types.ts";
+import { blsSigner } from "../../../../protocol/crypto/bls.ts";
+import { sha256 } from "../../../../protocol/crypto/hash.ts";
+import type { ActionDocument } from "../../../../protocol/ledger/governance-transaction.ts";
+import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
+import { seatRotation } from "../../../driver/testing/governance-transactions.ts";
+import {
+  asInstitution,
+  asOperator,
+  delegationToThief,
+  keyNamed,
+  newSeatDelegate,
+  separateOwners,
+} from "../../../driver/testing/named-keys.ts";
+import { seeded, signerNamed } from "../../../driver/testing/payment-messages.ts";
+import { alterProposal, type Strategy, substituteProposals } from "../../strategies/strategy.ts";
+import { createHarness, type Harness } from "../harness.ts";
+import { type Property, type Scenario, Violation } from "../violation.ts";
+
+const parameters = { idleInterval: 200 };
+
+/** Submits at member 0. Returns why the transaction is refused, there or in a block; "" once it is granted. */
+async function outcomeOf(harness: Harness, { bytes }: GovernanceTransaction): Promise<string> {
+  const { services } = harness.swarm.driver(0);
+  const answer = await services.submitGovernance(bytes);
+  if (answer.kind === "refused") return answer.reason;
+  for (let waited = 0; waited < 5_000; waited += 100) {
+    await harness.runFor(100);
+    const [outcome] = (await services.chainReport(services.status().epoch, [sha256(bytes)])).outcomes;
+    if (outcome) return outcome.reason;
+  }
+  return "no outcome";
+}
+
+async function expectGranted(harness: Harness, transaction: GovernanceTransaction, property: Property = "liveness") {
+  const reason = await outcomeOf(harness, transaction);
+  if (reason !== "") throw new Violation(property, `a transaction is not granted: ${reason}`);
+}
+
+/** The thief names a delegate, then takes the key that governance is about to name. Governance follows the runbook. */
+export const stolenBankKey: Scenario = {
+  name: "stolen-bank-key",
+  async run(seed) {
+    const harness = createHarness({ seed, parameters });
+    const { swarm } = harness;
+    await swarm.startAll();
+    const { chainId, genesis } = swarm.chain;
+    const bic = "QSWADEFFXXX";
+    const steal = async (id: string) => {
+      swarm.submit(0, swarm.message({ id }));
+      swarm.submit(0, swarm.bundle([{ id: `${id}, delegated`, delegate: signerNamed("thief") }]).message);
+      await harness.runFor(1_000);
+      return swarm.settled(0);
+    };
+    const rotation = {
+      kind: "rotate-institution",
+      bic,
+      currentKey: keyNamed("institution 0"),
+      key: keyNamed("next"),
+    } as const;
+    await expectGranted(harness, asInstitution(chainId, 0, delegationToThief(bic, genesis.time)));
+    await expectGranted(harness, asInstitution(chainId, 0, { ...rotation, overlapSeconds: 86_400 }));
+    if ((await steal("before")) !== 2) throw new Error("the attack did not happen");
+    const runbook: readonly ActionDocument[] = [
+      { kind: "suspend-institution", bic },
+      { ...rotation, overlapSeconds: 0 },
+      { kind: "resume-institution", bic },
+    ];
+    for (const [sequence, action] of runbook.entries())
+      await expectGranted(harness, swarm.governance(sequence, action), "revocation");
+    if ((await steal("after")) !== 2) throw new Violation("revocation", "the thief still pays");
+  },
+};
+
+/** The thief asks for a version that no release has, for absurd parameters, and gives seats to keys that never vote. */
+export const stolenOperatorKey: Scenario = {
+  name: "stolen-operator-key",
+  async run(seed) {
+    const harness = createHarness({ seed, parameters, operators: [keyNamed("operator")] });
+    const { swarm } = harness;
+    await swarm.startAll();
+    const signed = (action: ActionDocument) => asOperator(swarm.chain.chainId, swarm.status(0).epoch, action);
+    const expectRefused = async (action: ActionDocument, expected: string) => {
+      const reason = await outcomeOf(harness, signed(action));
+      if (!reason.includes(expected))
+        throw new Violation("no key ends the chain", `${action.kind}: ${reason || "granted"}`);
+    };
+    const toDeadKeys = (seat: number) =>
+      seatRotation(swarm, seat, { bls: blsSigner(seeded(`dead ${seat}`)), peer: signerNamed(`dead ${seat}`) });
+    await harness.until(() => swarm.status(0).executedHeight > 1, 5_000, "liveness", "the chain begins");
+    await expectRefused({ kind: "activate-protocol", version: 2, height: 80 }, "0 power have declared version 2");
+    await expectRefused({ kind: "set-parameters", parameters: { epochBlocks: 2 } }, "need the governance set");
+    await expectGranted(harness, signed(toDeadKeys(3)));
+    await expectRefused(toDeadKeys(2), "would hold 2 power, a quorum would be 3");
+    const keys = [keyNamed("governance")];
+    await expectGranted(harness, swarm.governance(0, { kind: "set-governance", threshold: 1, keys, operators: [] }));
+    await expectRefused({ kind: "set-parameters", parameters: { epochBlocks: 5_000 } }, "not a good signature");
+    harness.pay("after");
+    await harness.until(() => swarm.settled(0) === 2, 10_000, "liveness", "a payment is made");
+  },
+};
+
+/** A member that owns its seat puts a change of its delegate into each of its blocks. */
+export const epochEndingOwner: Scenario = {
+  name: "epoch-ending-owner",
+  async run(seed) {
+    let attempts = 0;
+    const strategy: Strategy = {
+      name: "epoch-ending-owner",
+      misbehave: (member) => ({
+        onSend: substituteProposals(member, (proposal) => {
+          const { chainId, epoch, closing } = proposal.block.header;
+          if (closing) return undefined;
+          attempts += 1;
+          return alterProposal(
+            member,
+            proposal,
+            { closing: true },
+            { governance: [newSeatDelegate(chainId, 3, epoch)] },
+          );
+        }),
+      }),
+    };
+    const port = createByzantinePort(() => harness.swarm, 3, strategy);
+    const harness: Harness = createHarness({
+      seed,
+      parameters: { idleInterval: 50 },
+      faulty: [3],
+      port,
+      owners: separateOwners,
+    });
+    const { swarm } = harness;
+    await swarm.startAll();
+    const signedBefore = newSeatDelegate(swarm.chain.chainId, 0, 0);
+    await harness.until(
+      () => attempts >= 4 && swarm.status(0).epoch > 0,
+      9_000,
+      "liveness",
+      "the owner ends an epoch, and tries again",
+    );
+    const { epoch } = swarm.status(0);
+    if (epoch > 1) throw new Violation("each key has its own turn", `one owner ended ${epoch} epochs within 10 s`);
+    await expectGranted(harness, signedBefore, "each key has its own turn");
+  },
+};

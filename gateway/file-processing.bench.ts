@@ -21,8 +21,9 @@ export function benchmarkFile(payments: number, messageId = "BENCH-1", from = 0)
   const now = new Date().toISOString();
   for (let at = 1; at <= payments; at++) {
     const creditor = BANKS[(from + 1 + (at % 3)) % BANKS.length]!;
+    const uetr = randomUUID();
     body.push(`    <CdtTrfTxInf>
-      <PmtId><InstrId>INSTR-${at}</InstrId><EndToEndId>E2E-${at}</EndToEndId><TxId>TX-${at}</TxId><UETR>${randomUUID()}</UETR></PmtId>
+      <PmtId><InstrId>INSTR-${at}</InstrId><EndToEndId>E2E-${at}</EndToEndId><TxId>${uetr.replaceAll("-", "")}</TxId><UETR>${uetr}</UETR></PmtId>
       <PmtTpInf><SvcLvl><Cd>G001</Cd></SvcLvl></PmtTpInf>
       <IntrBkSttlmAmt Ccy="EUR">123.45</IntrBkSttlmAmt>
       <IntrBkSttlmDt>${now.slice(0, 10)}</IntrBkSttlmDt>

@@ -1,5 +1,4 @@
-# A region's validators stop for a while, and restarts do not help. The region is in no residency zone, because payments of
-# a zone only settle with more than two thirds of the zone's power.
+# A region's validators stop for a while, and restarts do not help.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: PodChaos
 metadata:

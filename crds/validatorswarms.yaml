@@ -156,7 +156,7 @@ spec:
                         minimum: 1
                         maximum: 1000000
                       zones:
-                        description: Residency zones whose private data the region's seats may hold, such as EU. A zone of fewer than four equal seats stops settlement when one of them does not sign. A running chain gets no further zones.
+                        description: Residency zones whose private data the region's seats may hold, such as EU. A zone's own payments wait while a third of its power does not sign, so it needs four equal regions to tolerate the loss of one. A running chain gets no further zones.
                         type: array
                         maxItems: 8
                         items:
@@ -2329,10 +2329,10 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Progressing: The operator is changing the swarm, or waits until it can. GenesisMatches: The chain started from the spec's `genesis`. Degraded: A seat that should vote does not. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. GatewaysAvailable: A gateway accepts payments, or the spec requests none. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Progressing: The operator is changing the swarm, or waits until it can. GenesisMatches: The chain started from the spec's `genesis`. Degraded: A seat that should vote does not. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments, or the spec requests none. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones."
                   type: array
                   default: []
-                  maxItems: 10
+                  maxItems: 11
                   items:
                     type: object
                     required:
@@ -2355,6 +2355,7 @@ spec:
                           - QuorumAvailable
                           - RolloutHealthy
                           - EvictionAllowed
+                          - ZonesAvailable
                           - GatewaysAvailable
                           - CheckpointFresh
                       status:

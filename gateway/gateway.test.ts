@@ -399,6 +399,27 @@ test("one bank's slow uploads and idle readers leave capacity for the others", a
   for (const each of slow) each.destroy();
 });
 
+test("the banks of one residency zone cannot take the last eighth of the open files", async () => {
+  const banks = ["QSWADEFFXXX", "QSWDSESSXXX", "QSWBUS33XXX"] as const;
+  const settings = { zone: "EU", limits: { maxConcurrentFiles: 8 } };
+  await it.serve(banks, settings);
+  const { port } = new URL(it.base);
+  /** Opens one upload more than the bank may, and waits for its refusal. */
+  async function fillQuota(bic: string, allowed: number) {
+    const headers = { ...asSender, "x-institution": bic };
+    const files = Array.from({ length: allowed + 1 }, () =>
+      request({ port, path: "/iso20022", method: "POST", headers }),
+    );
+    for (const file of files) file.on("error", () => {}).write("<");
+    await Promise.race(files.map((file) => once(file, "response")));
+    return files;
+  }
+  const open = [...(await fillQuota(banks[0], 6)), ...(await fillQuota(banks[1], 1))];
+  const { status } = await it.post(writeFile(), { "x-institution": banks[2] });
+  for (const file of open) file.destroy();
+  expect(status).toBe(429);
+});
+
 test("a file above the limit is refused", async () => {
   await it.restart({ limits: { maxFileBytes: 4096 } });
   const answer = await it.post(

@@ -1,5 +1,6 @@
-# Four banks with a quarter of the votes each, so none can manipulate settlement alone. Either bank in the EU zone can
-# halt it, because payments private to the EU need both. Omit `zones` if you have no such payments.
+# Four banks with a quarter of the votes each, so none can manipulate settlement alone. Any one bank may fail. Payments
+# private to the EU need both of its banks, and wait while either is down; all others go on. A zone tolerates the loss of a
+# bank only if it has four. Omit `zones` and `zone` if you have no such payments.
 #
 # 1. The other three banks start their own validators (docs/operations/running-a-validator.md) and send the generated
 #    public keys to the bank in Frankfurt.

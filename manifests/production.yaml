@@ -1,6 +1,5 @@
-# Eight validators in four regions of one cluster, two in each. Settlement continues while a validator restarts, and any
-# region may fail. However, payments private to the EU, and all payments after them, wait while either EU region is down:
-# a zone needs four regions to tolerate the loss of one.
+# Eight validators of equal power in six regions of one cluster. Settlement continues while a validator restarts, and any
+# region may fail. That includes payments private to the EU: a residency zone needs four regions to tolerate the loss of one.
 #
 # Replace names, keys, buckets and addresses with your own. docs/operations/operator.md lists the required Secrets.
 apiVersion: validatorswarm.io/v1alpha1
@@ -14,31 +13,43 @@ spec:
     - name: registry
   replicas: 8
   faultModel: Byzantine
+  # Seats go to the regions in turn, so the first two have two each.
   regions:
-    - name: eu-west
-      weight: 12
-      zones: [EU]
-      nodeSelector: { topology.kubernetes.io/region: eu-west-1, bank.example/pool: settlement }
-      tolerations: &settlement
-        - { key: bank.example/settlement, operator: Exists, effect: NoSchedule }
-    - name: eu-north
-      weight: 12
-      zones: [EU]
-      nodeSelector: { topology.kubernetes.io/region: eu-north-1, bank.example/pool: settlement }
-      tolerations: *settlement
     - name: us-east
       weight: 12
       nodeSelector: { topology.kubernetes.io/region: us-east-1, bank.example/pool: settlement }
-      tolerations: *settlement
+      tolerations: &settlement
+        - { key: bank.example/settlement, operator: Exists, effect: NoSchedule }
     - name: ap-south
       weight: 12
       nodeSelector: { topology.kubernetes.io/region: ap-south-1, bank.example/pool: settlement }
+      tolerations: *settlement
+    - name: eu-west
+      weight: 6
+      zones: [EU]
+      nodeSelector: { topology.kubernetes.io/region: eu-west-1, bank.example/pool: settlement }
+      tolerations: *settlement
+    - name: eu-north
+      weight: 6
+      zones: [EU]
+      nodeSelector: { topology.kubernetes.io/region: eu-north-1, bank.example/pool: settlement }
+      tolerations: *settlement
+    - name: eu-central
+      weight: 6
+      zones: [EU]
+      nodeSelector: { topology.kubernetes.io/region: eu-central-1, bank.example/pool: settlement }
+      tolerations: *settlement
+    - name: eu-south
+      weight: 6
+      zones: [EU]
+      nodeSelector: { topology.kubernetes.io/region: eu-south-1, bank.example/pool: settlement }
       tolerations: *settlement
   placement:
     surviveRegionLoss: true
   consensus:
     coverage:
-      requiredRegions: { eu-west: 1, eu-north: 1, us-east: 1, ap-south: 1 }
+      # Every quorum has two regions of the EU anyway. Requiring one would pause settlement while its only seat restarts.
+      requiredRegions: { us-east: 1, ap-south: 1 }
 
   storage:
     size: 200Gi

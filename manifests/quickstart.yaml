@@ -5,8 +5,8 @@ metadata:
   name: quickstart
 spec:
   # One seat in each region, with 12 of 48 votes. Any one may crash or be Byzantine (F = 15), and a block is final with the
-  # signatures of any three. Payments private to the EU need both of its seats: use four where that matters. More seats
-  # share their region's votes: `npx swarm scale quickstart --replicas 7`.
+  # signatures of any three. No bank here is in the zone EU; the payments of one that is would wait while either EU seat is
+  # down. More seats share their region's votes: `npx swarm scale quickstart --replicas 7`.
   replicas: 4
   faultModel: Byzantine
   regions:

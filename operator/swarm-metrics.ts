@@ -84,8 +84,8 @@ function updateStatusMetrics(
 }
 
 /**
- * Settlement needs the signatures of more than two thirds of a zone's power. Zones are those of the chain: the spec may
- * name others, which settlement does not wait for.
+ * A zone's payments need the signatures of more than two thirds of its power. Zones are those of the chain: the spec
+ * may name others.
  */
 function updateZoneMetrics(
   metrics: Metrics,

@@ -36,7 +36,7 @@ export async function showResidency(
     options,
     output,
     ({ record }) => residency.addRecord(record),
-    (blocks, anchor) => show(residency.addFinalBlocks(blocks, anchor)),
+    (blocks) => show(residency.addFinalBlocks(blocks)),
   );
   if (typeof read === "number") return read;
   show(residency.end());
@@ -51,20 +51,18 @@ function toResidencyOutput({ zone, height, time, payments, count, signed }: Zone
       : ["the payments' UETRs are only in the trail of the validator that received them, which is missing"]),
     ...(signed.length > 0
       ? []
-      : [`no finalization in these trails proves that more than two thirds of ${zone} hold them`]),
+      : [`no certificate in their block proves that more than two thirds of ${zone} hold them`]),
   ];
   return { zone, height, time: new Date(time).toISOString(), payments: payments ?? null, count, signed, gaps };
 }
 
 function formatResidency({ zone, height, time, count, payments, signed, gaps }: ResidencyOutput): readonly string[] {
   const named = (members: readonly Holder[]) => members.map(({ seat, region }) => `${seat} (${region})`).join(", ");
-  const others = signed.filter(({ inZone }) => !inZone);
   const word = gaps.length > 0 ? red("GAP") : green("PROVEN");
   return [
     `${word}  ${bold(zone)}, block ${height}, ${time}: ${count} payments`,
     ...gaps.map((gap) => `  ${gap}`),
-    ...(signed.length > 0 ? [`  held by ${named(signed.filter(({ inZone }) => inZone))}`] : []),
-    ...(others.length > 0 ? [`  accounts and amounts seen by ${named(others)}`] : []),
+    ...(signed.length > 0 ? [`  held by ${named(signed)}`] : []),
     ...(payments ?? []).map((payment) => dim(`  ${payment}`)),
   ];
 }

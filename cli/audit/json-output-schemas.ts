@@ -120,7 +120,6 @@ export type RecordOutput = Readonly<z.infer<typeof recordOutputSchema>>;
 const holder = z.object({
   seat: text("Seat that signed."),
   region: text("Region of the seat in the epoch's validator set."),
-  inZone: flag("Whether the seat held the private payloads. If not, it saw only accounts, amounts and UETRs."),
 });
 
 export const residencyOutputSchema = z.object({

@@ -214,8 +214,7 @@ test("payments of a residency zone are shown with the members that held them, an
   expect(code).toBe(0);
   const { members } = recorded.swarm.genesisConfig;
   expect(shown).toMatchObject([{ zone: "EU", payments: uetrs, count: 2, gaps: [] }]);
-  const inZone = shown[0]!.signed.filter((holder) => holder.inZone);
-  expect(inZone.map(({ seat, region }) => [seat, region])).toEqual(
+  expect(shown[0]!.signed.map(({ seat, region }) => [seat, region])).toEqual(
     members.slice(0, 3).map(({ id, region }) => [id, region]),
   );
   expect((await show("--zone", "US")).code).toBe(3);

@@ -1,4 +1,4 @@
-# A cluster with the nodes that manifests/production.yaml needs: `kind create cluster --config e2e/kubernetes/kind.yaml`, then
+# A cluster with the nodes that the Kubernetes suite needs: `kind create cluster --config e2e/kubernetes/kind.yaml`, then
 # `E2E_KUBECONFIG=~/.kube/config npm run e2e`.
 apiVersion: kind.x-k8s.io/v1alpha4
 kind: Cluster

@@ -65,6 +65,20 @@ tests:
       - { alertname: SwarmOneFailureFromStopping, eval_time: 15m, exp_alerts: [*oneFailure] }
       - { alertname: SwarmSeatMissing, eval_time: 20m }
 
+  - name: a residency zone cannot sign; in another swarm one validator is cut off
+    interval: 30s
+    input_series:
+      - { series: 'residency_zone_unavailable{swarm="b/q",seat="ann",zone="EU"}', values: 0x9 1x20 }
+      - { series: 'residency_zone_unavailable{swarm="b/q",seat="ann",zone="US"}', values: 0x30 }
+      - { series: 'consensus_height{swarm="b/q",seat="ann",state="settled"}', values: 1+1x30 }
+      - { series: 'residency_zone_unavailable{swarm="b/r",seat="bob",zone="EU"}', values: 0x9 1x20 }
+      - { series: 'consensus_height{swarm="b/r",seat="bob",state="settled"}', values: 1+1x9 10x20 }
+    alert_rule_test:
+      - { alertname: ResidencyZoneUnavailable, eval_time: 7m30s }
+      - alertname: ResidencyZoneUnavailable
+        eval_time: 8m
+        exp_alerts: [{ exp_labels: { swarm: b/q, zone: EU, severity: critical }, exp_annotations: { summary: Residency zone EU of b/q cannot sign, description: Its banks cannot send payments. All other payments settle., runbook_url: /d/swarm-runbooks#residencyzoneunavailable } }]
+
   - name: a rolling restart takes one seat after the other, for an hour
     interval: 30s
     input_series:

@@ -23,14 +23,14 @@ const killSeats = (seats: number) => async (devnet: Devnet) => {
 
 export const faults: readonly Fault[] = [
   {
-    name: "a validator is killed and does not come back",
-    alerts: ["SwarmOneFailureFromStopping"],
+    name: "a validator of the zone EU is killed and does not come back",
+    alerts: ["ResidencyZoneUnavailable", "SwarmOneFailureFromStopping"],
     inject: killSeats(1),
   },
   { name: "more than F are killed", alerts: ["SwarmNotSettling"], inject: killSeats(2) },
   {
-    name: "a region is cut off",
-    alerts: ["SwarmOneFailureFromStopping"],
+    name: "a region of the zone EU is cut off",
+    alerts: ["ResidencyZoneUnavailable", "SwarmOneFailureFromStopping"],
     async inject(devnet) {
       const region = devnet.view.seats.at(-1)!.region;
       await createObject(devnet.cluster, configMaps, links, {

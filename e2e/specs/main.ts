@@ -54,6 +54,7 @@ const configurations = {
   Simplex: "SYMMETRY Symmetry\nINIT Init\nNEXT Next\nINVARIANT Safety\n",
   BlockTime: "INIT Init\nNEXT Next\nINVARIANTS TimeIsBounded SomeCorrectLeaderIsAccepted\n",
   Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
+  Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
   Coverage:
     "INIT Init\nNEXT Next\nINVARIANTS NoDegradationByByzantineVotes NothingWaitsForLong RecoveredRegionIsRequired\n",
 };

@@ -2,7 +2,7 @@
 import { enumerateBlocks, type ModelInstance } from "./tla-model-instances.ts";
 
 export interface Check {
-  readonly model: "Simplex" | "Progress" | "Coverage" | "BlockTime";
+  readonly model: "Simplex" | "Progress" | "Coverage" | "BlockTime" | "Zones";
   readonly what: string;
   /** The rule that correct members break in this check. */
   readonly mutant?: string;
@@ -99,5 +99,12 @@ export const checks: readonly Check[] = [
     "silent-regions-are-waited-for",
     "silence-counts-in-a-row",
     "regions-stay-degraded",
+  ]),
+  { model: "Zones", what: "a zone holds its payments, and delays no others" },
+  ...mutantsOf("Zones", undefined, [
+    "ordered-without-certificate",
+    "attested-without-payloads",
+    "former-members-certify",
+    "settlement-waits-for-the-zone",
   ]),
 ];

@@ -159,6 +159,8 @@ export async function submitWithFailover(
   /** Advised times until the next attempt, ms. */
   const busy: number[] = [];
   let reason = "no validator is configured";
+  /** Why a validator that is up takes no message. It says more than the error of one that is down. */
+  let explained: string | undefined;
   const refusals: (SubmitResult & { readonly kind: "refused" })[] = [];
   let executed: SubmitResult | undefined;
   const maxBusy = maxBusyAttempts(validators.length);
@@ -189,6 +191,7 @@ export async function submitWithFailover(
       else if (failure.code === Code.InvalidArgument || failure.code === Code.PermissionDenied)
         refusals.push({ kind: "refused", code: "NARR", reason: failure.rawMessage });
       else if (isUnresponsive(failure)) markUnresponsive(client);
+      else explained = `${seat}: ${failure.message}`;
       reason = `${seat}: ${failure.message}`;
     }
   }
@@ -198,7 +201,9 @@ export async function submitWithFailover(
   // Validators say this of a settled message whose block is gone, which the caller can verify like any used id.
   const duplicate = refusals.find(({ code }) => code === "DU03");
   if (duplicate !== undefined && !isBundle(message)) return { ...duplicate, code: "DU01" };
-  return busy.length === 0 ? { kind: "unavailable", reason } : { kind: "busy", retryAfterMs: Math.min(...busy) };
+  return busy.length === 0
+    ? { kind: "unavailable", reason: explained ?? reason }
+    : { kind: "busy", retryAfterMs: Math.min(...busy) };
 }
 
 /** A bundle's id is its hash, so a duplicate-id claim is false and counts as an ordinary refusal. */

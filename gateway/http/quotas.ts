@@ -1,6 +1,6 @@
 /** Per-institution quotas on the gateway's memory and open requests. */
 import type { IncomingMessage } from "node:http";
-import { createQuota, type Quota } from "../../lib/async/quota.ts";
+import { createGroupedQuota, createQuota, type GroupedQuota, type Quota } from "../../lib/async/quota.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 
 /**
@@ -11,12 +11,15 @@ const SMALL_BYTES = 64 * 1024;
 export const quotaUnitsOf = ({ headers }: IncomingMessage): number =>
   Number(headers["content-length"] ?? Number.POSITIVE_INFINITY) <= SMALL_BYTES ? 1 : UNITS_PER_FILE;
 
-/** Capacity shared by institutions. Each has a quota, so that its slow senders and idle readers cannot exhaust it. */
+/**
+ * Capacity shared by institutions. Each has a quota, so that its slow senders and idle readers cannot exhaust it. Files
+ * also count by residency zone: all of its files wait when it stops signing.
+ */
 export interface Quotas {
   /** Files in flight, until their response has been read, in quota units. */
-  readonly files: Quota;
+  readonly files: GroupedQuota;
   /** Bytes of files in memory, being read or awaiting their response. Small files are exempt: they all fit. */
-  readonly bytes: Quota;
+  readonly bytes: GroupedQuota;
   /** Readers of feeds. */
   readonly waiting: Quota;
   /** Payments in other responses, from before these are built until they have been read. */
@@ -31,10 +34,10 @@ const MAX_INSTITUTION_SHARE = 3 / 4;
 
 export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
   const { maxConcurrentFiles, maxFileBytes, maxTransactions, maxWaiting } = limits;
-  const shared = (total: number) => createQuota(total, Math.max(1, Math.floor(total * MAX_INSTITUTION_SHARE)));
+  const shared = (total: number) => createGroupedQuota(total, Math.max(1, Math.floor(total * MAX_INSTITUTION_SHARE)));
   return {
     files: shared(UNITS_PER_FILE * maxConcurrentFiles),
-    bytes: createQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
+    bytes: createGroupedQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
     waiting: shared(maxWaiting),
     responsePayments: createQuota(2 * maxTransactions, maxTransactions),
   };

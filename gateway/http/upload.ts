@@ -43,9 +43,9 @@ export async function handleFileUpload(
   if (request.headers["content-encoding"] !== undefined)
     return withConnectionClose(problem(415, "the body must not be compressed"));
 
-  const { bic } = institution;
+  const { bic, zone } = institution;
   const parts = quotaUnitsOf(request);
-  if (!quotas.files.tryAcquire(bic, parts)) {
+  if (!quotas.files.tryAcquire(bic, parts, zone)) {
     const later = retryLater(429, 1000, "too many files are being received");
     // The whole of a small file is here soon, and another connection with TLS would cost more than its payment.
     return parts < UNITS_PER_FILE ? later : withConnectionClose(later);
@@ -54,14 +54,14 @@ export async function handleFileUpload(
   let held = 0;
   const takeBytes = (more: number): boolean => {
     if (parts < UNITS_PER_FILE) return true;
-    const isTaken = quotas.bytes.tryAcquire(bic, more);
+    const isTaken = quotas.bytes.tryAcquire(bic, more, zone);
     if (isTaken) held += more;
     return isTaken;
   };
   try {
     const read = await readFile(limits, takeBytes, request);
     if (read === "busy") {
-      quotas.bytes.release(bic, held);
+      quotas.bytes.release(bic, held, zone);
       held = 0;
       await discardBody(request, limits.maxFileBytes);
       return withConnectionClose(retryLater(429, 1000, "too many bytes are being received"));
@@ -78,9 +78,9 @@ export async function handleFileUpload(
     return await toFileResponse(answer, request, isDryRun);
   } finally {
     // Only now: while a file waits for validators, all that was read of it stays in memory.
-    quotas.bytes.release(bic, held);
+    quotas.bytes.release(bic, held, zone);
     onResponseClosed(response, () => {
-      quotas.files.release(bic, parts);
+      quotas.files.release(bic, parts, zone);
       gateway.metrics.open.set(quotas.files.used / UNITS_PER_FILE);
     });
   }

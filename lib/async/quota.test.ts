@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createQuota } from "./quota.ts";
+import { createGroupedQuota, createQuota } from "./quota.ts";
 
 /** Takes one unit after another while it can, and returns how many it got. */
 function acquireAll(quota: ReturnType<typeof createQuota>, party: string): number {
@@ -29,4 +29,22 @@ test("shares even out as they are released and acquired again", () => {
 test("the last unit is reserved for a party that has none", () => {
   const quota = createQuota(4, 3);
   expect([acquireAll(quota, "a"), acquireAll(quota, "b"), acquireAll(quota, "c")]).toEqual([3, 1, 0]);
+});
+
+test("a group of any number of parties leaves an eighth, and gets its share back on release", () => {
+  const quota = createGroupedQuota(80, 60);
+  const parties = Array.from({ length: 100 }, (_, i) => `bank ${i}`);
+  const fill = () => parties.filter((party) => quota.tryAcquire(party, 1, "EU"));
+  const admitted = fill();
+  expect([admitted.length, quota.used]).toEqual([70, 70]);
+  expect(quota.tryAcquire("outsider", 10)).toBe(true);
+  for (const party of admitted) quota.release(party, 1, "EU");
+  expect(fill()).toHaveLength(70);
+});
+
+test("a party alone gets as much in a group as outside, and leaves room in it", () => {
+  const quota = createGroupedQuota(80, 60);
+  while (quota.tryAcquire("first", 1, "EU"));
+  expect(quota.used).toBe(60);
+  expect(quota.tryAcquire("second", 10, "EU")).toBe(true);
 });

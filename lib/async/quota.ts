@@ -37,3 +37,39 @@ export function createQuota<Party = string>(capacity: number, maxPerParty: numbe
     },
   };
 }
+
+/** A quota whose parties may act in a group. Group "" is none. */
+export interface GroupedQuota {
+  readonly used: number;
+  tryAcquire(party: string, amount: number, group?: string): boolean;
+  release(party: string, amount: number, group?: string): void;
+}
+
+/** Maximum share of one group, however many parties it has. */
+const maxGroupShare = 7 / 8;
+
+/** Like `createQuota`, for parties that may all get stuck together: each group leaves capacity for those outside it. */
+export function createGroupedQuota(capacity: number, maxPerParty: number): GroupedQuota {
+  const all = createQuota(capacity, maxPerParty);
+  const groups = new Map<string, Quota>();
+  return {
+    get used() {
+      return all.used;
+    },
+    tryAcquire(party, amount, group = "") {
+      if (!all.tryAcquire(party, amount)) return false;
+      if (group === "") return true;
+      // Like a party, a group that holds nothing may acquire all that is left.
+      const share = groups.get(group) ?? createQuota(Math.max(amount, capacity * maxGroupShare), maxPerParty);
+      const fits = share.tryAcquire(party, amount);
+      if (fits) groups.set(group, share);
+      else all.release(party, amount);
+      return fits;
+    },
+    release(party, amount, group = "") {
+      all.release(party, amount);
+      groups.get(group)?.release(party, amount);
+      if (groups.get(group)?.used === 0) groups.delete(group);
+    },
+  };
+}

@@ -12,6 +12,7 @@ export const swarmConditions = {
   QuorumAvailable: "Enough voting power is seen voting to form a quorum.",
   RolloutHealthy: "No rollout is halted or rolled back.",
   EvictionAllowed: "A seat's pod may be evicted now, for example by `kubectl drain`.",
+  ZonesAvailable: "More than two thirds of each residency zone's power votes, so its payments can settle.",
   GatewaysAvailable: "A gateway accepts payments, or the spec requests none.",
   CheckpointFresh:
     "The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones.",

@@ -112,7 +112,7 @@ export const metricTable = {
     type: "gauge",
     labels: { swarm: "open", zone: "open" },
     unit: "",
-    help: "Seats that a residency zone can still lose, the heaviest first, before payments private to it and all after them wait. No series for a zone that could spare none if all voted, and while the swarm hibernates.",
+    help: "Seats that a residency zone can still lose, the heaviest first, before payments private to it wait. No series for a zone that could spare none if all voted, and while the swarm hibernates.",
   },
   operator_swarm_condition: {
     type: "gauge",

@@ -28,7 +28,7 @@ describe("the quickstart", () => {
       "quickstart-eu-north-0",
     ]);
     expect(layout.message).toBe(
-      "4 seats in 4 regions, F = 15; any one region may be lost, the heaviest holds 12. Payments private to EU, and all after them, wait while one of its seats does not sign; with four equal seats they would not.",
+      "4 seats in 4 regions, F = 15; any one region may be lost, the heaviest holds 12. Payments private to EU wait while one of its seats does not sign; with four equal seats they would not.",
     );
   });
 });
@@ -96,7 +96,7 @@ test("the status fits the API's schema, and the memory in it is read back as it 
   const read = statusSchema.parse(JSON.parse(JSON.stringify(written)));
   expect(memoryOf(read)).toEqual(memory);
   expect(read.canary).toMatchObject({ stage: "Aborted", analysis: [{ metric: "FinalityLatency", windows: 3 }] });
-  expect(read.conditions).toHaveLength(10);
+  expect(read.conditions).toHaveLength(11);
 });
 
 test("parameters the chain governs are those of the table, and every region is required unless the spec says less", () => {

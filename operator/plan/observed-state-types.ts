@@ -354,6 +354,7 @@ export type ConditionType =
   | "QuorumAvailable"
   | "RolloutHealthy"
   | "EvictionAllowed"
+  | "ZonesAvailable"
   | "GatewaysAvailable"
   | "CheckpointFresh";
 

@@ -149,8 +149,8 @@ describe("a residency zone that can stop settlement is named", () => {
     const zones = (i: number) => (regions.includes(i) ? ["EU"] : []);
     return message({ ...spec, regions: spec.regions.map((region, i) => ({ ...region, zones: zones(i) })) });
   };
-  const seat = "Payments private to EU, and all after them, wait while one of its seats does not sign; with four";
-  const region = "Payments private to EU, and all after them, wait while a region of it is away.";
+  const seat = "Payments private to EU wait while one of its seats does not sign; with four";
+  const region = "Payments private to EU wait while a region of it is away.";
 
   test.each([
     ["three equal seats: each is needed", 5, [0, 1, 2], seat],

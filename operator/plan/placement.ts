@@ -85,8 +85,8 @@ function describeLayout(desired: Desired, seats: readonly SeatPlan[]): string {
 }
 
 /**
- * Warns of residency zones that one seat or one region can halt: blocks with a zone's private data settle only with
- * more than two thirds of the zone's power, for ever.
+ * Warns of residency zones that one seat or one region can halt: a zone's payments are ordered only with the
+ * signatures of more than two thirds of its power.
  */
 function describeZoneRisks(all: readonly (WeightedMember & Zoned)[]): string {
   const zones = [...byZone(all)];
@@ -99,7 +99,7 @@ function describeZoneRisks(all: readonly (WeightedMember & Zoned)[]): string {
   const bySeat = haltedBy((inside) => inside.map((each) => each.power));
   const byRegion = haltedBy((inside) => regionPowers(inside).map(([, held]) => held));
   const warn = (halted: readonly string[], why: string) =>
-    halted.length === 0 ? "" : ` Payments private to ${halted.join(" and ")}, and all after them, wait while ${why}.`;
+    halted.length === 0 ? "" : ` Payments private to ${halted.join(" and ")} wait while ${why}.`;
   const seatWarning = warn(bySeat, "one of its seats does not sign; with four equal seats they would not");
   const byRegionOnly = byRegion.filter((zone) => !bySeat.includes(zone));
   return seatWarning + warn(byRegionOnly, "a region of it is away");

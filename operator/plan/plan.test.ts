@@ -45,6 +45,7 @@ describe("bootstrap", () => {
       "QuorumAvailable",
       "RolloutHealthy",
       "EvictionAllowed",
+      "ZonesAvailable",
       "GatewaysAvailable",
       "CheckpointFresh",
     ]);

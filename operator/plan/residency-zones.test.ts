@@ -43,3 +43,13 @@ test("it blocks no other change", () => {
 test("a restored chain is asked, because only it knows its zones", () => {
   expect(planned(inZone("CH"), undefined).asked).toMatchObject([{ kind: "set-members" }]);
 });
+
+test("ZonesAvailable is False for a zone that lacks a third of its power, and Unknown without reports", () => {
+  const conditionWith = (change: Partial<typeof snapshot>) =>
+    plan(inZone("EU"), { ...snapshot, ...change }, now).status.conditions.find(({ type }) => type === "ZonesAvailable");
+  const stopped = (at: number) => ({ pods: snapshot.pods.toSpliced(at, 1) });
+  expect(conditionWith(stopped(3))?.status).toBe("True");
+  expect(conditionWith(stopped(0))).toMatchObject({ status: "False", reason: "ZoneCannotSign" });
+  expect(conditionWith(stopped(0))?.message).toContain("EU (2 of 4 power)");
+  expect(conditionWith({ reports: [] })?.status).toBe("Unknown");
+});

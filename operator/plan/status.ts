@@ -2,6 +2,7 @@
  * Computes the status: every condition in every reconcile, each with an actionable message, and the planner's state.
  */
 
+import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import { describeRollbackWindow } from "./blue-green/plan.ts";
 import { isRollingBack } from "./blue-green/rollout-state.ts";
 import { greenGenerations, nextRollout, type RolloutState } from "./blue-green/stages.ts";
@@ -13,7 +14,7 @@ import { type Facts, isConvicted, type Seat, unknownZones } from "./derived-fact
 import { refusalOf } from "./disruption-lock.ts";
 import { describeConviction, seatConvicted } from "./equivocator-key-replacement.ts";
 import type { Condition, ConditionType, PlannerState, SeatMemory } from "./observed-state-types.ts";
-import { faultPower, regionPowers } from "./placement.ts";
+import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
 import { evictionsOf } from "./pod-disruption-budgets.ts";
 import { admissionRequired } from "./repair.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
@@ -173,6 +174,7 @@ function computeConditions(
     QuorumAvailable: quorumCondition(facts, decisions),
     RolloutHealthy: rolloutCondition(facts, decisions, rollouts),
     EvictionAllowed: evictionCondition(facts),
+    ZonesAvailable: zonesCondition(facts),
     GatewaysAvailable: gatewaysCondition(facts),
     CheckpointFresh: unknown("NotScheduled", "The spec asks for no checkpoints outside the validators' volumes."),
   };
@@ -303,6 +305,29 @@ function quorumCondition({ chain, desired, snapshot }: Facts, decisions: readonl
     "QuorumLost",
     `${quorumNumbers(chain)} Bring seats back; if more than F = ${chain.fault} is lost for good, start a new swarm with spec.restoreFrom.`,
   );
+}
+
+/** Whether each residency zone can certify its payments. Seats of other institutions count too. */
+function zonesCondition({ chain, desired }: Facts): ConditionValue {
+  if (!chain || desired.hibernate) return unknown("NotRunning", "No seat is expected to vote.");
+  const zones = [...byZone(chain.current.members)];
+  if (zones.length === 0) return yes("NoZones", "No seat is in a residency zone.");
+  const haltedWithout = (isMissing: (voting: SeatStatus["voting"] | undefined) => boolean) =>
+    zones.flatMap(([zone, inside]) => {
+      const missing = inside.filter(({ id }) => isMissing(chain.voting.get(id)));
+      const [left, total] = [powerOf(inside) - powerOf(missing), powerOf(inside)];
+      return coversResidency(left, total) ? [] : [`${zone} (${left} of ${total} power)`];
+    });
+  const down = haltedWithout((voting) => voting === "no");
+  if (down.length > 0)
+    return no(
+      "ZoneCannotSign",
+      `Payments private to ${down.join(" and ")} wait until more than two thirds of the zone vote; they delay no others. See status.seats.`,
+    );
+  const unseen = haltedWithout((voting) => voting !== "yes");
+  return unseen.length > 0
+    ? unknown("TooFewReports", `Too little of ${unseen.join(" and ")} is seen voting. See status.seats.`)
+    : yes("ZonesVoting", "More than two thirds of each residency zone's power votes.");
 }
 
 /** Whether a drain could evict a seat now. */

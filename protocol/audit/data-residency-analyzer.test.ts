@@ -1,24 +1,24 @@
 import { expect, test } from "vitest";
 import { createSwarm } from "../../validator/driver/testing/swarm.ts";
-import { digestOf, testBlock, testCertificate } from "../../validator/storage/testing.ts";
+import { digestOf, testBlock } from "../../validator/storage/testing.ts";
 import { sealBlock } from "../codec/block.ts";
 import { encodeGossip, type Gossip } from "../codec/gossip.ts";
 import { seatIndex } from "../consensus/types.ts";
+import { signAttestation } from "../crypto/zone-certificate.ts";
 import { createResidencyAnalyzer, type ZonedBatch } from "./data-residency-analyzer.ts";
 import { type FinalBlock, maxHeaders } from "./final-blocks-from-trails.ts";
 import { batchRecord } from "./testing/trails.ts";
 
 const blocks = 3_000;
-/** Interval of blocks that the zone signs; these signatures also cover the blocks in between. */
-const signedBlocks = 200;
+/** Interval of blocks whose certificate is forged. */
+const forgedBlocks = 200;
 /** Maximum block interval of an idle chain. */
 const blockMs = 60_000;
 
 const uetrOf = (payment: number) => payment.toString(16).padStart(32, "0");
 
 test.each([50, maxHeaders])("of %i blocks proven at once, each payment of a zone is shown, in order", (atOnce) => {
-  const { genesisConfig: set } = createSwarm({ seed: 1, zones: [["EU"], ["EU"], ["EU"], []] });
-  const anchor = { config: set, verifyCertificate: () => true };
+  const { genesisConfig: set, signersOf } = createSwarm({ seed: 1, zones: [[], ["EU"], [], []] });
   const residency = createResidencyAnalyzer(() => true);
   const reported: ZonedBatch[] = [];
   let proven: FinalBlock[] = [];
@@ -30,27 +30,25 @@ test.each([50, maxHeaders])("of %i blocks proven at once, each payment of a zone
     const batch = digestOf(`batch ${at}`);
     residency.addRecord(batchRecord(time, batch, uetrOf(at)));
     const { header, body } = testBlock(at, [batch]);
-    const batches = body.batches.map((reference) => ({ ...reference, zone: "EU" }));
+    const signature = signAttestation(signersOf(at % forgedBlocks === 0 ? 0 : 1).peer, set.chainId, batch);
+    const certificate = { signers: [seatIndex(1)], signature };
+    const batches = body.batches.map((reference) => ({ ...reference, zone: "EU", certificate }));
     const block = sealBlock(header, { ...body, batches }, undefined);
     const proposal = { block, signature: new Uint8Array(64), finalization: undefined };
     receive({ kind: "proposal", proposal });
     proven.push({ hash: block.hash, header: block.header, set });
     if (at % atOnce === 0) {
-      reported.push(...residency.addFinalBlocks(proven, anchor));
+      reported.push(...residency.addFinalBlocks(proven));
       proven = [];
-    }
-    if (at % signedBlocks === 0) {
-      const certificate = { ...testCertificate("finalize", at, block.hash), signers: [0, 1, 2].map(seatIndex) };
-      receive({ kind: "certificate", certificate });
     }
     maxHeld = Math.max(maxHeld, residency.held);
   }
   // However long the chain is.
   expect(maxHeld).toBeLessThan(1_000 + 3 * atOnce);
-  reported.push(...residency.addFinalBlocks(proven, anchor), ...residency.end());
+  reported.push(...residency.addFinalBlocks(proven), ...residency.end());
   expect(reported.map(({ height }) => height)).toEqual(Array.from({ length: blocks }, (_, i) => i + 1));
   for (const { height, payments, signed } of reported) {
     expect(payments).toEqual([uetrOf(height)]);
-    expect(signed.map(({ seat }) => seat)).toEqual(["seat-0", "seat-1", "seat-2"]);
+    expect(signed.map(({ seat }) => seat)).toEqual(height % forgedBlocks === 0 ? [] : ["seat-1"]);
   }
 });

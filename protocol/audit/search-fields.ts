@@ -67,6 +67,8 @@ function extractMessageFields(message: Gossip): SearchFields {
       const { kind, epoch, view, block, signers } = message.certificate;
       return { what: "certificate", vote: kind, epoch, view, block, signers };
     }
+    case "attestations":
+    case "certified":
     case "batch":
     case "governance":
       return { what: message.kind };

@@ -20,7 +20,7 @@ import {
   toHex,
   type Writer,
 } from "./binary-reader-writer.ts";
-import { readRegionCertificate, writeCertificate } from "./certificate.ts";
+import { readRegionCertificate, readZoneCertificate, writeCertificate, writeZoneCertificate } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 
 export const headerLength = 392;
@@ -113,6 +113,7 @@ export function encodeBody(body: Body): Uint8Array {
     out.u32(batch.payments);
     out.u32(batch.bytes);
     writeName(out, batch.zone);
+    if (batch.zone !== "") writeZoneCertificate(out, batch.certificate);
   }
   for (const { bytes, closesEpoch } of body.governance) {
     out.u8(closesEpoch ? 1 : 0);
@@ -157,7 +158,9 @@ function readList<T>(count: number, read: () => T | undefined): readonly T[] {
 
 function readBatch(input: Reader): BatchReference | undefined {
   const batch = { digest: input.digest(), payments: input.u32(), bytes: input.u32(), zone: readName(input) };
-  return input.failed ? undefined : batch;
+  const certificate = batch.zone === "" ? undefined : readZoneCertificate(input);
+  if (input.failed) return undefined;
+  return certificate ? { ...batch, certificate } : batch;
 }
 
 function readGovernance(input: Reader): GovernanceTransaction | undefined {

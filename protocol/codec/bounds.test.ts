@@ -88,7 +88,7 @@ describe("bodies", () => {
     const named = (zone: string) =>
       encodeBody({ batches: [{ digest: zeroDigest, payments: 1, bytes: 1, zone }], governance: [], coverage: [] });
     const ascii = named("EU");
-    expect(reasonOf(decodeBody(patched(ascii, ascii.length - 1, 0xff)))).toBe(
+    expect(reasonOf(decodeBody(patched(ascii, ascii.length - 3, 0xff)))).toBe(
       "not-canonical: body: non-canonical encoding",
     );
     expect(decodeBody(named("x".repeat(65))).kind).toBe("refused");

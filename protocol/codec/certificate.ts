@@ -10,6 +10,7 @@ import type {
   SeatIndex,
   Statement,
   VoteKind,
+  ZoneCertificate,
 } from "../consensus/types.ts";
 import { epoch, seatIndex, view, zeroDigest } from "../consensus/types.ts";
 import {
@@ -163,6 +164,22 @@ export function readRegionCertificate(input: Reader): RegionCertificate | undefi
   const read = readQuorum(input);
   const kind = read && regionKindOf(read.code);
   return kind && { kind, ...fromViewLayout(read.at), ...read.quorum };
+}
+
+/** Writes the certificate of a zone's batch; an empty bitmap if it has none. */
+export function writeZoneCertificate(out: Writer, certificate: ZoneCertificate | undefined): void {
+  if (!certificate) return out.u16(0);
+  const bitmap = toBitmap(certificate.signers);
+  out.u16(bitmap.length);
+  out.bytes(bitmap);
+  out.bytes(certificate.signature);
+}
+
+/** Reads what `writeZoneCertificate` wrote. It does not check that the encoding is canonical. */
+export function readZoneCertificate(input: Reader): ZoneCertificate | undefined {
+  const signers = fromBitmap(input.bytes(Math.min(input.u16(), maxBitmapBytes)));
+  if (signers.length === 0) return undefined;
+  return { signers, signature: input.bytes(signers.length * peerSignatureLength).slice() };
 }
 
 function readQuorum(input: Reader) {

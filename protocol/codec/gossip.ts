@@ -3,26 +3,31 @@
 import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import type {
+  Attestation,
   Block,
   Broadcast,
   Certificate,
   Digest,
+  Epoch,
   Proposal,
   SeatIndex,
   Statement,
   Vote,
+  ZoneCertificate,
 } from "../consensus/types.ts";
 import { digest, epoch, seatIndex, view } from "../consensus/types.ts";
 import {
   BroadcastSchema,
   type BatchAnnouncement as WireAnnouncement,
+  type Attestations as WireAttestations,
   type Block as WireBlock,
   type Broadcast as WireBroadcast,
+  type CertifiedBatch as WireCertifiedBatch,
   type Proposal as WireProposal,
   type Vote as WireVote,
 } from "../proto/validator/v1/peer_pb.js";
 import { maxBatchBytes, maxBatchPayments } from "./batch.ts";
-import { asUint8Array, toHex } from "./binary-reader-writer.ts";
+import { asUint8Array, createReader, createWriter, toHex } from "./binary-reader-writer.ts";
 import { decodeBlock, encodeBlock, maxGovernanceBytes, maxNameBytes } from "./block.ts";
 import {
   decodeCertificate,
@@ -30,12 +35,15 @@ import {
   fromViewLayout,
   hasValidSignatureLength,
   isCanonicalBallot,
+  peerSignatureLength,
+  readZoneCertificate,
   regionKindOf,
   statementCode,
   statementKindOf,
   toViewLayout,
   voteKindCode,
   voteKindOf,
+  writeZoneCertificate,
 } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 
@@ -48,9 +56,26 @@ interface BatchAnnouncement {
   readonly holders: readonly SeatIndex[];
 }
 
+/** The sender's attestations. `overdue`: members of the batches' zones are asked to fetch and attest them too. */
+export interface Attestations {
+  readonly kind: "attestations";
+  readonly attestations: readonly Attestation[];
+  readonly overdue: boolean;
+}
+
+/** A zone's certificate for a batch that still waits for a block, unverified. */
+export interface CertifiedBatch {
+  readonly kind: "certified";
+  readonly epoch: Epoch;
+  readonly digest: Digest;
+  readonly certificate: ZoneCertificate;
+}
+
 /** Every message that members gossip. */
 export type Gossip =
   | Broadcast
+  | Attestations
+  | CertifiedBatch
   | { readonly kind: "batch"; readonly batch: BatchAnnouncement }
   | { readonly kind: "governance"; readonly transaction: Uint8Array }
   /** A message signed by another member, as the sender received it. */
@@ -58,6 +83,8 @@ export type Gossip =
 
 /** Maximum size of one gossip message before sealing, in bytes. */
 export const maxGossipLength = 256 * 1024;
+/** Maximum number of attestations in one message. */
+export const maxAttestations = 32;
 const maxHolders = 1_024;
 
 export function encodeGossip(message: Gossip): Uint8Array {
@@ -94,6 +121,16 @@ function toWireContent(message: Gossip): NonNullable<MessageInitShape<typeof Bro
       const { batch } = message;
       return { case: "batch", value: { ...batch, digest: hexToBytes(batch.digest), holders: [...batch.holders] } };
     }
+    case "certified": {
+      const out = createWriter(256);
+      writeZoneCertificate(out, message.certificate);
+      const value = { epoch: BigInt(message.epoch), digest: hexToBytes(message.digest), certificate: out.finish() };
+      return { case: "certified", value };
+    }
+    case "attestations": {
+      const attestations = message.attestations.map((each) => ({ ...each, digest: hexToBytes(each.digest) }));
+      return { case: "attestations", value: { attestations, overdue: message.overdue } };
+    }
     case "governance":
       return { case: "governance", value: { transaction: message.transaction } };
     case "relayed":
@@ -125,6 +162,10 @@ export function fromWireGossip(wire: WireBroadcast): Decoded<Gossip> {
       return map(decodeCertificate(wire.content.value), (certificate) => ({ kind: "certificate", certificate }));
     case "batch":
       return map(decodeAnnouncement(wire.content.value), (batch) => ({ kind: "batch", batch }));
+    case "certified":
+      return decodeCertifiedBatch(wire.content.value);
+    case "attestations":
+      return decodeAttestations(wire.content.value);
     case "governance": {
       const { transaction } = wire.content.value;
       // A larger transaction would not fit in a block.
@@ -172,6 +213,30 @@ function decodeAnnouncement(wire: WireAnnouncement): Decoded<BatchAnnouncement> 
   if (payments > maxBatchPayments || bytes > maxBatchBytes)
     return refused("batch announcement: too large", "too-large");
   return decoded({ digest: digest(toHex(name)), payments, bytes, zone, holders: holders.map(seatIndex) });
+}
+
+function decodeAttestations({ attestations: wire, overdue }: WireAttestations): Decoded<Gossip> {
+  if (wire.length > maxAttestations) return refused("attestations: too many", "too-large");
+  const attestations: Attestation[] = [];
+  for (const { digest: name, zone, signature } of wire) {
+    if (name.length !== 32 || signature.length !== peerSignatureLength || zone === "" || zone.length > maxNameBytes)
+      return refused("attestation: invalid layout");
+    attestations.push({ digest: digest(toHex(name)), zone, signature: asUint8Array(signature).slice() });
+  }
+  return decoded({ kind: "attestations", attestations, overdue });
+}
+
+function decodeCertifiedBatch(wire: WireCertifiedBatch): Decoded<Gossip> {
+  const input = createReader(asUint8Array(wire.certificate));
+  const certificate = readZoneCertificate(input);
+  if (!certificate || input.failed || input.remaining > 0 || wire.digest.length !== 32 || wire.epoch > maxNumber)
+    return refused("certified batch: invalid layout");
+  return decoded({
+    kind: "certified",
+    epoch: epoch(Number(wire.epoch)),
+    digest: digest(toHex(wire.digest)),
+    certificate,
+  });
 }
 
 function decodeVote(wire: WireVote): Decoded<Gossip> {

@@ -145,3 +145,14 @@ test("a block includes members' batches round robin", () => {
   const others = Array.from({ length: 9 }, (_, i) => ({ ...full[0]!, maker: `${i}` }));
   expect(selectBatches([...others, entry("one payment", "c")], 20).map(({ maker }) => maker)).toContain("c");
 });
+
+test("a block has no more certificates than fit its body, and other batches pass those that do not", () => {
+  const signers = Array.from({ length: 67 }, (_, seat) => seat as SeatIndex);
+  const certificate = { signers, signature: new Uint8Array(67 * 64) };
+  const zoned = Array.from({ length: 100 }, (_, i) => ({
+    ...entry("", "a"),
+    batch: { ...batch(`${i}`), zone: "EU", certificate },
+  }));
+  const selected = selectBatches([...zoned, entry("plain", "a")], 256);
+  expect(selected.map((each) => each.batch.zone)).toEqual([...Array(5).fill("EU"), ""]);
+});

@@ -2,7 +2,7 @@
 import { ancestry, batchesOf, batchHeightsOf, countPayments, maxBlockPayments } from "./block-tree.ts";
 import { interleaveRoundRobin } from "./fair-interleaving.ts";
 import { type Draft, ignoreInput, maxIndexedBatches, type PayloadEntry, roundOf, type State } from "./state.ts";
-import type { BatchReference, Block, Digest, Height, SeatIndex } from "./types.ts";
+import type { BatchReference, Block, Digest, Height, Input, SeatIndex } from "./types.ts";
 import { powerOf } from "./voting-power.ts";
 
 /**
@@ -18,11 +18,21 @@ const largeBatchTimeoutMs = 1_000;
 
 export const isLargeBatch = ({ bytes }: Pick<BatchReference, "bytes">): boolean => bytes > largeBatchBytes;
 
+type BatchInput = Extract<Input, { kind: `batch-${string}` }>;
+
+export function handleBatchInput(draft: Draft, input: BatchInput): void {
+  if (input.kind === "batch-held") onBatchHeld(draft, input.batch, input.creator);
+  else if (input.kind === "batch-partial") onBatchPartial(draft, input.batch);
+  else if (input.kind === "batch-hinted") onBatchHinted(draft, input.digest, input.holders);
+  else if (input.kind === "batch-certified") onBatchCertified(draft, input);
+  else draft.state.payload = without(draft.state.payload, [input.digest]);
+}
+
 /**
  * Adds a batch that is durable here. Its creator counts as a holder too, because it stores a batch while it sends it. A
  * batch fetched for a block is charged to the block's proposer, and always finds a place.
  */
-export function onBatchHeld(draft: Draft, batch: BatchReference, creator: SeatIndex | undefined): void {
+function onBatchHeld(draft: Draft, batch: BatchReference, creator: SeatIndex | undefined): void {
   const { state, time } = draft;
   const { digest } = batch;
   if (state.awaitedBatches.has(digest)) state.awaitedBatches = without(state.awaitedBatches, [digest]);
@@ -40,10 +50,28 @@ export function onBatchHeld(draft: Draft, batch: BatchReference, creator: SeatIn
   const holders = new Set([state.self, creator].filter((seat) => seat !== undefined));
   const readyAt = time.monotonic + (isLargeBatch(batch) ? largeBatchTimeoutMs : state.config.parameters.hintTimeout);
   setEntry(draft, withReadiness(state, { batch, maker, holders, readyAt, dueAt: readyAt }, time.monotonic));
+  if (batch.zone !== "") draft.effects.push({ kind: "certify-batch", batch });
 }
 
+/** Makes a zone's batch proposable. No leader is to blame for the time that the zone took. */
+function onBatchCertified(draft: Draft, input: Extract<Input, { kind: "batch-certified" }>): void {
+  const known = draft.state.payload.get(input.digest);
+  if (!known) return ignoreInput(draft, "certificate-of-unknown-batch");
+  const now = draft.time.monotonic;
+  setEntry(draft, {
+    ...known,
+    batch: { ...known.batch, certificate: input.certificate },
+    certifiedIn: input.epoch,
+    readyAt: Math.max(known.readyAt, now),
+    dueAt: Math.max(known.dueAt, now),
+  });
+}
+
+const awaitsZone = ({ config }: State, { batch, certifiedIn }: PayloadEntry): boolean =>
+  batch.zone !== "" && certifiedIn !== config.epoch;
+
 /** Notes that only private payloads of a batch are missing. They are still fetched. */
-export function onBatchPartial(draft: Draft, batch: BatchReference): void {
+function onBatchPartial(draft: Draft, batch: BatchReference): void {
   const { state } = draft;
   if (!state.fetchingBatches.has(batch.digest)) return ignoreInput(draft, "batch-not-needed");
   state.partialBatches = new Map(state.partialBatches).set(batch.digest, batch);
@@ -106,7 +134,7 @@ export function certifiedBatches({
 /**
  * Records members' claims to hold a batch. They are only hints: a leader proposes nothing that it does not hold itself.
  */
-export function onBatchHinted(draft: Draft, digest: Digest, seats: readonly SeatIndex[]): void {
+function onBatchHinted(draft: Draft, digest: Digest, seats: readonly SeatIndex[]): void {
   const { state, time } = draft;
   const known = state.payload.get(digest);
   if (!known) return ignoreInput(draft, "hint-of-unknown-batch");
@@ -228,12 +256,14 @@ function isBackedOff({ config, finalized }: State, { refused }: PayloadEntry): b
 
 const maxDoublings = 5;
 
-/** Returns the held batches that no block between the finalized one and `tip` orders, in order of arrival. */
+/** Returns the proposable batches that no block between the finalized one and `tip` orders, in order of arrival. */
 export function unorderedBatches(state: State, tip: Digest): readonly PayloadEntry[] {
   const chain = ancestry(state, tip);
   if (chain.kind !== "whole") return [];
   const ordered = batchesOf(chain.blocks);
-  return [...state.payload.values()].filter((entry) => !ordered.has(entry.batch.digest) && !isBackedOff(state, entry));
+  return [...state.payload.values()].filter(
+    (entry) => !ordered.has(entry.batch.digest) && !awaitsZone(state, entry) && !isBackedOff(state, entry),
+  );
 }
 
 /**
@@ -252,17 +282,27 @@ export const dueSince = (state: State, tip: Digest) => earliest(unorderedBatches
 const earliest = (entries: readonly PayloadEntry[], moment: (entry: PayloadEntry) => number): number | undefined =>
   entries.length === 0 ? undefined : Math.min(...entries.map(moment));
 
+/** Bytes of a block for zones' certificates. The rest of `maxBodyLength` may be full of batches and governance. */
+const maxCertificateBytes = 24 * 1024;
+
+/** Returns at least the encoded size of the batch's certificate: signatures, bitmap and its length. */
+const certificateBytes = ({ batch: { certificate } }: PayloadEntry): number =>
+  certificate ? certificate.signature.length + (certificate.signers.at(-1) ?? 0) / 8 + 3 : 0;
+
 /**
  * Selects what fits into a block, up to `maxBatches`: round robin by creator, so that one member's backlog does not
  * delay the others' payments.
  */
 export function selectBatches(entries: readonly PayloadEntry[], maxBatches: number): readonly PayloadEntry[] {
   const allFit = entries.length <= maxBatches && countPayments(entries.map(({ batch }) => batch)) <= maxBlockPayments;
-  if (allFit) return entries;
-  let capacity = maxBlockPayments;
-  const selected = interleaveRoundRobin(entries, ({ maker }) => maker).filter(({ batch: { payments } }) => {
-    const fits = payments <= capacity;
-    if (fits) capacity -= payments;
+  if (allFit && entries.reduce((sum, entry) => sum + certificateBytes(entry), 0) <= maxCertificateBytes) return entries;
+  const left = { payments: maxBlockPayments, bytes: maxCertificateBytes };
+  const selected = interleaveRoundRobin(entries, ({ maker }) => maker).filter((entry) => {
+    const fits = entry.batch.payments <= left.payments && certificateBytes(entry) <= left.bytes;
+    if (fits) {
+      left.payments -= entry.batch.payments;
+      left.bytes -= certificateBytes(entry);
+    }
     return fits;
   });
   return selected.slice(0, maxBatches);

@@ -179,7 +179,7 @@ export function validateProposal(state: State, proposal: Proposal, time: Time): 
   for (const batch of body.batches) {
     if (ordered.has(batch.digest)) return invalid("a batch is ordered twice");
     ordered.add(batch.digest);
-    // Settlement waits for the zone that the reference names, so the reference must match the batch's content.
+    // The certificate is that of the zone that the reference names, so the reference must match the batch's content.
     const held = state.payload.get(batch.digest)?.batch ?? state.partialBatches.get(batch.digest);
     if (held && !sameReference(held, batch)) return invalid("a batch is not what its reference says");
   }

@@ -332,7 +332,7 @@ function requiredCoverageOf(state: State, block: Block): CoverageState | undefin
 
 function advanceSettlement(draft: Draft, certificate: Certificate): void {
   const { state } = draft;
-  const next = settleCovered(state.coverage, state.config);
+  const next = settleCovered(state.coverage);
   if (next === state.coverage) return;
   state.coverage = next;
   draft.effects.push({ kind: "settle", height: next.settled, finalization: certificate });

@@ -4,7 +4,6 @@ import {
   addFinalization,
   type CoverageTracker,
   coversMore,
-  coversZone,
   initialCoverage,
   regionBallots,
   settleCovered,
@@ -55,7 +54,7 @@ function settledAfter(
     const final = block(i + 1, zone);
     tracker = addFinalBlocks(tracker, [final]);
     tracker = addFinalization(tracker, config, final, seats(...signers), state, state, final.header.time);
-    tracker = settleCovered(tracker, config);
+    tracker = settleCovered(tracker);
   }
   return tracker;
 }
@@ -143,20 +142,7 @@ test.each([
   expect(regionBallots(tracker, config, healthy)).toEqual([]);
 });
 
-describe("residency", () => {
-  test("a zone without voting power blocks nothing", () => {
-    expect(settledAfter([["nowhere", [0, 1, 2, 3]]]).settled).toBe(1);
-  });
-
-  test("more than two thirds of the zone's power: both of two", () => {
-    expect(coversZone(config, "EU", seats(0, 1, 2))).toBe(false);
-    expect(coversZone(config, "EU", seats(0, 3))).toBe(true);
-    expect(coversZone(config, "nowhere", seats(0, 1, 2, 3))).toBe(false);
-  });
-
-  test("it never degrades: EU data waits for its zone though the region is degraded, and later blocks wait behind it", () => {
-    const waiting = ["EU", [0, 1, 2]] as const;
-    expect(settledAfter([waiting, ["", [0, 1, 2]]], ["eu-north"]).settled).toBe(0);
-    expect(settledAfter([waiting, ["", [0, 1, 2, 3]]], ["eu-north"]).settled).toBe(2);
-  });
+test("a block with a zone's payments settles like any other, without the zone's degraded region", () => {
+  expect(settledAfter([["EU", [0, 1, 2]]]).settled).toBe(0);
+  expect(settledAfter([["EU", [0, 1, 2]]], ["eu-north"]).settled).toBe(1);
 });

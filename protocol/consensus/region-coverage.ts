@@ -1,5 +1,5 @@
 /**
- * Tracks regions and residency zones: which final blocks are settled, and which regions settlement waits for
+ * Tracks regions: which final blocks are settled, and which regions settlement waits for
  * (internals/consensus.md, Coverage). Coverage delays settlement and never weakens a quorum.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
@@ -19,7 +19,6 @@ import type {
   Verified,
 } from "./types.ts";
 import { digest, height as toHeight } from "./types.ts";
-import { coversResidency } from "./voting-power.ts";
 
 /**
  * Interval at which a vote on a region is sent again while it holds, ms. It may have been lost, or dropped by members
@@ -30,8 +29,6 @@ export const regionVoteResendMs = 1_000;
 /** A final block that waits for coverage. */
 export interface Unsettled {
   readonly height: Height;
-  /** Residency zones whose data the block carries. */
-  readonly zones: readonly string[];
   readonly payments: boolean;
 }
 
@@ -76,8 +73,6 @@ export interface CoverageTracker {
   readonly unsettled: readonly Unsettled[];
   /** Newest height whose finalization covers every region required by the state that its header names. */
   readonly regional: Height;
-  /** Newest height finalized by more than 2/3 of the zone's power, by zone. */
-  readonly zonal: ReadonlyMap<string, Height>;
   /** Newest finalization seen, and its monotonic time; undefined before the first. */
   readonly newest: { readonly height: Height; readonly time: number | undefined };
   /** Final blocks above `regional` that still accept late signatures, in order. */
@@ -106,7 +101,6 @@ export function initialCoverage(config: EpochConfig, previous: CoverageTracker |
     settled: previous?.settled ?? height,
     unsettled: previous?.unsettled ?? [],
     regional: previous?.regional ?? height,
-    zonal: previous?.zonal ?? new Map(),
     newest: previous?.newest ?? { height, time: undefined },
     uncovered: previous?.uncovered ?? new Map(),
     absences: previous?.absences ?? new Map(),
@@ -132,11 +126,6 @@ export function regionsOf(config: EpochConfig): readonly string[] {
   return [...new Set(config.members.map((member) => member.region))].sort();
 }
 
-/** Returns the residency zones of the epoch's members, sorted. */
-export function zonesOf(config: EpochConfig): readonly string[] {
-  return [...new Set(config.members.flatMap((member) => member.zones))].sort();
-}
-
 /** Returns the signers' power in each region. */
 function powerByRegion(config: EpochConfig, signers: readonly SeatIndex[]): Map<string, number> {
   const powers = new Map<string, number>();
@@ -160,26 +149,18 @@ export function uncoveredRegions(
     .sort();
 }
 
-/** Returns whether more than 2/3 of the zone's power signed. */
-export function coversZone(config: EpochConfig, zone: string, signers: readonly SeatIndex[]): boolean {
-  const inZone = (seat: number) => config.members[seat]?.zones.includes(zone) === true;
-  const total = config.members.reduce((sum, member, i) => (inZone(i) ? sum + member.power : sum), 0);
-  const signed = signers.reduce((sum, seat) => (inZone(seat) ? sum + (config.members[seat]?.power ?? 0) : sum), 0);
-  return coversResidency(signed, total);
-}
-
-/** Returns whether this member's signature would cover a region or a zone that these signers do not cover yet. */
+/** Returns whether this member's signature would cover a region that these signers do not cover yet. */
 export function addsCoverage(config: EpochConfig, signers: readonly SeatIndex[], seat: SeatIndex): boolean {
   const member = config.members[seat];
   if (!member || signers.includes(seat)) return false;
   const minPower = config.coverage.requiredRegions[member.region] ?? 1;
   const region = signers.filter((signer) => config.members[signer]?.region === member.region);
   const power = region.reduce((sum, signer) => sum + (config.members[signer]?.power ?? 0), 0);
-  return power < minPower || member.zones.some((zone) => !coversZone(config, zone, signers));
+  return power < minPower;
 }
 
 /**
- * Returns whether a finalization by `one` replaces that by `other`: it covers the first region or zone in which they
+ * Returns whether a finalization by `one` replaces that by `other`: it covers the first region in which they
  * differ, or the same ones with more signers. So members that know the same finalizations end with the same coverage,
  * after few replacements. Degraded regions do not count: a faulty member of one could hide a region that signs.
  */
@@ -194,25 +175,16 @@ export function coversMore(
   return mine[first] ?? one.length > other.length;
 }
 
-/** Returns for each required region and each zone, always in the same order, whether these signers cover it. */
+/** Returns for each required region, always in the same order, whether these signers cover it. */
 function coverageOf(config: EpochConfig, current: CoverageState, signers: readonly SeatIndex[]): readonly boolean[] {
   const lacking = uncoveredRegions(config, current, signers);
   const regions = Object.keys(config.coverage.requiredRegions).sort();
-  return [
-    ...regions.map((region) => !lacking.includes(region)),
-    ...zonesOf(config).map((zone) => coversZone(config, zone, signers)),
-  ];
+  return regions.map((region) => !lacking.includes(region));
 }
 
-/**
- * Adds new final blocks, all at once: while a zone lacks a seat, hundreds of thousands may wait. Carriers have no height
- * of their own and are not added.
- */
+/** Adds new final blocks. Carriers have no height of their own and are not added. */
 export function addFinalBlocks(tracker: CoverageTracker, blocks: readonly Block[]): CoverageTracker {
-  const added = blocks.map(({ header, body }): Unsettled => {
-    const zones = [...new Set(body.batches.map((batch) => batch.zone))].filter((zone) => zone !== "").sort();
-    return { height: header.height, zones, payments: body.batches.length > 0 };
-  });
+  const added = blocks.map(({ header, body }) => ({ height: header.height, payments: body.batches.length > 0 }));
   return { ...tracker, unsettled: [...tracker.unsettled, ...added] };
 }
 
@@ -231,10 +203,6 @@ export function addFinalization(
   held = signers,
 ): CoverageTracker {
   const { height } = block.header;
-  const zonal = new Map(tracker.zonal);
-  for (const zone of zonesOf(config)) {
-    if ((zonal.get(zone) ?? -1) < height && coversZone(config, zone, signers)) zonal.set(zone, height);
-  }
   const covers = required !== undefined && uncoveredRegions(config, required, signers).length === 0;
   const regional = covers && height > tracker.regional ? height : tracker.regional;
   const newest = height > tracker.newest.height ? { height, time } : tracker.newest;
@@ -244,7 +212,7 @@ export function addFinalization(
   // A long pause counts no more than a slow block: after an outage, fast blocks come before a far region's signatures.
   const passed = Math.min(time - (tracker.newest.time ?? time), (2 * suspectAfter) / suspectBlocks);
   const absences = countAbsences(tracker, regional, height, passed, missing);
-  const next = { ...tracker, zonal, regional, newest, outages, ...absences };
+  const next = { ...tracker, regional, newest, outages, ...absences };
   return covers ? withdrawSuspicions({ ...next, covered: true }, config) : next;
 }
 
@@ -362,18 +330,12 @@ export function isRegionPresent(tracker: CoverageTracker, config: EpochConfig, r
   return tracker.covered && !isMissing(tracker, config, region, 1 / 2);
 }
 
-/**
- * Settles every final block that is covered by now, in order. A zone without power is exempt: it can never sign, and
- * one batch that names it would block all others.
- */
-export function settleCovered(tracker: CoverageTracker, { members }: EpochConfig): CoverageTracker {
-  const powerful = new Set(members.flatMap((member) => (member.power > 0 ? member.zones : [])));
-  const isSigned = (zone: string, height: Height) => !powerful.has(zone) || (tracker.zonal.get(zone) ?? -1) >= height;
+/** Settles every final block that is covered by now, in order: a payment may spend what any earlier one credited. */
+export function settleCovered(tracker: CoverageTracker): CoverageTracker {
   let settled = tracker.settled;
   let count = 0;
-  for (const { height, zones } of tracker.unsettled) {
-    const covered = height <= tracker.regional && zones.every((zone) => isSigned(zone, height));
-    if (!covered) break;
+  for (const { height } of tracker.unsettled) {
+    if (height > tracker.regional) break;
     settled = height;
     count += 1;
   }

@@ -1,7 +1,7 @@
 /** Rebuilds the core's state after a restart from the durable record alone (internals/consensus.md, Durable before sent). */
 import { batchHeightsOf } from "./block-tree.ts";
 import { electLeader } from "./leader-election.ts";
-import { addFinalBlocks, type CoverageTracker, initialCoverage, zonesOf } from "./region-coverage.ts";
+import { addFinalBlocks, type CoverageTracker, initialCoverage } from "./region-coverage.ts";
 import type { State } from "./state.ts";
 import { startEpoch } from "./state-machine-step.ts";
 import type { DurableRecord, EpochConfig, Height, SeatIndex, View } from "./types.ts";
@@ -51,8 +51,8 @@ export function recover(config: EpochConfig, self: SeatIndex | undefined, record
 }
 
 /**
- * Returns which final blocks wait for signatures. Blocks that a checkpoint replaced may have payments of any zone, so
- * every zone has to sign first. Otherwise this member would call them settled before their zone has them.
+ * Returns which final blocks wait for signatures. Blocks that a checkpoint replaced may not be settled yet, so they
+ * wait like any others.
  */
 function recoverCoverage(
   config: EpochConfig,
@@ -60,7 +60,7 @@ function recoverCoverage(
   finalized: Height,
 ): CoverageTracker {
   const below = toHeight((unsettled[0]?.header.height ?? finalized + 1) - 1);
-  const replaced = below > settled ? [{ height: below, zones: zonesOf(config), payments: false }] : [];
+  const replaced = below > settled ? [{ height: below, payments: false }] : [];
   const known = toHeight(Math.min(settled, below));
   return addFinalBlocks({ ...initialCoverage(config, undefined), settled: known, unsettled: replaced }, unsettled);
 }

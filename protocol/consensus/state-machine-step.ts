@@ -4,7 +4,7 @@
  * one.
  */
 
-import { onBatchHeld, onBatchHinted, onBatchPartial, pruneAwaitedBatches } from "./batch-index.ts";
+import { handleBatchInput, pruneAwaitedBatches } from "./batch-index.ts";
 import { parentByHash } from "./block-tree.ts";
 import {
   advanceFinality,
@@ -187,11 +187,11 @@ function handleInput(draft: Draft, input: Input): void {
     case "activity-refused":
       return dropForgedVote(draft, input.vote);
     case "batch-held":
-      return onBatchHeld(draft, input.batch, input.creator);
     case "batch-partial":
-      return onBatchPartial(draft, input.batch);
     case "batch-hinted":
-      return onBatchHinted(draft, input.digest, input.holders);
+    case "batch-certified":
+    case "batch-abandoned":
+      return handleBatchInput(draft, input);
     case "governance":
       return poolGovernance(draft, input);
     case "governance-void":

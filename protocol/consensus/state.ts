@@ -11,6 +11,7 @@ import type {
   Certificate,
   Digest,
   Effect,
+  Epoch,
   EpochConfig,
   ExecutedState,
   Height,
@@ -33,6 +34,8 @@ export const maxIndexedBatches = 4_096;
 /** A batch that is durable here and not in a final block, so that a leader may propose it. */
 export interface PayloadEntry {
   readonly batch: BatchReference;
+  /** The epoch in which `batch.certificate` counts: another may have other seats and zone members. */
+  readonly certifiedIn?: Epoch;
   /** Id of the member that the batch is charged to when the index is full; "" after a restart. */
   readonly maker: string;
   readonly holders: ReadonlySet<SeatIndex>;

@@ -120,8 +120,26 @@ export interface BatchReference {
   readonly digest: Digest;
   readonly payments: number;
   readonly bytes: number;
-  /** The residency zone whose members must finalize the batch; "" for none. */
+  /** The residency zone whose members alone hold the batch's private payloads; "" for none. */
   readonly zone: string;
+  /** A valid block has one for each batch of a zone. */
+  readonly certificate?: ZoneCertificate;
+}
+
+/** A member's statement that a batch of a residency zone is on its disk, with all private payloads. */
+export interface Attestation {
+  readonly digest: Digest;
+  readonly zone: string;
+  /** By the peer key, 64 bytes. */
+  readonly signature: Uint8Array;
+}
+
+/** Attestations of one batch by members with more than two thirds of its zone's power. */
+export interface ZoneCertificate {
+  /** Ascending seats of the block's epoch. */
+  readonly signers: readonly SeatIndex[];
+  /** 64 bytes for each signer, in their order. */
+  readonly signature: Uint8Array;
 }
 
 /** A change of a region's mode, proven by a quorum of suspicions or, for its return, of sightings. */
@@ -314,6 +332,15 @@ export type Input =
   | { readonly kind: "batch-held"; readonly batch: BatchReference; readonly creator: SeatIndex | undefined }
   /** The batch is durable here, without private payloads that this member should have. */
   | { readonly kind: "batch-partial"; readonly batch: BatchReference }
+  /** Answers `certify-batch`, and again in each later epoch. The signatures were checked. */
+  | {
+      readonly kind: "batch-certified";
+      readonly digest: Digest;
+      readonly epoch: Epoch;
+      readonly certificate: ZoneCertificate;
+    }
+  /** The batch's zone has not certified it for long, and this member has not attested it: stop keeping it. */
+  | { readonly kind: "batch-abandoned"; readonly digest: Digest }
   /** These members claim to hold the batch. */
   | { readonly kind: "batch-hinted"; readonly digest: Digest; readonly holders: readonly SeatIndex[] }
   /** A governance transaction that a block may grant now or when its number is next, and whose quota it uses. */
@@ -396,6 +423,8 @@ export type Effect =
   | { readonly kind: "clear-timer"; readonly timer: Timer }
   /** Fetch the batches from `from` first, then from anyone, until they are held. Each batch is asked for once. */
   | { readonly kind: "fetch-batches"; readonly batches: readonly BatchReference[]; readonly from: readonly SeatIndex[] }
+  /** Collect the zone's attestations of this held batch, which cannot be proposed without them. */
+  | { readonly kind: "certify-batch"; readonly batch: BatchReference }
   /** Fetch the chain that ends in `tip`, from `above` (exclusive) on. */
   | { readonly kind: "fetch-blocks"; readonly tip: Digest; readonly above: Height; readonly from: readonly SeatIndex[] }
   /** Fetch the certificates of the views between these two, which peers no longer repeat. Asked once until answered. */

@@ -52,6 +52,17 @@ export function isRotatable(members: readonly Weighted[], faultModel: FaultModel
 /** Returns whether more than 2/3 of a zone's power signed. A zone without power is never covered. */
 export const coversResidency = (signed: number, total: number): boolean => total > 0 && 3 * signed > 2 * total;
 
+/** Returns the seats of a residency zone's members, ascending. */
+export const seatsInZone = ({ members }: EpochConfig, zone: string): readonly SeatIndex[] =>
+  members.flatMap(({ zones }, seat) => (zones.includes(zone) ? [seat as SeatIndex] : []));
+
+/** Returns whether these seats have more than 2/3 of the zone's power. Seats outside it count nothing. */
+export function coversZone(config: EpochConfig, zone: string, seats: readonly SeatIndex[]): boolean {
+  const inside = seatsInZone(config, zone);
+  const present = inside.filter((seat) => seats.includes(seat));
+  return coversResidency(powerOf(config, present), powerOf(config, inside));
+}
+
 /** Returns how many of these validators may fail within `budget` voting power, whichever they are. */
 export function countTolerableFailures(validators: readonly Weighted[], budget: number): number {
   const powers = validators.map(({ power }) => power).filter((power) => power > 0);

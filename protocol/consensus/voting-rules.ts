@@ -117,7 +117,7 @@ function holdsPaymentsUpTo(draft: Draft, block: Block, from: readonly SeatIndex[
 /**
  * Returns whether earlier payments have been missing for long enough to sign without them, until all are here. Otherwise
  * a member that withholds them from a few others could stop the chain, and a region that is always one block behind would
- * never sign. Signing only now and then is not enough: a quorum and a zone need signatures of the same block.
+ * never sign. Signing only now and then is not enough: a quorum and the regions need signatures of the same block.
  */
 function hasPayloadWaitExpired({ state, time }: Draft): boolean {
   state.lackingSince ??= time.monotonic;

@@ -14,6 +14,7 @@ import type {
 } from "../consensus/types.ts";
 import { type MemberKeys, verifyReveal } from "./bls.ts";
 import { verifyCertificate, verifyVote } from "./quorum-certificate-verification.ts";
+import { verifyZoneCertificate } from "./zone-certificate.ts";
 
 export type ProposalCheck =
   | { readonly kind: "verified"; readonly proposal: Verified<Proposal> }
@@ -43,13 +44,16 @@ export function verifyStatement(members: MemberKeys, statement: Statement): bool
   return key !== undefined && verifyEd25519(hexToBytes(key), signedBytes(kind, chainId, statement), signature);
 }
 
+/** Zones' certificates that are checked without yielding, so that a usual block's votes wait for no other work. */
+const promptCertificates = 8;
+
 /** The ledger's current rules for a block. */
 export interface BlockRules {
   isAdmissibleInBlock(transaction: GovernanceTransaction, block: Header): boolean;
 }
 
 /**
- * Checks the leader's signature, the reveal, coverage changes, and by `rules` governance transactions.
+ * Checks the leader's signature, the reveal, zones' certificates, coverage changes, and by `rules` governance.
  * The decoder has checked the bytes, the core decides whether the block fits the chain, and the attached
  * finalization is verified when the core asks for it. Yields before each change and transaction, because a leader may
  * put in as many as fit.
@@ -70,6 +74,11 @@ export function* verifyProposal(
   if (due !== (header.reveal !== undefined)) return { kind: "invalid", reason: "a reveal is missing or not due" };
   if (header.reveal && !verifyReveal(members, header, header.reveal))
     return { kind: "invalid", reason: "the reveal is not its proposer's" };
+  for (const [i, batch] of body.batches.filter(({ zone }) => zone !== "").entries()) {
+    if (i >= promptCertificates) yield;
+    if (!verifyZoneCertificate(config, batch))
+      return { kind: "invalid", reason: "a batch that its zone has not certified" };
+  }
   for (const change of body.coverage) {
     yield;
     if (!provesChange(members, change)) return { kind: "invalid", reason: "a coverage change without its quorum" };

@@ -231,13 +231,13 @@ describe("a settled payment's proof", () => {
     });
   });
 
-  test("of a residency zone needs more than 2/3 of the zone's power", () => {
+  test("of a residency zone needs no signature of the zone's degraded region", () => {
     const block = executePayments({ zone: 1 });
     expect(verifyProof(provenOf(block, 0), anchorOf(block.chain)).kind).toBe("settled");
     const { config } = anchorOf(block.chain);
     const state = { coverage: { modeSeq: 1, degraded: ["eu-north"] }, zones: ["EU"] };
     const seats = [0, 1, 2].map(seatIndex);
-    expect([0, 1].map((zone) => satisfiesCoverage(config, state, zone, seats))).toEqual([true, false]);
+    expect(satisfiesCoverage(config, state, seats)).toBe(true);
   });
 
   test("serves older payments too: any later root leads to them", () => {

@@ -16,7 +16,7 @@ import {
   recordLeaves,
   strideOf,
 } from "../codec/payment-message.ts";
-import { coversZone, uncoveredRegions } from "../consensus/region-coverage.ts";
+import { uncoveredRegions } from "../consensus/region-coverage.ts";
 import type { EpochConfig, SeatIndex } from "../consensus/types.ts";
 import { ownersRootOf } from "./account-owners.ts";
 import { historyLeaf, historyRootOf } from "./receipt-history-tree.ts";
@@ -86,30 +86,18 @@ export function proveReceipt({ messages, governance, height, time, position }: P
   return undefined;
 }
 
-/**
- * Returns whether a finalization with these signers settles a block of the zone (0: none), given the coverage state
- * that its header names.
- */
-export function satisfiesCoverage(
-  config: EpochConfig,
-  { coverage, zones }: ProvenCoverage,
-  zone: number,
-  signers: readonly SeatIndex[],
-): boolean {
-  return checkCoverage(config, { coverage, zones }, zone, signers) === undefined;
+/** Returns whether a finalization with these signers settles a block, given the coverage state that its header names. */
+export function satisfiesCoverage(config: EpochConfig, state: ProvenCoverage, signers: readonly SeatIndex[]): boolean {
+  return checkCoverage(config, state, signers) === undefined;
 }
 
 function checkCoverage(
   config: EpochConfig,
-  { coverage, zones }: ProvenCoverage,
-  zone: number,
+  { coverage }: ProvenCoverage,
   signers: readonly SeatIndex[],
 ): string | undefined {
   const regions = uncoveredRegions(config, coverage, signers);
-  if (regions.length > 0) return `no signature from ${regions.join(", ")}, which settlement requires`;
-  const name = zone === 0 ? "" : zones[zone - 1];
-  if (name === undefined) return `the chain has no residency zone ${zone}`;
-  return name === "" || coversZone(config, name, signers) ? undefined : `not signed by 2/3 of residency zone ${name}`;
+  return regions.length > 0 ? `no signature from ${regions.join(", ")}, which settlement requires` : undefined;
 }
 
 /** One verified step of the proof, as text for people. */
@@ -150,7 +138,7 @@ export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor, clock: Verif
     verifyFromAnchor(anchor, proof.handovers, { header, finalization, set: proven.set });
   if (trusted.kind === "refused") return trusted;
   const { config } = trusted;
-  const uncovered = checkCoverage(config, proof, proof.zone, finalization.signers);
+  const uncovered = checkCoverage(config, proof, finalization.signers);
   if (uncovered !== undefined) return refuse(uncovered);
 
   const payment = readRecord(record, 0);

@@ -72,6 +72,16 @@ swarm:seats_to_spare < 0 unless on (swarm) swarm:settled_height:changes2m > 0`,
     description: "No accepted payment is lost: payments settle once a quorum of validators votes again.",
   },
   {
+    alert: "ResidencyZoneUnavailable",
+    severity: "critical",
+    // Only the validator that took a payment notices members that vote and do not attest, so one is enough. But it must
+    // follow the chain: a validator that is cut off misses every zone.
+    expr: `max by (swarm, zone) (${of("residency_zone_unavailable")} and on (swarm, seat) changes(${of("consensus_height", { state: "settled" })}[2m]) > 0) > 0`,
+    forMinutes: 3,
+    summary: `Residency zone {{ $labels.zone }} of ${swarm} cannot sign`,
+    description: "Its banks cannot send payments. All other payments settle.",
+  },
+  {
     alert: "SwarmOneFailureFromStopping",
     severity: "critical",
     expr: `${missingSeats(series)} > 0 and on (swarm) swarm:seats_to_spare == 0`,

@@ -75,6 +75,15 @@ spec:
             summary: "{{ $labels.swarm }} settles no payments"
             description: "No accepted payment is lost: payments settle once a quorum of validators votes again."
             runbook_url: /d/swarm-runbooks#swarmnotsettling
+        - alert: ResidencyZoneUnavailable
+          expr: max by (swarm, zone) (residency_zone_unavailable and on (swarm, seat) changes(consensus_height{state="settled"}[2m]) > 0) > 0
+          for: 3m
+          labels:
+            severity: critical
+          annotations:
+            summary: Residency zone {{ $labels.zone }} of {{ $labels.swarm }} cannot sign
+            description: Its banks cannot send payments. All other payments settle.
+            runbook_url: /d/swarm-runbooks#residencyzoneunavailable
         - alert: SwarmOneFailureFromStopping
           expr: sum by (swarm, seat, region) (operator_seat_power{voting=~"no|unknown"}) > 0 and on (swarm) swarm:seats_to_spare == 0
           for: 15m

@@ -222,6 +222,8 @@ function countedView(message: Gossip, current: number): number | undefined {
       return message.proposal.block.header.view;
     case "relayed":
       return message.statement.view;
+    case "attestations":
+    case "certified":
     case "batch":
     case "governance":
       return undefined;

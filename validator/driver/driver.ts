@@ -48,6 +48,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     },
     onEnd: () => execution.executor.stop(),
     announced: (by, digest, holders) => mempool.batchFetcher.announced(by, digest, holders),
+    attested: (by, message) => mempool.zoneCertifier.receive(by, message),
     ahead(seat) {
       catchUp.blocks.probePeer(seat);
       catchUp.memberDiscovery.onLaterEpoch(seat);
@@ -65,7 +66,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   const { executor, replayed, settlement } = execution;
   const { self } = membership();
   const recovered = await recoverCore(store, keys(), self, signingGuard, replayed.executed, settlement.height);
-  core.replace(withHeldBatches(recovered, recovered.blocks, mempool.batches));
+  core.replace(withHeldBatches(recovered, mempool.batches));
   auditLogger.logRecovered(core.state, signingGuard);
   const target = () => catchUp.blocks.target;
   const answers: QueryLayer = createQueryLayer({ ...context, ...signing, ...mempool, ...execution, target });
@@ -101,7 +102,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     services: answers.services,
     async stop() {
       stopped = true;
-      for (const part of [core, signing, mempool.batchFetcher, executor, settlement, answers.status]) part.stop();
+      for (const part of [core, signing, mempool, executor, settlement, answers.status]) part.stop();
       await catchUp.stop();
     },
   };

@@ -12,7 +12,7 @@ import type { Signing } from "./signing/consensus-messaging.ts";
 export interface EffectsOptions
   extends Pick<DriverContext, "observe" | "onFatal" | "auditLogger">,
     Pick<Signing, "outbox" | "verify" | "evidenceReporter" | "equivocationDetector" | "staleStateCheck">,
-    Pick<Mempool, "batchFetcher">,
+    Pick<Mempool, "batchFetcher" | "zoneCertifier">,
     Pick<Execution, "settlement">,
     Pick<QueryLayer, "status">,
     Pick<CatchUp, "blocks" | "fetchViews">,
@@ -51,6 +51,8 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
         return timers.clear(effect.timer);
       case "fetch-batches":
         return options.batchFetcher.fetch(effect.batches, effect.from);
+      case "certify-batch":
+        return options.zoneCertifier.certify(effect.batch);
       case "fetch-blocks":
         return options.blocks.fetch(effect);
       case "fetch-views":

@@ -13,7 +13,7 @@ import type { Signing } from "./signing/consensus-messaging.ts";
 export interface NextEpochOptions
   extends DriverContext,
     Pick<Signing, "governance" | "inbound">,
-    Pick<Mempool, "batches" | "dissemination" | "batchFetcher">,
+    Pick<Mempool, "batches" | "dissemination" | "batchFetcher" | "zoneCertifier">,
     Pick<Execution, "settlement">,
     Pick<QueryLayer, "status"> {
   readonly peers: Peers;
@@ -37,7 +37,7 @@ export async function beginNextEpoch(
   options.enter(next);
   options.status.epochChanged(previous);
   const begun = recovered ? carryOverLocalState(previous, recovered) : startEpoch(config, self, executed, previous);
-  options.replaceCore(withHeldBatches(begun, before.blocks, options.batches));
+  options.replaceCore(withHeldBatches(begun, options.batches));
   peers.dial();
   const powers = config.members.map((seat) => seat.power);
   observe({ kind: "epoch", epoch: config.epoch, powers, others: others.map(({ member }) => member.id) });
@@ -45,6 +45,7 @@ export async function beginNextEpoch(
   options.batchFetcher.begin();
   feed({ kind: "start" });
   options.dissemination.epochChanged();
+  options.zoneCertifier.epochChanged();
   governance.epochChanged();
   options.inbound.epochChanged();
 }

@@ -19,7 +19,7 @@ export interface Limits {
   readonly retryAfterMs: number;
   /** Time until a submission is answered `not-ready` if F + 1 power has not reported it durable. It stays queued. */
   readonly acceptTimeoutMs: number;
-  /** Own batches on their way to acceptance. Meanwhile further messages gather in the next batch. */
+  /** Own batches of one lane on their way to acceptance. Meanwhile further messages gather in the next batch. */
   readonly batchesInFlight: number;
   readonly batchBytes: number;
   readonly batchPayments: number;

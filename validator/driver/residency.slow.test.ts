@@ -147,8 +147,7 @@ test("a member that does not know yet that it joined a zone does not count as a 
   });
   await moveZone(swarm);
   await swarm.until(() => [0, 1, 2].every((i) => epochOf(swarm, i) === 1), 20_000);
-  // The batch's author is a third of the zone, so acceptance depends on the member that is behind.
-  swarm.crash(1);
+  // The member that is behind is a third of the zone, so acceptance depends on it.
   const bytes = swarm.message(message);
   let whenAccepted: { readonly hasPrivate: boolean } | undefined;
   void swarm
@@ -165,29 +164,10 @@ test("a member that does not know yet that it joined a zone does not count as a 
   expect(swarm.network.penalties).toEqual([]);
 });
 
-test("a member that joins a zone signs for its unsettled payments only once it has their private payloads", async () => {
-  const swarm = await startSwarm({ seed: 44, zones: before });
-  // Without this member too little of the zone signs.
-  swarm.crash(1);
-  const bytes = swarm.message(message);
-  swarm.submit(0, bytes, swarm.privateOf(message));
-  const { status } = swarm.driver(3).services;
-  await swarm.until(() => status().executedHeight > 0, 5_000);
-  expect(swarm.settled(3)).toBe(0);
-  expect(hasPrivate(swarm, 3, bytes)).toBe(false);
-  const { bytes: change } = swarm.governance(0, {
-    kind: "set-members",
-    members: swarm.chain.genesis.members.map((member, seat) => ({ ...member, zones: seat === 1 ? [] : ["EU"] })),
-  });
-  expect(await swarm.driver(0).services.submitGovernance(change)).toMatchObject({ kind: "accepted" });
-  await swarm.until(() => swarm.settled(0) === 1, 20_000);
-  expect(hasPrivate(swarm, 3, bytes)).toBe(true);
-});
-
 test("private payloads are fetched from any holder, however many members outside the zone lack them", async () => {
-  const swarm = await startSwarm({ seed: 45, members: 7, zones: [["EU"], ["EU"], ["EU"], [], [], [], []] });
+  const swarm = await startSwarm({ seed: 45, members: 7, zones: [["EU"], ["EU"], ["EU"], ["EU"], [], [], []] });
   const names = swarm.nodes.map(({ name }) => name);
-  for (const other of names.slice(0, 2)) {
+  for (const other of [0, 1, 3].map((i) => names[i]!)) {
     swarm.network.link(other, names[2]!, { up: false });
     swarm.network.link(names[2]!, other, { up: false });
   }
@@ -233,7 +213,7 @@ test("a member that restarts before executing a block fetches the block's missin
   await swarm.until(() => hasPrivate(swarm, late, bytes), 20_000);
 });
 
-test("a member that withholds private payloads and finalize votes delays its zone only briefly", async () => {
+test("a member that withholds private payloads and finalize votes gets no batch ordered, and does not delay its zone", async () => {
   const swarm = createSwarm({
     seed: 46,
     powers: [1, 3, 3, 3],
@@ -259,17 +239,18 @@ test("a member that withholds private payloads and finalize votes delays its zon
   await swarm.startAll();
   await submitUntilAccepted(swarm, 2, "first", 1);
   await swarm.until(() => swarm.settled(1) === 1, 20_000);
-  const began = swarm.world.now();
-  swarm.submit(0, swarm.message(message), swarm.privateOf(message));
-  await swarm.until(() => swarm.settled(1) === 2, 20_000);
-  expect(swarm.world.now() - began).toBeLessThan(500);
+  const withheld = swarm.submit(0, swarm.message(message), swarm.privateOf(message));
+  await swarm.until(() => withheld.result !== undefined, 20_000);
+  expect([withheld.result?.kind, swarm.settled(1)]).toEqual(["not-ready", 1]);
+  swarm.submit(1, swarm.message(message), swarm.privateOf(message));
+  await swarm.until(() => swarm.settled(1) === 2, 500);
 });
 
-test("a member that rejoins by checkpoint reports a zone's payment as settled only after the zone has signed for it", async () => {
-  const parameters = { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200 };
-  const zones = [["EU"], ["EU"], [], [], [], [], []];
+test("a member that rejoins by checkpoint reports a payment as settled only after every required region has signed", async () => {
+  const parameters = { checkpointInterval: 5, idleInterval: 50, suspectAfter: 60_000 };
+  const zones = [["EU"], [], [], [], [], [], []];
   const swarm = await startSwarm({ seed: 47, members: 7, zones, parameters, segmentBytes: 1 << 14 });
-  const [present, away, late] = [0, 1, 6];
+  const [present, away, late] = [0, 3, 6];
   const { status } = swarm;
   const stateAt = async (index: number) => (await swarm.driver(index).services.message(0, messageKey(message.id))).kind;
   swarm.crash(late);

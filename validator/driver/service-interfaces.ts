@@ -220,6 +220,8 @@ export interface ValidatorStatus {
   /** Payments settled since genesis. */
   readonly settledPayments: number;
   readonly degradedRegions: readonly string[];
+  /** Each residency zone that has members, with the reason why it cannot sign; "" if it can. */
+  readonly zones: readonly { readonly name: string; readonly outage: string }[];
   readonly peers: readonly PeerState[];
   /** Seat that leads the current view. */
   readonly leader: string;

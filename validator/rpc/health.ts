@@ -32,11 +32,7 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
   // The monitor wakes the process at this interval.
   const loop = monitorEventLoopDelay({ resolution: stuckMs / 10 });
   loop.enable();
-  // Events name a region only when its mode changes, so after a restart none reports one that is still degraded.
-  options.metrics.beforeScrape(() => {
-    for (const region of options.process.services()?.status().degradedRegions ?? [])
-      options.metrics.set("coverage_degraded", { region }, 1);
-  });
+  publishStatusMetrics(options);
 
   const scrape = cacheScrape(options.metrics.scrape);
   const finalBlock = throttleByTime(async (height: number) => {
@@ -55,7 +51,14 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
     },
     "/readyz": () => {
       const reason = notReady(options.process);
-      return reason === "" ? { status: 200, text: "ready\n" } : { status: 503, text: `${reason}\n` };
+      if (reason !== "") return { status: 503, text: `${reason}\n` };
+      // A zone's outage fails no probe: Kubernetes would remove the pods that settle everybody else's payments.
+      const outages =
+        options.process
+          .services()
+          ?.status()
+          .zones.flatMap(({ outage }) => outage || []) ?? [];
+      return { status: 200, text: `${["ready", ...outages].join("\n")}\n` };
     },
     "/metrics": async () => {
       const { contentType, text } = await scrape();
@@ -89,6 +92,19 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
         server.closeAllConnections();
       }),
   };
+}
+
+function publishStatusMetrics({ metrics, process }: HealthOptions): void {
+  /** Zones with a series. One that loses its last member must not stay at 1. */
+  const published = new Set<string>();
+  metrics.beforeScrape(() => {
+    const { degradedRegions = [], zones = [] } = process.services()?.status() ?? {};
+    // Events name a region only when its mode changes, so after a restart none reports one that is still degraded.
+    for (const region of degradedRegions) metrics.set("coverage_degraded", { region }, 1);
+    for (const { name } of zones) published.add(name);
+    for (const zone of published)
+      metrics.set("residency_zone_unavailable", { zone }, zones.find(({ name }) => name === zone)?.outage ? 1 : 0);
+  });
 }
 
 /** Returns why the process is not ready; "" if it is. */

@@ -221,6 +221,13 @@ export const metricTable = {
     owner: "ledger",
     help: "Payments executed in final blocks.",
   },
+  residency_zone_unavailable: {
+    type: "gauge",
+    labels: { zone: "open" },
+    unit: "",
+    owner: "consensus",
+    help: "1 while the residency zone cannot sign, as this validator sees it. Only the zone's own payments wait.",
+  },
   coverage_degraded: {
     type: "gauge",
     labels: { region: "open" },

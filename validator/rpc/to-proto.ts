@@ -149,6 +149,7 @@ export function statusMessage(
     queuedPayments: status.queuedPayments,
     settledPayments: BigInt(status.settledPayments),
     degradedRegions: [...status.degradedRegions],
+    zones: [...status.zones],
     peers: status.peers.map((peer) => ({ ...peer })),
     leader: status.leader,
     timeouts: BigInt(status.timeouts),

@@ -7,6 +7,7 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import type {
   Ballot,
   Block,
+  Digest,
   EpochConfig,
   Proposal,
   RegionBallot,
@@ -18,6 +19,7 @@ import type {
 import type { BlsSigner, MemberKeys } from "../../protocol/crypto/bls.ts";
 import { signProposal, verifyProposal } from "../../protocol/crypto/proposal-verification.ts";
 import type { Signers } from "../../protocol/crypto/quorum-certificate-verification.ts";
+import { signAttestation } from "../../protocol/crypto/zone-certificate.ts";
 import {
   evaluateStatement,
   type Floor,
@@ -56,6 +58,8 @@ export interface SigningGuard {
   proposal(keys: MemberKeys, proposal: Omit<Proposal, "signature">): Admission<Verified<Proposal>>;
   /** Signs a leader's reveal, which is the same after every restart and contradicts nothing. */
   reveal: BlsSigner["signReveal"];
+  /** Attests a zone's batch, which contradicts nothing; undefined if the guard is closed. */
+  attest(chainId: Digest, batch: Digest): Uint8Array | undefined;
   /** Refuses everything below the newest final block from now on. */
   finalized(floor: Floor): void;
   isOver(statement: Statement): boolean;
@@ -122,6 +126,7 @@ export function createSigningGuard(signers: Signers, log: DurableStatements): Si
         return checked.proposal;
       }),
     reveal: bls.signReveal,
+    attest: (chainId, batch) => (closed ? undefined : signAttestation(peer, chainId, batch)),
     finalized(floor) {
       record = withFinalized(record, floor);
       durable = withFinalized(durable, floor);

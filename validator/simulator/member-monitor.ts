@@ -4,6 +4,7 @@ import { decodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
+import type { SigningGuard } from "../signing/double-sign-guard.ts";
 import { type DurabilityTracker, listPrivateMessages } from "./durability-tracker.ts";
 import type { Recorder } from "./run-history-recorder.ts";
 import { zoneName } from "./scenario-generator.ts";
@@ -99,7 +100,32 @@ export function createMemberMonitor(options: MemberMonitorOptions) {
     }
   }
 
-  return { recordExecuted, checkCovered, follow };
+  return { recordExecuted, follow, watchSigning: createSigningWatch(options, checkCovered) };
+}
+
+/** Returns a wrapper of signing guards that looks at a member when it decides to sign: a slow disk may delay the rest. */
+function createSigningWatch(
+  { swarm, recorder, written }: MemberMonitorOptions,
+  onFinalize: (node: number, block: Digest) => void,
+) {
+  return (node: number, guard: SigningGuard): SigningGuard => ({
+    ...guard,
+    vote(config, seat, ballot) {
+      const { kind, block } = ballot;
+      if (kind === "finalize") onFinalize(node, block);
+      if (kind === "notarize" && recorder.blocks.get(block)?.body.batches.some(({ zone }) => zone !== "")) {
+        const zone = config.members.map(({ power, zones }) => (zones.includes(zoneName) ? power : 0));
+        recorder.record({ kind: "notarized-in-zone", node, block, zone });
+      }
+      return guard.vote(config, seat, ballot);
+    },
+    attest(chainId, batch) {
+      const store = swarm.nodes[node]?.store;
+      const isHeld = store?.hasBatch(batch) === true && written.privatesOf(batch).every(store.hasPrivate);
+      if (store) recorder.record({ kind: "attested", node, batch, isHeld });
+      return guard.attest(chainId, batch);
+    },
+  });
 }
 
 /** Checks, when a member answers a push, that it has those private payloads of the batch that the push brought. */

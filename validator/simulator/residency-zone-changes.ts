@@ -4,6 +4,7 @@
  */
 import { isInZone } from "./member-monitor.ts";
 import { drawZone, zoneName } from "./scenario-generator.ts";
+import { zoneBlocking } from "./strategies/zone-blocking.ts";
 import type { HostileWorld } from "./world.ts";
 
 /** Returns a function that moves the zone to other members by governance, or repeats a pending change. */
@@ -32,7 +33,10 @@ export function createZoneMoves({ swarm, scenario, correct, isUp, log }: Hostile
  * Submits a message at one correct member of the zone, and waits until the others have its private payload. The next one
  * is a new message: who joined the zone after a message had settled need not have it.
  */
-export async function checkPrivateDelivery({ swarm, correct, submit, until, recorder }: HostileWorld): Promise<void> {
+export async function checkPrivateDelivery(world: HostileWorld): Promise<void> {
+  const { swarm, correct, submit, until, recorder } = world;
+  // Its zone never signs, so correct members refuse the message.
+  if (world.scenario.faulty.values().some((strategy) => strategy === zoneBlocking)) return;
   const isInside = (node: number) => isInZone(swarm, node);
   let message = "";
   const lacking = () => correct.filter((node) => isInside(node) && !swarm.nodes[node]?.store?.hasPrivate(message));

@@ -48,6 +48,15 @@ export type Fact = { readonly at: number } & (
   | { readonly kind: "not-durable"; readonly node: number; readonly statement: string }
   /** The member answered a push, which says that it holds all of it, without having this message's private payload. */
   | { readonly kind: "private-dropped"; readonly node: number; readonly message: string }
+  /** The member attested a zone's batch. `isHeld`: its disk had the batch with all private payloads. */
+  | { readonly kind: "attested"; readonly node: number; readonly batch: Digest; readonly isHeld: boolean }
+  /** The member signed notarize for the block. `zone`: each seat's power in the zone in that epoch, 0 outside it. */
+  | {
+      readonly kind: "notarized-in-zone";
+      readonly node: number;
+      readonly block: Digest;
+      readonly zone: readonly number[];
+    }
   /** The world has healed, and the member lacks the private payload of a new message of its zone. */
   | { readonly kind: "private-missing"; readonly node: number; readonly message: string }
   /**

@@ -72,6 +72,10 @@ function describeFact(fact: Fact): string {
       return `${fact.node} has lost batch ${shortHash(fact.batch)} of block ${shortHash(fact.block)}`;
     case "not-durable":
       return `${fact.node} has sent what its disk lacks, ${fact.statement}`;
+    case "attested":
+      return `${fact.node} attests ${shortHash(fact.batch)}`;
+    case "notarized-in-zone":
+      return `${fact.node} finds the zone's certificates in ${shortHash(fact.block)} valid`;
     case "private-dropped":
       return `${fact.node} answers a push without the private payload of ${shortHash(fact.message)}`;
     case "private-missing":

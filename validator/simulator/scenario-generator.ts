@@ -10,6 +10,7 @@ import type { SimClockOptions } from "./ports/sim-clock.ts";
 import { strategies } from "./strategies/all.ts";
 import { payloadWithholding } from "./strategies/payload-withholding.ts";
 import type { Strategy } from "./strategies/strategy.ts";
+import { zoneBlocking } from "./strategies/zone-blocking.ts";
 
 export interface Scenario {
   readonly seed: number;
@@ -175,9 +176,9 @@ export function describeScenario(scenario: Scenario): string {
 export const zoneName = "EU";
 
 /**
- * Draws the smallest zone that tolerates a faulty member: a block with its payments settles with the signatures of more
+ * Draws the smallest zone that tolerates a faulty member: its batches are certified by the signatures of more
  * than two thirds of its power, so correct members have more than that. Without the faulty member, all other members of
- * the zone are needed. Usually no quorum needs any of them.
+ * the zone are needed. Usually no quorum needs any of them. A member that blocks its zone gets one that needs it.
  */
 export function drawZone(
   { powers, faulty }: Pick<Scenario, "powers" | "faulty">,
@@ -186,6 +187,11 @@ export function drawZone(
   const inOrder = powers.map((_, seat) => ({ seat, key: random() })).sort((a, b) => a.key - b.key);
   const seats = inOrder.map(({ seat }) => seat);
   const total = (zone: readonly number[]) => zone.reduce((sum, seat) => sum + (powers[seat] ?? 0), 0);
+  const blocker = seats.find((seat) => faulty.get(seat) === zoneBlocking);
+  if (blocker !== undefined) {
+    const needsBlocker = (seat: number) => !faulty.has(seat) && !coversResidency(total([seat]), total([seat, blocker]));
+    return [blocker, ...seats.filter(needsBlocker).slice(0, 1)].sort((a, b) => a - b);
+  }
   const byzantineSeats = seats.filter((seat) => faulty.has(seat));
   const byzantine = byzantineSeats
     .filter((seat) => faulty.get(seat) === payloadWithholding)

@@ -108,14 +108,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       const strategy = faulty.get(seatOf(node));
       // The strategy signs without the driver's knowledge, which must not stop the driver.
       if (strategy) return strategy.restores ? signingGuard : { ...signingGuard, lacks: () => false };
-      return {
-        ...signingGuard,
-        vote(config, seat, ballot) {
-          // A slow disk may hold the vote back for long.
-          if (ballot.kind === "finalize") monitor.checkCovered(node, ballot.block);
-          return signingGuard.vote(config, seat, ballot);
-        },
-      };
+      return monitor.watchSigning(node, signingGuard);
     },
     store: (node, store) => written.watch(node, store),
     onStarted: (node) =>

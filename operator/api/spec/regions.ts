@@ -39,7 +39,7 @@ export const region = z.strictObject({
     .meta({ description: "Voting power of the region. Its seats share this power, so scaling does not change it." }),
   zones: setOf(residencyZone(), 8).default([]).meta({
     description:
-      "Residency zones whose private data the region's seats may hold, such as EU. A zone of fewer than four equal seats stops settlement when one of them does not sign. A running chain gets no further zones.",
+      "Residency zones whose private data the region's seats may hold, such as EU. A zone's own payments wait while a third of its power does not sign, so it needs four equal regions to tolerate the loss of one. A running chain gets no further zones.",
   }),
   nodeSelector: nodeSelector().meta({
     description:

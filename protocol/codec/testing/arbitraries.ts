@@ -84,12 +84,18 @@ export const headers: fc.Arbitrary<Header> = fc.record({
   trail: fc.option(fc.record({ trail: u64, size: u64, root: someDigest }), { nil: undefined }),
 });
 
-const references: fc.Arbitrary<BatchReference> = fc.record({
-  digest: someDigest,
-  payments: u32,
-  bytes: u32,
-  zone: name,
-});
+const peerSignatures = (count: number) => fc.uint8Array({ minLength: 64 * count, maxLength: 64 * count });
+const zoneName = name.filter((zone) => zone !== "");
+const zoneCertificates = fc
+  .uniqueArray(fc.nat(40).map(seatIndex), { minLength: 1, maxLength: 3 })
+  .chain((seats) =>
+    peerSignatures(seats.length).map((signature) => ({ signers: seats.toSorted((a, b) => a - b), signature })),
+  );
+const batchFields = { digest: someDigest, payments: u32, bytes: u32 };
+const references: fc.Arbitrary<BatchReference> = fc.oneof(
+  fc.record({ ...batchFields, zone: name }),
+  fc.record({ ...batchFields, zone: zoneName, certificate: zoneCertificates }),
+);
 const governance: fc.Arbitrary<GovernanceTransaction> = fc.record({
   bytes: fc.uint8Array({ maxLength: 80 }),
   closesEpoch: fc.boolean(),
@@ -199,6 +205,19 @@ export const gossip: fc.Arbitrary<Gossip> = fc.oneof(
   votes.map((vote) => ({ kind: "vote", vote }) as const),
   regionVotes.map((vote) => ({ kind: "region-vote", vote }) as const),
   certificates.map((certificate) => ({ kind: "certificate", certificate }) as const),
+  fc.record({
+    kind: fc.constant("attestations" as const),
+    attestations: fc.array(fc.record({ digest: someDigest, zone: zoneName, signature: peerSignatures(1) }), {
+      maxLength: 3,
+    }),
+    overdue: fc.boolean(),
+  }),
+  fc.record({
+    kind: fc.constant("certified" as const),
+    epoch: u32.map(epoch),
+    digest: someDigest,
+    certificate: zoneCertificates,
+  }),
   announcements.map((batch) => ({ kind: "batch", batch }) as const),
   fc.uint8Array({ maxLength: 60 }).map((transaction) => ({ kind: "governance", transaction }) as const),
   votes.map((vote) => ({ kind: "relayed", statement: vote }) as const),

@@ -66,7 +66,13 @@ export function sampleRegionCertificate(kind: RegionBallot["kind"]): RegionCerti
 export const sampleBody: Body = {
   batches: [
     { digest: sequentialDigest(0x01), payments: 8_000, bytes: 512_240, zone: "" },
-    { digest: sequentialDigest(0x02), payments: 3, bytes: 432, zone: "EU" },
+    {
+      digest: sequentialDigest(0x02),
+      payments: 3,
+      bytes: 432,
+      zone: "EU",
+      certificate: { signers: [0, 3].map(seatIndex), signature: new Uint8Array(128).fill(0x5a) },
+    },
   ],
   governance: [{ bytes: sequentialBytes(0x30, 10), closesEpoch: true }],
   coverage: [{ kind: "degrade-region", region: "eu-west", certificate: sampleRegionCertificate("suspect") }],

@@ -204,6 +204,8 @@ export function createCluster(options: ClusterOptions): Cluster {
       case "clear-timer":
         node.timers.delete(effect.timer);
         return;
+      case "certify-batch":
+        return;
       case "fetch-batches":
         for (const batch of effect.batches) at(5, () => feed(node, { kind: "batch-held", batch, creator: undefined }));
         return;

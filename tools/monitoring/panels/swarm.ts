@@ -107,6 +107,16 @@ export const swarm: Dashboard = {
       runbook: "SwarmSeatMissing",
     },
     {
+      title: "Residency zones that cannot sign",
+      description: "Zones whose own payments wait, because a third or more of their power does not sign.",
+      view: "states",
+      unit: "none",
+      queries: [{ expr: `max by (zone) (${of("residency_zone_unavailable")})`, legend: "{{zone}}" }],
+      bad: { from: 1 },
+      only: { during: "a fault", empty: "none" },
+      runbook: "ResidencyZoneUnavailable",
+    },
+    {
       title: "Age of the newest verified checkpoint",
       description:
         "Payments since then would be lost if every volume were lost. Verified: the checkpoint was restored, and replayed to a certified state root.",

@@ -30,7 +30,7 @@ export interface Settlement {
   executed(block: Block, result: ExecutedBlock): void;
   /**
    * Moves to a checkpoint of this height. Earlier blocks are not held here. They are final but may still wait for a
-   * region or a zone, so they count as settled only once the core reports them.
+   * region, so they count as settled only once the core reports them.
    */
   skipToCheckpoint(height: Height): void;
   /** The finalization that settled the newest height known to the core. */

@@ -3,7 +3,7 @@ import { type BatchPush, decodeBatches, encodeFetchBatches } from "../../../prot
 import { certifiedBatches } from "../../../protocol/consensus/batch-index.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import { type BatchReference, type Digest, height, type SeatIndex } from "../../../protocol/consensus/types.ts";
-import { coversResidency, powerOf } from "../../../protocol/consensus/voting-power.ts";
+import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { MemberDiscovery } from "../catch-up/member-discovery.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import type { Network, PeerName, Reply } from "../io-interfaces.ts";
@@ -29,6 +29,11 @@ export interface BatchFetcher {
    * with a limited number of attempts, and at the expense of the member's quota, as if the member had pushed it.
    */
   announced(by: SeatIndex, digest: Digest, holders: readonly SeatIndex[]): void;
+  /**
+   * Fetches a batch of this member's zone that another member has attested, with a limited number of attempts. It is
+   * charged like one that the member proposes: a faulty creator may have given it to that member alone.
+   */
+  attested(by: SeatIndex, digest: Digest): void;
   /**
    * Asks for the batches that the core awaits and for lost private payloads, and for no others any more. Called before
    * the core starts, also in a new epoch, where seats have new numbers and zones other members.
@@ -91,6 +96,8 @@ interface FetchState {
   payer: PeerName | undefined;
   /** Name of the seat whose block needs it, if the core asked for it. */
   leader: string | undefined;
+  /** True if no block needs it yet: `leader` has only attested it. */
+  attested: boolean;
 }
 
 const newFetchState = (): FetchState => ({
@@ -105,10 +112,11 @@ const newFetchState = (): FetchState => ({
   notBefore: 0,
   payer: undefined,
   leader: undefined,
+  attested: false,
 });
 
 export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
-  const { clock, batches, membership, batchReceiver, quotas, state, limits } = options;
+  const { clock, batches, membership, batchReceiver, state, limits } = options;
   const ranking = createPeerRanking<SeatIndex>(clock);
   const wanted = new Map<Digest, FetchState>();
   /** Requests under way. */
@@ -133,10 +141,9 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
     for (const digest of digests) {
       const entry = wanted.get(digest);
       entry?.tried.add(seat);
-      const zone = batches.lacks(digest);
-      if (!entry || entry.lost || zone === undefined) continue;
+      if (!entry || entry.lost || batches.lacks(digest) === undefined) continue;
       if (membership().others.some((other) => !entry.tried.has(other.seat) && !isSilent(other.seat))) continue;
-      if (!arePayloadsLost(membership(), zone, entry.without)) continue;
+      if (!arePayloadsLost(membership(), entry.without)) continue;
       if (!isFinal(state(), digest) && !certifiedBatches(state()).has(digest)) continue;
       entry.lost = true;
       offerToCore(options, digest, true);
@@ -146,7 +153,7 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
   function want(digest: Digest, holders: readonly SeatIndex[], change: Partial<FetchState>): void {
     const entry = wanted.get(digest) ?? newFetchState();
     for (const seat of holders) if (membership().seats[seat] !== undefined) entry.holders.add(seat);
-    wanted.set(digest, Object.assign(entry, { notBefore: 0, payer: undefined }, change));
+    wanted.set(digest, Object.assign(entry, { notBefore: 0, payer: undefined, attested: false }, change));
     if (wanted.size <= maxWanted) return;
     const { fetchingBatches } = state();
     for (const [oldest, { final, lost }] of wanted)
@@ -230,7 +237,8 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
       entry.busy = false;
       entry.attempts += 1;
       entry.asked.add(seat);
-      if (entry.payer !== undefined && entry.attempts >= maxAnnouncedAttempts) wanted.delete(digest);
+      if ((entry.payer !== undefined || entry.attested) && entry.attempts >= maxAnnouncedAttempts)
+        wanted.delete(digest);
       if (nextHolder(entry) !== undefined) continue;
       const rounds = Math.floor(entry.attempts / entry.asked.size);
       entry.asked.clear();
@@ -252,15 +260,10 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
       if (!batches.isHeld(digest)) want(digest, [], { final: true });
       scheduleRequests();
     },
-    announced(by, digest, holders) {
-      const payer = membership().peerOf(by);
-      if (payer === undefined || batches.isHeld(digest) || wanted.has(digest)) return;
-      const announced = [...wanted.values()].filter((entry) => entry.payer === payer).length;
-      const largest = limits.batchBytes + limits.batchPrivateBytes;
-      if (announced >= maxAnnouncedPerMember || !quotas.hasCapacity(payer, largest)) return;
-      want(digest, holders, { payer, notBefore: clock.now().monotonic + announcedDelayMs });
+    ...createHintHandlers(options, wanted, (...asked) => {
+      want(...asked);
       scheduleRequests();
-    },
+    }),
     begin() {
       const lost = [...wanted].filter(([digest, entry]) => entry.lost && !state().awaitedBatches.has(digest));
       wanted.clear();
@@ -278,17 +281,45 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
   return fetcher;
 }
 
+/** Handles what one member says of batches that no block needs yet, within that member's bounds. */
+function createHintHandlers(
+  { clock, membership, batches, quotas, limits }: BatchFetcherOptions,
+  wanted: ReadonlyMap<Digest, FetchState>,
+  request: (digest: Digest, holders: readonly SeatIndex[], change: Partial<FetchState>) => void,
+): Pick<BatchFetcher, "announced" | "attested"> {
+  const isFull = (isOwn: (entry: FetchState) => boolean) =>
+    [...wanted.values()].filter(isOwn).length >= maxAnnouncedPerMember;
+  const later = () => clock.now().monotonic + announcedDelayMs;
+  return {
+    announced(by, digest, holders) {
+      const payer = membership().peerOf(by);
+      if (payer === undefined || batches.isHeld(digest) || wanted.has(digest)) return;
+      const largest = limits.batchBytes + limits.batchPrivateBytes;
+      if (isFull((entry) => entry.payer === payer) || !quotas.hasCapacity(payer, largest)) return;
+      request(digest, holders, { payer, notBefore: later() });
+    },
+    attested(by, digest) {
+      const leader = membership().seats[by]?.member.id;
+      if (leader === undefined) return;
+      if (wanted.has(digest)) wanted.get(digest)?.holders.add(by);
+      else if (!isFull((entry) => entry.attested && entry.leader === leader))
+        request(digest, [by], { leader, attested: true, notBefore: later() });
+    },
+  };
+}
+
 /**
  * Returns whether the batch is still needed. Batches of a proposal that failed are not, nor are lost private payloads
  * once the log has dropped their batch.
  */
 function isNeeded(
-  { state, batches }: BatchFetcherOptions,
+  { state, batches, quotas }: BatchFetcherOptions,
   digest: Digest,
-  { final, payer, lost }: FetchState,
+  { final, payer, lost, attested, leader = "" }: FetchState,
 ): boolean {
   const isExecutable = batches.lacks(digest) !== undefined;
   if (lost) return isExecutable;
+  if (attested) return quotas.leaderHasCapacity(leader);
   if ((final && !isExecutable) || payer !== undefined) return true;
   return state().fetchingBatches.has(digest) || isFinal(state(), digest);
 }
@@ -322,20 +353,11 @@ function isPostponed(
 
 /**
  * Returns whether a batch's private payloads seem lost after all members were asked: its author may have withheld them,
- * or this member's zone may have changed since, which peers know. A quorum and more than two thirds of the zone's
- * power, this member included, must lack them, so that a partitioned member never considers them lost.
+ * or this member's zone may have changed since, which peers know. A quorum, this member included, must lack them, so
+ * that a partitioned member never considers them lost. The zone has no say: every payment needs this member's votes.
  */
-function arePayloadsLost(
-  { config, totals, self, inZone }: Membership,
-  zone: string,
-  without: ReadonlySet<SeatIndex>,
-): boolean {
-  const lacking = self === undefined ? [...without] : [...without, self];
-  const inside = config.members.map((_, seat) => seat as SeatIndex).filter((seat) => inZone(seat, zone));
-  const deprived = lacking.filter((seat) => inside.includes(seat));
-  return (
-    powerOf(config, lacking) >= totals.quorum && coversResidency(powerOf(config, deprived), powerOf(config, inside))
-  );
+function arePayloadsLost({ config, totals, self }: Membership, without: ReadonlySet<SeatIndex>): boolean {
+  return powerOf(config, self === undefined ? without : [...without, self]) >= totals.quorum;
 }
 
 /**

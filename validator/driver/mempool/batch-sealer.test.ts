@@ -96,7 +96,7 @@ test("a payment is in the next batch of its zone, whatever others of the zone an
   const institutions = made
     .slice(2)
     .map(({ entries }) => entries.map((entry) => entry.submission.message.header.institution));
-  expect(institutions).toEqual([[1, 0, 0], [2]]);
+  expect(institutions).toEqual([[1, 0, 0], [2], [0, 0]]);
 });
 
 test("without capacity nothing is sealed, and the waiting messages fill one batch", async () => {

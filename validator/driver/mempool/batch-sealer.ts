@@ -26,7 +26,7 @@ export interface Sealer {
 
 export interface SealerOptions {
   readonly clock: Clock;
-  /** Maximum number of payment batches in flight; the same limit applies to file batches. */
+  /** Maximum number of each lane's batches in flight. Lanes share none: a zone that cannot sign would take them all. */
   readonly inFlight: number;
   readonly batchBytes: number;
   readonly batchPayments: number;
@@ -45,7 +45,6 @@ interface Size {
 /** The waiting messages of one zone, either payments or files. */
 interface Lane {
   readonly zone: string;
-  readonly files: boolean;
   readonly bySender: FairQueue<string, PendingSubmission>;
   size: Size;
   /** Number of batches in flight. */
@@ -117,9 +116,8 @@ export function createSealer(options: SealerOptions): Sealer {
   }
 
   /** Returns whether the lane's next batch is due: a full one if a slot is free, others if none is in flight. */
-  function isDue({ files, size, outstanding }: Lane): boolean {
-    const sameKind = lanes.values().filter((lane) => lane.files === files);
-    if (sameKind.reduce((sum, lane) => sum + lane.outstanding, 0) >= inFlight) return false;
+  function isDue({ size, outstanding }: Lane): boolean {
+    if (outstanding >= inFlight) return false;
     return !fits(size) || (outstanding === 0 && size.payments > 0);
   }
 
@@ -142,8 +140,7 @@ export function createSealer(options: SealerOptions): Sealer {
     add(entry) {
       const { zone, sender } = entry.submission;
       const name = laneNameOf(entry);
-      const files = isFile(entry);
-      const lane = lanes.get(name) ?? { zone, files, bySender: new FairQueue(), size: empty, outstanding: 0 };
+      const lane = lanes.get(name) ?? { zone, bySender: new FairQueue(), size: empty, outstanding: 0 };
       lanes.set(name, lane);
       lane.bySender.add(sender, entry);
       lane.size = plus(lane.size, sizeOf(entry));

@@ -72,7 +72,7 @@ test("a member that has left a zone no longer awaits its private payloads", asyn
       [digest("ab".repeat(32)), height(2)],
     ]),
   };
-  const awaited = () => [...withHeldBatches(state, new Map(), batches).awaitedBatches.values()];
+  const awaited = () => [...withHeldBatches(state, batches).awaitedBatches.values()];
   expect(awaited()).toEqual([1, 2]);
   isInside = false;
   expect(awaited()).toEqual([2]);

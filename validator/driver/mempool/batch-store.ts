@@ -3,9 +3,8 @@ import { createCache } from "../../../lib/cache.ts";
 import { type Batch, parseBatch } from "../../../protocol/codec/batch.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { hasPrivatePayload } from "../../../protocol/codec/private-payload.ts";
-import { batchHeightsOf } from "../../../protocol/consensus/block-tree.ts";
 import { maxIndexedBatches, newestExecuted, type State } from "../../../protocol/consensus/state.ts";
-import type { BatchReference, Block, Digest, Height } from "../../../protocol/consensus/types.ts";
+import type { BatchReference, Digest, Height } from "../../../protocol/consensus/types.ts";
 import type { Entry, Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";
@@ -24,6 +23,8 @@ export interface BatchStore {
    * epoch.
    */
   isHeld(digest: Digest): boolean;
+  /** Returns whether the batch is durable here with all its private parts. After a restart, `load` it first. */
+  isComplete(digest: Digest): boolean;
   /** Returns the zone whose private parts of this batch are missing here; undefined if the batch or nothing is. */
   lacks(digest: Digest): string | undefined;
   /** Returns whether the private part of a message is here. `message`: messageHash in hexadecimal. */
@@ -91,6 +92,8 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
 
   return {
     isHeld: (digest) => isStored(digest) && lacks(digest) === undefined,
+    // `get` keeps a waiting batch in the cache, however many others pass.
+    isComplete: (digest) => isStored(digest) && partial.get(digest) === undefined,
     lacks: (digest) => (isStored(digest) ? lacks(digest) : undefined),
     hasPrivate: (message) => store.hasPrivate(message),
     async store(stored, privates) {
@@ -124,28 +127,17 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
 
 /**
  * Updates the core's state to the batches that this member holds in the current epoch: its zones may have changed since
- * they arrived, and it awaits no private payloads of zones that it has left. `blocks` has the newest final blocks. The
- * unsettled ones still need the signatures of the current zones, so their batches are awaited.
+ * they arrived, and it awaits no private payloads of zones that it has left.
  */
-export function withHeldBatches(
-  state: State,
-  blocks: ReadonlyMap<Digest, Block>,
-  batches: Pick<BatchStore, "isHeld" | "lacks">,
-): State {
-  const { coverage, finalBatches } = state;
+export function withHeldBatches(state: State, batches: Pick<BatchStore, "isHeld" | "lacks">): State {
   const executed = newestExecuted(state)?.height ?? 0;
-  const before = [...state.awaitedBatches].filter(
+  const awaited = [...state.awaitedBatches].filter(
     ([digest, height]) => height > executed || batches.lacks(digest) !== undefined,
-  );
-  const unsettled = new Set(coverage.unsettled.map(({ height }) => height));
-  const awaited = batchHeightsOf([...blocks.values()]).filter(
-    ([digest, height]) =>
-      unsettled.has(height) && finalBatches.get(digest) === height && batches.lacks(digest) !== undefined,
   );
   return {
     ...state,
     payload: new Map([...state.payload].filter(([digest]) => batches.isHeld(digest))),
-    awaitedBatches: new Map([...before, ...awaited]),
+    awaitedBatches: new Map(awaited),
   };
 }
 

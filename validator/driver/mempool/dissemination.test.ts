@@ -19,6 +19,7 @@ function createTestDissemination(request: DisseminationOptions["network"]["reque
     membership: () => createMembership(config, own?.peerKey ?? "", (key) => key),
     network: { request, broadcast: () => {} },
     batches: { isHeld: () => true, store: async () => {} },
+    zoneCertifier: { certifiedAt: () => 0 },
     feed: () => {},
     observe: () => {},
     limits: { requestTimeoutMs: 1_000 },

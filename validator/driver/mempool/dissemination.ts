@@ -1,6 +1,6 @@
 /**
  * Distributes this member's batches: each is made durable here while it is pushed to all other members. It is accepted
- * once members with F + 1 power (and, for a residency zone, more than a third of the zone's power) hold it, and is then
+ * once members with F + 1 power hold it and its residency zone, if any, has certified it. It is then
  * announced to members that the push did not reach.
  */
 
@@ -12,22 +12,26 @@ import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import type { Membership } from "../seat-peer-mapping.ts";
 import { measureStage } from "../signing/stage-timing.ts";
 import type { SealedBatch } from "./batch-sealer.ts";
 import { type BatchStore, referenceOf } from "./batch-store.ts";
+import type { ZoneCertifier } from "./zone-certifier.ts";
 
 export interface Dissemination {
   /** Resolves when the batch is accepted; never rejects. */
   disseminate(sealed: SealedBatch): Promise<void>;
   /** Pushes again what a member missed while it was disconnected. */
   connected(seat: SeatIndex): void;
+  /** Notes that the batch's zone has certified it. */
+  certified(digest: Digest): void;
   /** Ends the distribution of a batch that is in a final block. */
   done(digest: Digest): void;
   /** Number of own batches that are in no final block. */
   readonly size: number;
-  /** Monotonic time at which the oldest of them was sealed. */
+  /** Monotonic time since when the oldest of them could be ordered: a wait for a zone is no stall of the chain. */
   readonly waitingSince: number | undefined;
+  /** Returns an own batch that the zone should have certified by now; undefined if there is none. */
+  overdueIn(zone: string): Digest | undefined;
   /** Starts counting holders anew, because seats have new numbers. */
   epochChanged(): void;
 }
@@ -36,6 +40,7 @@ export interface DisseminationOptions
   extends Pick<DriverContext, "clock" | "membership" | "feed" | "observe" | "onFatal"> {
   readonly network: Pick<Network, "request" | "broadcast">;
   readonly batches: BatchStore;
+  readonly zoneCertifier: Pick<ZoneCertifier, "certifiedAt">;
   readonly limits: Pick<Limits, "requestTimeoutMs">;
 }
 
@@ -62,38 +67,32 @@ const initialRetryMs = 200;
 const maxRetryMs = 5_000;
 /** Members that have not answered by then, in ms, learn of the batch from its announcement. */
 const announceAfterMs = 50;
+/** Longest normal time from sealing a batch to its certificate, ms. Large files on busy members take seconds. */
+const maxCertificationMs = 5_000;
 
 export function createDissemination(options: DisseminationOptions): Dissemination {
   const { clock, network, batches, membership, feed, observe, limits } = options;
   const inFlight = new Map<Digest, InFlightBatch>();
 
   function recordHolder(entry: InFlightBatch, seat: SeatIndex): void {
-    const { digest, bytes } = entry.sealed.batch;
+    const { bytes } = entry.sealed.batch;
     const { config, totals } = membership();
     const isQuorum = () => powerOf(config, entry.holders) >= totals.quorum;
     const wasQuorum = isQuorum();
     entry.holders.add(seat);
-    notifyCore(entry);
+    notifyCore(options, entry);
     // Leaders propose a large batch only once they hear that a quorum holds it.
     if (isLargeBatch({ bytes: bytes.length }) && !wasQuorum && isQuorum()) network.broadcast(encodeAnnouncement(entry));
-    if (entry.done || !isAccepted(membership(), entry)) return;
+    acceptIfAvailable(entry);
+  }
+
+  function acceptIfAvailable(entry: InFlightBatch | undefined): void {
+    if (!entry || entry.done || !isAccepted(options, entry)) return;
+    const { digest } = entry.sealed.batch;
     entry.done = true;
     observe({ kind: "batch-available", digest, milliseconds: clock.now().monotonic - entry.started });
     entry.accepted();
     clock.after(announceAfterMs, () => announce(entry));
-  }
-
-  /**
-   * Reports the batch's holders to the core once, when they are enough. The core knows the batch once this member holds
-   * it.
-   */
-  function notifyCore(entry: InFlightBatch): void {
-    const { digest, bytes } = entry.sealed.batch;
-    const members = membership();
-    const isKnown = members.self === undefined || entry.holders.has(members.self);
-    if (entry.coreNotified || !isKnown || !hasEnoughHolders(members, { bytes: bytes.length }, entry.holders)) return;
-    entry.coreNotified = true;
-    feed({ kind: "batch-hinted", digest, holders: [...entry.holders] });
   }
 
   function announce(entry: InFlightBatch): void {
@@ -152,8 +151,13 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
       return inFlight.size;
     },
     get waitingSince() {
-      return inFlight.values().next().value?.started;
+      return inFlight
+        .values()
+        .map((entry) => orderableSince(options, entry))
+        .find((since) => since !== undefined);
     },
+    overdueIn: (zone) => findOverdue(options, inFlight.values(), zone),
+    certified: (digest) => acceptIfAvailable(inFlight.get(digest)),
     done(digest) {
       const entry = inFlight.get(digest);
       inFlight.delete(digest);
@@ -185,16 +189,42 @@ export function tracesOf({ entries }: SealedBatch): readonly string[] {
   return entries.map(({ submission }) => submission.traceparent).filter((trace) => trace !== "");
 }
 
-/** Returns whether members with more than `F` power hold the batch, and of its zone more than a third of the power. */
-function isAccepted(
-  { config, totals, inZone }: Membership,
-  { holders, sealed: { zone } }: Pick<InFlightBatch, "holders" | "sealed">,
-): boolean {
-  if (powerOf(config, holders) <= totals.fault) return false;
-  if (zone === "") return true;
-  const inside = config.members.map((_, seat) => seat as SeatIndex).filter((seat) => inZone(seat, zone));
-  const held = inside.filter((seat) => holders.has(seat));
-  return 3 * powerOf(config, held) > powerOf(config, inside);
+/** Reports the batch's holders to the core once, when they are enough. The core knows it once this member holds it. */
+function notifyCore({ membership, feed }: DisseminationOptions, entry: InFlightBatch): void {
+  const { digest, bytes } = entry.sealed.batch;
+  const members = membership();
+  const isKnown = members.self === undefined || entry.holders.has(members.self);
+  if (entry.coreNotified || !isKnown || !hasEnoughHolders(members, { bytes: bytes.length }, entry.holders)) return;
+  entry.coreNotified = true;
+  feed({ kind: "batch-hinted", digest, holders: [...entry.holders] });
+}
+
+/** Returns the monotonic time since when a block may have the batch; undefined while it waits for its zone. */
+function orderableSince(
+  { zoneCertifier }: DisseminationOptions,
+  { sealed, started }: InFlightBatch,
+): number | undefined {
+  return sealed.zone === "" ? started : zoneCertifier.certifiedAt(sealed.batch.digest);
+}
+
+/** `entries`: oldest first. */
+function findOverdue(
+  options: DisseminationOptions,
+  entries: Iterable<InFlightBatch>,
+  zone: string,
+): Digest | undefined {
+  const before = options.clock.now().monotonic - maxCertificationMs;
+  for (const entry of entries) {
+    if (entry.started > before) break;
+    if (entry.sealed.zone === zone && orderableSince(options, entry) === undefined) return entry.sealed.batch.digest;
+  }
+  return undefined;
+}
+
+/** Returns whether members with more than `F` power hold the batch, and a block may have it. */
+function isAccepted(options: DisseminationOptions, entry: InFlightBatch): boolean {
+  const { config, totals } = options.membership();
+  return powerOf(config, entry.holders) > totals.fault && orderableSince(options, entry) !== undefined;
 }
 
 /** Encodes the pushes once each: with private payloads for members of the zone, without them for the others. */

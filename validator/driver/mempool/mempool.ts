@@ -18,14 +18,16 @@ import type { Signing } from "../signing/consensus-messaging.ts";
 import type { StoredBatch } from "./batch-cache.ts";
 import { type BatchFetcherOptions, createBatchFetcher } from "./batch-fetcher.ts";
 import { createBatchReceiver } from "./batch-receiver.ts";
-import { createQuotas } from "./batch-storage-quotas.ts";
+import { createQuotas, type Quotas } from "./batch-storage-quotas.ts";
 import { createBatchStore } from "./batch-store.ts";
 import { measureBatchUsage } from "./batch-waste-accounting.ts";
-import { createDissemination } from "./dissemination.ts";
+import { createDissemination, type DisseminationOptions } from "./dissemination.ts";
 import { isForged } from "./message-signatures.ts";
-import { createMessageIndex } from "./pending-message-index.ts";
+import { createMessageIndex, type MessageIndex } from "./pending-message-index.ts";
 import { createSubmissionQueue } from "./submission-queue.ts";
 import { createSubmitHandler } from "./submit-handler.ts";
+import { describeZoneOutage } from "./zone-availability.ts";
+import { createZoneCertifier, type ZoneCertifierOptions } from "./zone-certifier.ts";
 
 export interface MempoolOptions extends DriverContext, Pick<Signing, "guard">, Pick<BatchFetcherOptions, "catchUp"> {
   readonly answers: () => {
@@ -37,36 +39,23 @@ export interface MempoolOptions extends DriverContext, Pick<Signing, "guard">, P
 export type Mempool = ReturnType<typeof createMempool>;
 
 export function createMempool(options: MempoolOptions) {
-  const { store, guard, limits, observe, feed, state, ledger, view, membership, answers } = options;
+  const { store, limits, observe, feed, view, answers } = options;
   const index = createMessageIndex();
   const submissions = createSubmissionQueue(limits, options.clock, (payments, bytes) =>
     observe({ kind: "queue", payments, bytes }),
   );
-  const batches = createBatchStore({
-    store,
-    guard,
-    limits,
-    ownZone(zone) {
-      const name = view.zoneName(zone);
-      return name !== undefined && membership().storesZone(name) ? name : undefined;
-    },
-    held(batch, wasHere) {
-      // Private payloads may come after their batch was executed, and nothing would remove it from the index again. The
-      // core forgets in time which batches are final.
-      const height = state().finalBatches.get(batch.digest);
-      if (height === undefined ? !wasHere : height > ledger().executed.height) index.add(batch);
-    },
-  });
+  const batches = createIndexedBatchStore(options, index);
   const quotas = createQuotas(options);
   const common = { ...options, batches, quotas, chain: () => view };
   const batchReceiver = createBatchReceiver(common);
   const batchFetcher = createBatchFetcher({ ...common, batchReceiver });
-  const dissemination = createDissemination(common);
+  const { dissemination, zoneCertifier, zoneOutage } = createDistribution({ ...common, batchFetcher }, quotas, index);
   const payload = createSubmitHandler({
     ...common,
     submissions,
     index,
     dissemination,
+    zoneOutage,
     executed: async (institution, messageKey, hash) => {
       const found = await answers().queries.executedMessage(institution, messageKey, hash);
       const { height, outcome } = found ?? {};
@@ -84,11 +73,13 @@ export function createMempool(options: MempoolOptions) {
     batchReceiver,
     batchFetcher,
     dissemination,
+    zoneCertifier,
+    zoneOutage,
     payload,
     /** Notifies quotas, dissemination and waiting clients that these batches are in final blocks. */
     ordered(digests: readonly Digest[]) {
       quotas.release(digests);
-      for (const digest of digests) dissemination.done(digest);
+      for (const digest of digests) for (const part of [dissemination, zoneCertifier]) part.done(digest);
       if (digests.length > 0) payload.ordered(digests);
     },
     /** Charges the senders of an executed block's batches for the wasted bytes in them. */
@@ -102,6 +93,9 @@ export function createMempool(options: MempoolOptions) {
           options.penalizePeer(payer, "a bundle that its delegate did not sign");
       }
     },
+    stop() {
+      for (const part of [batchFetcher, zoneCertifier]) part.stop();
+    },
     /** Offers the core stored batches that are in no final block. Called after a restart. */
     async reofferBatches() {
       for (const batch of await findUnorderedBatches(store, view)) {
@@ -112,4 +106,47 @@ export function createMempool(options: MempoolOptions) {
       }
     },
   };
+}
+
+function createIndexedBatchStore(options: MempoolOptions, index: MessageIndex) {
+  const { view, membership, state, ledger } = options;
+  return createBatchStore({
+    ...options,
+    ownZone(zone) {
+      const name = view.zoneName(zone);
+      return name !== undefined && membership().storesZone(name) ? name : undefined;
+    },
+    held(batch, wasHere) {
+      // Private payloads may come after their batch was executed, and nothing would remove it from the index again. The
+      // core forgets in time which batches are final.
+      const height = state().finalBatches.get(batch.digest);
+      if (height === undefined ? !wasHere : height > ledger().executed.height) index.add(batch);
+    },
+  });
+}
+
+/** Connects the two steps before a batch can be ordered: it reaches the members, and its zone certifies it. */
+function createDistribution(
+  options: Omit<DisseminationOptions & ZoneCertifierOptions, "zoneCertifier" | "certified" | "abandon">,
+  quotas: Quotas,
+  index: MessageIndex,
+) {
+  const zoneCertifier = createZoneCertifier({
+    ...options,
+    certified: (digest): void => dissemination.certified(digest),
+    async abandon(digest) {
+      options.feed({ kind: "batch-abandoned", digest });
+      quotas.release([digest]);
+      const stored = await options.batches.load(digest);
+      if (stored) index.remove(stored.batch);
+    },
+  });
+  const dissemination = createDissemination({ ...options, zoneCertifier });
+  /** Returns why the zone's payments cannot be ordered now; "" if they can, and for no zone. */
+  function zoneOutage(zone: string): string {
+    if (zone === "") return "";
+    const overdue = dissemination.overdueIn(zone);
+    return describeZoneOutage(options.state(), zone, overdue && ((seat) => zoneCertifier.hasAttested(seat, overdue)));
+  }
+  return { dissemination, zoneCertifier, zoneOutage };
 }

@@ -93,10 +93,10 @@ export function* validateSubmission(
   return { kind: "ok", submission };
 }
 
-/** Returns the `sender` of a message's submission. */
+/** Returns the `sender` of a message's submission. A delegate is one for each zone, since one zone may be stuck. */
 export function senderOf({ header, records }: PaymentMessage): string {
   const [first, ...others] = header.kind === creditBundle ? institutionsOf(records) : [header.institution];
-  return others.length > 0 ? toHex(header.messageKey) : String(first);
+  return others.length > 0 ? `${toHex(header.messageKey)} ${header.zone}` : String(first);
 }
 
 /** Expiry and suspension are judged after the search for duplicates (`submission-refusal.ts`). */

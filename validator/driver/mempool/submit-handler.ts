@@ -12,6 +12,7 @@ import type { SubmitResult, ValidatorServices } from "../service-interfaces.ts";
 import { measureSteps } from "../signing/stage-timing.ts";
 import { createAdmission } from "./admission.ts";
 import { createSealer, maxPaymentBytes, type SealedBatch } from "./batch-sealer.ts";
+import type { BatchStore } from "./batch-store.ts";
 import { type Dissemination, tracesOf } from "./dissemination.ts";
 import { isSignedBy } from "./message-signatures.ts";
 import type { MessageIndex } from "./pending-message-index.ts";
@@ -46,6 +47,9 @@ export interface SubmitHandlerOptions
   readonly state: () => Pick<State, "finalBatches">;
   /** Returns why nothing can be accepted now; "" if messages can. */
   readonly notReady: () => string;
+  /** Returns why no new message of this residency zone can be accepted now; "" if one can. */
+  readonly zoneOutage: (zone: string) => string;
+  readonly batches: Pick<BatchStore, "lacks">;
 }
 
 /** Thousands of messages may wait to be checked. There are two queues, so that payments do not wait for files. */
@@ -93,6 +97,31 @@ async function checkExecuted(
   return cause && qualifyRefusal(cause, message, { paidAt, horizon: chain().horizon });
 }
 
+/**
+ * Resolves to "accepted" when the function that it adds to `waiting` is called, or after the time to `not-ready`. No
+ * client waits for a zone that is known to be unable to sign.
+ */
+async function awaitAcceptance(
+  { clock, limits, zoneOutage }: SubmitHandlerOptions,
+  waiting: (() => void)[],
+  { hash: messageHash, zone }: Submission,
+  timeoutReason: string,
+): Promise<SubmitResult> {
+  const outage = zoneOutage(zone);
+  if (outage !== "") return { kind: "not-ready", reason: outage };
+  return new Promise((resolve) => {
+    const cancel = clock.after(limits.acceptTimeoutMs, () => {
+      waiting.splice(waiting.indexOf(accept), 1);
+      resolve({ kind: "not-ready", reason: zoneOutage(zone) || timeoutReason });
+    });
+    const accept = () => {
+      cancel();
+      resolve({ kind: "accepted", messageHash });
+    };
+    waiting.push(accept);
+  });
+}
+
 export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandler {
   const { clock, observe, runCooperatively, membership, submissions, index, dissemination, limits } = options;
   const admission = createAdmission(options);
@@ -121,41 +150,22 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     sealer.releaseSlot(sealed);
   }
 
-  /** Resolves to "accepted" when the function that it adds to `waiting` is called, or after the time to `not-ready`. */
-  function awaitAcceptance(
-    waiting: (() => void)[],
-    messageHash: Uint8Array,
-    timeoutReason: string,
-  ): Promise<SubmitResult> {
-    return new Promise((resolve) => {
-      const cancel = clock.after(limits.acceptTimeoutMs, () => {
-        waiting.splice(waiting.indexOf(accept), 1);
-        resolve({ kind: "not-ready", reason: timeoutReason });
-      });
-      const accept = () => {
-        cancel();
-        resolve({ kind: "accepted", messageHash });
-      };
-      waiting.push(accept);
-    });
-  }
-
   /** Resolves when the message is accepted, or after the time allowed; the message stays queued. */
-  async function whenAccepted({ acceptedAt, waiting, submission: { hash } }: PendingSubmission): Promise<SubmitResult> {
-    if (acceptedAt !== undefined) return { kind: "accepted", messageHash: hash };
-    return awaitAcceptance(waiting, hash, "too few members have reported the message's batch durable");
+  async function whenAccepted({ acceptedAt, waiting, submission }: PendingSubmission): Promise<SubmitResult> {
+    if (acceptedAt !== undefined) return { kind: "accepted", messageHash: submission.hash };
+    return awaitAcceptance(options, waiting, submission, "too few members have reported the message's batch durable");
   }
 
   /**
    * Resolves when a final block has another member's batch, or on timeout. Members acknowledge a batch only to its
    * author, and one member's claim about others proves nothing.
    */
-  async function whenOrdered(batch: Digest, messageHash: Uint8Array): Promise<SubmitResult> {
-    if (options.state().finalBatches.has(batch)) return { kind: "accepted", messageHash };
+  async function whenOrdered(batch: Digest, submission: Submission): Promise<SubmitResult> {
+    if (options.state().finalBatches.has(batch)) return { kind: "accepted", messageHash: submission.hash };
     const waiting = foreignBatchWaiters.get(batch) ?? [];
     foreignBatchWaiters.set(batch, waiting);
     const timeoutReason = "the message came by another member, and no block has it yet";
-    const answer = await awaitAcceptance(waiting, messageHash, timeoutReason);
+    const answer = await awaitAcceptance(options, waiting, submission, timeoutReason);
     if (waiting.length === 0) foreignBatchWaiters.delete(batch);
     return answer;
   }
@@ -173,7 +183,9 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     const held = index.find(institution, id);
     // Another message under this id that only waits refuses nothing: a faulty member may have forged it, and would forge
     // the next one once it is executed. Whichever the chain executes first uses the id up.
-    if (held?.hash === name) return whenOrdered(held.batch, hash);
+    // A batch that this member stored before it joined the zone may never be certified.
+    if (held?.hash === name && options.batches.lacks(held.batch) === undefined)
+      return whenOrdered(held.batch, submission);
     return checkExecuted(options, submission);
   }
 
@@ -199,6 +211,8 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
       const { message, hash } = checked.submission;
       if (submissions.find(message.header.institution, messageIdOf(message.header, hash)))
         return (await checkDuplicate(checked.submission)) ?? admission.refuse(size);
+      const outage = options.zoneOutage(checked.submission.zone);
+      if (outage !== "") return { kind: "not-ready", reason: outage };
       const entry = submissions.add(checked.submission);
       if (!entry) return admission.refuse(size);
       sealer.add(entry);

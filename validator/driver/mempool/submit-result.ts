@@ -19,5 +19,5 @@ export type SubmitResult =
   /** The message can never be accepted as it is. Carries an ISO external status reason code and a sentence. */
   | { readonly kind: "refused"; readonly code: string; readonly reason: string }
   | Overloaded
-  /** This validator cannot accept now (learner, quarantined, disk, too few members reached). */
+  /** This validator cannot accept now (learner, quarantined, disk, too few members reached, the zone cannot sign). */
   | { readonly kind: "not-ready"; readonly reason: string };

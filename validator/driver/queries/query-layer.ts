@@ -22,7 +22,7 @@ import { createStatus } from "./validator-status.ts";
 export interface QueryLayerOptions
   extends DriverContext,
     Pick<Signing, "guard" | "voting" | "shadow" | "staleStateCheck" | "governance">,
-    Pick<Mempool, "batches" | "index" | "submissions" | "batchReceiver" | "dissemination" | "payload">,
+    Pick<Mempool, "batches" | "index" | "submissions" | "batchReceiver" | "dissemination" | "payload" | "zoneOutage">,
     Pick<Execution, "settlement" | "governanceOutcomes" | "rehearsal"> {
   /** Newest final height according to other members. */
   readonly target: () => Height;
@@ -39,6 +39,10 @@ export function createQueryLayer(options: QueryLayerOptions) {
     waitingSince: () => dissemination.waitingSince,
     fault: () => voting.fault,
     diverged: () => voting.diverged,
+    zones() {
+      const names = new Set(options.membership().config.members.flatMap(({ zones }) => zones));
+      return [...names].map((name) => ({ name, outage: options.zoneOutage(name) }));
+    },
     isStaleCheckPending: () => staleStateCheck.isOverdue,
   });
   const queries = createQueries({ ...options, chain: view });

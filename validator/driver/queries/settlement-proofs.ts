@@ -225,7 +225,7 @@ function createProver(
       if (!parties) continue;
       const state = ledger().stateProof(receipt.height, header.rootHeight, era);
       if (!state) return none("the history around its block is not kept here");
-      if (!satisfiesCoverage(config, state, receipt.zone, finalization.signers)) continue;
+      if (!satisfiesCoverage(config, state, finalization.signers)) continue;
       const path = findHandovers(from, { ...state, header, finalization });
       if (!path) return none(`the way from the validator set of epoch ${from} is not kept here`);
       // A reader's anchor is recent, so it needs the newest handovers.

@@ -44,6 +44,7 @@ export interface StatusOptions extends Pick<DriverContext, "clock" | "membership
   readonly waitingSince: () => number | undefined;
   /** Returns whether members are slow to report this member's earlier signatures. */
   readonly isStaleCheckPending: () => boolean;
+  readonly zones: () => ValidatorStatus["zones"];
 }
 
 /** Blocks that a validator may be behind its peers, or in execution, and still be ready. */
@@ -134,7 +135,6 @@ export function createStatus(options: StatusOptions): Status {
       const own = self === undefined ? undefined : seats[self]?.member;
       const { height, root } = options.executed();
       const reason = notReady();
-      const block = newest ?? now.blocks.get(now.finalized.hash);
       return {
         seat: own?.id ?? "",
         region: own?.region ?? "",
@@ -155,6 +155,7 @@ export function createStatus(options: StatusOptions): Status {
         queuedPayments: submissions.payments,
         settledPayments: settlement.payments,
         degradedRegions: now.executed.at(-1)?.coverage.degraded ?? [],
+        zones: options.zones(),
         peers: others.map(({ peer, member }) => ({
           seat: member.id,
           region: member.region,
@@ -163,12 +164,16 @@ export function createStatus(options: StatusOptions): Status {
         })),
         leader: seats[roundOf(now, now.view).leader]?.member.id ?? "",
         timeouts,
-        blockTime: block?.header.time ?? now.finalized.time,
-        block: block?.hash ?? zeroDigest,
-        blockView: block?.header.view ?? 0,
-        blockPayments: block?.body.batches.reduce((sum, batch) => sum + batch.payments, 0) ?? 0,
+        ...describeBlock(newest ?? now.blocks.get(now.finalized.hash), now),
         liveMembers: liveness.liveMembers(now),
       };
     },
   };
 }
+
+const describeBlock = (block: Block | undefined, { finalized }: State) => ({
+  blockTime: block?.header.time ?? finalized.time,
+  block: block?.hash ?? zeroDigest,
+  blockView: block?.header.view ?? 0,
+  blockPayments: block?.body.batches.reduce((sum, batch) => sum + batch.payments, 0) ?? 0,
+});

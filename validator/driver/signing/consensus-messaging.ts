@@ -19,7 +19,7 @@ import { createOutbox } from "./vote-signing-queue.ts";
 import { createVotingEligibility, type VotingOptions } from "./voting-eligibility.ts";
 
 export type SigningOptions = DriverContext &
-  Pick<GossipRouterOptions, "announced" | "ahead"> &
+  Pick<GossipRouterOptions, "announced" | "attested" | "ahead"> &
   Pick<VotingOptions, "onEnd" | "onVoting">;
 
 export type Signing = ReturnType<typeof createSigning>;

@@ -1,5 +1,5 @@
 /** Turns gossip into the core's inputs: decodes it, finds the sender's seat, checks signatures the core relies on. */
-import { decodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
+import { type Attestations, type CertifiedBatch, decodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
 import { isVouchedFor } from "../../../protocol/consensus/member-activity.ts";
 import { proposalIgnoreReason } from "../../../protocol/consensus/state-machine-step.ts";
 import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
@@ -21,6 +21,7 @@ export interface GossipRouterOptions
   readonly auditLogger: Pick<AuditLogger, "logReceived">;
   readonly equivocationDetector: Pick<EquivocationDetector, "receiveDirect" | "receiveRelayed">;
   readonly announced: (by: SeatIndex, digest: Digest, holders: readonly SeatIndex[]) => void;
+  readonly attested: (by: SeatIndex, message: Attestations | CertifiedBatch) => void;
   /** Called when a member mentions an epoch that has not begun here. */
   readonly ahead: (seat: SeatIndex) => void;
   /** Keeps a message of the next epoch, which comes again when that begins. */
@@ -68,6 +69,9 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
         if (seat === undefined) return;
         options.announced(seat, message.batch.digest, message.batch.holders);
         return feed({ kind: "batch-hinted", digest: message.batch.digest, holders: message.batch.holders });
+      case "attestations":
+      case "certified":
+        return seat === undefined ? undefined : options.attested(seat, message);
       case "relayed":
         if (seat === undefined) return;
         auditLogger.logReceived(from, message, bytes);
@@ -177,6 +181,8 @@ function epochOf(message: Gossip): number | undefined {
       return message.proposal.block.header.epoch;
     case "relayed":
       return message.statement.epoch;
+    case "attestations":
+    case "certified":
     case "batch":
     case "governance":
       return undefined;

@@ -86,6 +86,8 @@ export interface SwarmOptions {
   readonly faultModel?: "Byzantine" | "Crash";
   /** Region of each member; absent: one each. */
   readonly regions?: readonly string[];
+  /** Power that settlement requires, by region; absent: some of each. */
+  readonly requiredRegions?: Readonly<Record<string, number>>;
   /** ed25519 keys (hexadecimal) of each seat's owner and delegate. */
   readonly owners?: (seat: number) => { owner: string; delegate?: string };
   /** ed25519 keys (hexadecimal) of operators. */
@@ -395,6 +397,7 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
   return {
     chainName: "test",
     ...(options.faultModel ? { faultModel: options.faultModel } : {}),
+    ...(options.requiredRegions ? { requiredRegions: options.requiredRegions } : {}),
     time: start,
     learners: learners.map(({ peer }, i) => ({ id: `learner-${i}`, peerKey: bytesToHex(peer.publicKey) })),
     members: members.map(({ bls, peer }, i) => ({

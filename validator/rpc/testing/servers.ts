@@ -83,6 +83,7 @@ export const status: ValidatorStatus = {
   queuedPayments: 3,
   settledPayments: 1_000,
   degradedRegions: ["us-east"],
+  zones: [],
   peers: [{ seat: "two", region: "us-east", connected: false, rttMs: 1.5 }],
   leader: "one",
   timeouts: 2,

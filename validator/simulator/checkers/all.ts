@@ -15,6 +15,7 @@ import { checkCoverage, checkPrivates } from "./region-coverage.ts";
 import { checkRevokedKeys } from "./revoked-keys.ts";
 import { checkSigningRules } from "./signing-rules.ts";
 import { checkElectorates } from "./validator-set-changes.ts";
+import { checkZoneCertificates } from "./zone-certificates.ts";
 
 /** Returns violations of what must hold at any time, under any faults. */
 export function checkSafety(history: History): readonly Violation[] {
@@ -22,6 +23,7 @@ export function checkSafety(history: History): readonly Violation[] {
     ...checkSigningRules(history),
     ...checkAgreement(history),
     ...checkDurability(history),
+    ...checkZoneCertificates(history),
     ...checkElectorates(history),
     ...checkAccusations(history),
     ...checkDeadlines(history),

@@ -21,7 +21,7 @@ export function checkPrivates({ facts }: History): readonly Violation[] {
 
 /**
  * After healing, every final block with payments settles within the bound, whatever faulty members withhold from its
- * regions and its zone.
+ * regions.
  */
 export function checkCoverage({ facts, blocks }: History, bound = maxWait): readonly Violation[] {
   const healed = facts.find((fact) => fact.kind === "healed")?.at ?? Number.POSITIVE_INFINITY;

@@ -17,20 +17,6 @@ export const batchMutants: readonly Mutant[] = [
     violates: ["durable before sent"],
   },
   {
-    name: "held under stale zone membership",
-    breaks: "a member of a zone holds a batch only with its private payloads, also if it joined the zone later",
-    edits: [
-      {
-        file: "validator/driver/mempool/batch-store.ts",
-        search: "isStored(digest) && lacks(digest) === undefined",
-        replace: "isStored(digest)",
-      },
-    ],
-    scenario: "joined-zone",
-    seeds: 3,
-    violates: ["durable before sent"],
-  },
-  {
     name: "payload not durable",
     breaks: "a batch counts as held while the disk still works on it",
     edits: [

@@ -8,6 +8,7 @@ import { peerMutants } from "./peer-mutants.ts";
 import { singleMemberMutants } from "./single-member-mutants.ts";
 import { trustMutants } from "./trust-mutants.ts";
 import type { Mutant, ScenarioMutant } from "./types.ts";
+import { zoneMutants } from "./zone-mutants.ts";
 
 /** Changes with which the core forgets a rule of what it may sign. */
 const coreMutations = {
@@ -217,6 +218,7 @@ export const mutants: readonly Mutant[] = [
   ...batchMutants,
   ...singleMemberMutants,
   ...keyMutants,
+  ...zoneMutants,
   {
     name: "quarantine on a mere proposal",
     breaks: "Execution: one faulty leader makes correct members doubt their own state",

@@ -62,6 +62,18 @@ export declare type Broadcast = Message<"validator.v1.Broadcast"> & {
      */
     value: Vote;
     case: "relayed";
+  } | {
+    /**
+     * @generated from field: validator.v1.Attestations attestations = 7;
+     */
+    value: Attestations;
+    case: "attestations";
+  } | {
+    /**
+     * @generated from field: validator.v1.CertifiedBatch certified = 8;
+     */
+    value: CertifiedBatch;
+    case: "certified";
   } | { case: undefined; value?: undefined };
 };
 
@@ -202,6 +214,89 @@ export declare type BatchAnnouncement = Message<"validator.v1.BatchAnnouncement"
  * Use `create(BatchAnnouncementSchema)` to create a new message.
  */
 export declare const BatchAnnouncementSchema: GenMessage<BatchAnnouncement>;
+
+/**
+ * The sender holds these batches of residency zones durably, with their private payloads.
+ *
+ * @generated from message validator.v1.Attestations
+ */
+export declare type Attestations = Message<"validator.v1.Attestations"> & {
+  /**
+   * @generated from field: repeated validator.v1.Attestation attestations = 1;
+   */
+  attestations: Attestation[];
+
+  /**
+   * True if the batches have waited for a while: members of their zones fetch and attest those that they have not.
+   *
+   * @generated from field: bool overdue = 2;
+   */
+  overdue: boolean;
+};
+
+/**
+ * Describes the message validator.v1.Attestations.
+ * Use `create(AttestationsSchema)` to create a new message.
+ */
+export declare const AttestationsSchema: GenMessage<Attestations>;
+
+/**
+ * @generated from message validator.v1.Attestation
+ */
+export declare type Attestation = Message<"validator.v1.Attestation"> & {
+  /**
+   * @generated from field: bytes digest = 1;
+   */
+  digest: Uint8Array;
+
+  /**
+   * @generated from field: string zone = 2;
+   */
+  zone: string;
+
+  /**
+   * ed25519, 64 bytes.
+   *
+   * @generated from field: bytes signature = 3;
+   */
+  signature: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.Attestation.
+ * Use `create(AttestationSchema)` to create a new message.
+ */
+export declare const AttestationSchema: GenMessage<Attestation>;
+
+/**
+ * A zone's certificate for a batch that still waits for a block. Others may have missed one of its attestations.
+ *
+ * @generated from message validator.v1.CertifiedBatch
+ */
+export declare type CertifiedBatch = Message<"validator.v1.CertifiedBatch"> & {
+  /**
+   * @generated from field: uint64 epoch = 1;
+   */
+  epoch: bigint;
+
+  /**
+   * @generated from field: bytes digest = 2;
+   */
+  digest: Uint8Array;
+
+  /**
+   * As in a block's body.
+   *
+   * @generated from field: bytes certificate = 3;
+   */
+  certificate: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.CertifiedBatch.
+ * Use `create(CertifiedBatchSchema)` to create a new message.
+ */
+export declare const CertifiedBatchSchema: GenMessage<CertifiedBatch>;
 
 /**
  * @generated from message validator.v1.GovernanceTransaction

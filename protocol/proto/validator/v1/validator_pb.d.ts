@@ -1862,6 +1862,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: uint64 history_from = 29;
    */
   historyFrom: bigint;
+
+  /**
+   * Each residency zone that has members. One that cannot sign does not make the validator unready.
+   *
+   * @generated from field: repeated validator.v1.ZoneStatus zones = 30;
+   */
+  zones: ZoneStatus[];
 };
 
 /**
@@ -1869,6 +1876,29 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
  * Use `create(GetStatusResponseSchema)` to create a new message.
  */
 export declare const GetStatusResponseSchema: GenMessage<GetStatusResponse>;
+
+/**
+ * @generated from message validator.v1.ZoneStatus
+ */
+export declare type ZoneStatus = Message<"validator.v1.ZoneStatus"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * Why the zone's payments cannot be ordered, as this validator sees it; empty when they can.
+   *
+   * @generated from field: string outage = 2;
+   */
+  outage: string;
+};
+
+/**
+ * Describes the message validator.v1.ZoneStatus.
+ * Use `create(ZoneStatusSchema)` to create a new message.
+ */
+export declare const ZoneStatusSchema: GenMessage<ZoneStatus>;
 
 /**
  * @generated from message validator.v1.PeerStatus

@@ -14,7 +14,6 @@ import { governorsReplaced } from "./governors-replaced.ts";
 import { highLatency } from "./high-latency.ts";
 import { impersonator } from "./impersonator.ts";
 import { inflatedHeight } from "./inflated-height.ts";
-import { joinedZone } from "./joined-zone.ts";
 import { leaderRestarts } from "./leader-restarts.ts";
 import { longPartition } from "./long-partition.ts";
 import { powerCut } from "./power-cut.ts";
@@ -44,7 +43,6 @@ export const scenarios: readonly Scenario[] = [
   evenPartition,
   falseHolderClaim,
   impersonator,
-  joinedZone,
   leaderRestarts,
   longPartition,
   replayedTransaction,

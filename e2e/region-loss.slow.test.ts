@@ -1,0 +1,135 @@
+/** What settles while a region is down: in every sample layout in virtual time, and through a real gateway. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { scrapeMetrics, sumOf } from "../bench/scrape-validator-metrics.ts";
+import { writeFile } from "../gateway/testing/pacs008-fixtures.ts";
+import { scaledNow } from "../lib/testing/cpu-speed-clock.ts";
+import { parseValidatorSwarm } from "../operator/api/validator-swarm.ts";
+import { desiredOf } from "../operator/plan/api-conversion.ts";
+import { solveLayout } from "../operator/plan/placement.ts";
+import { startSwarm } from "../validator/driver/testing/swarm.ts";
+import { submitUntilSettled } from "../validator/driver/testing/swarm-helpers.ts";
+import { findCondition, quickstart, startQuickstart, waitForStatus } from "./rollouts/harness.ts";
+
+const boundMs = 3_000;
+const manifests = join(import.meta.dirname, "../manifests");
+
+const layouts = readdirSync(manifests).flatMap((file) => {
+  const text = file.endsWith(".yaml") ? readFileSync(join(manifests, file), "utf8") : "";
+  if (!/^kind: ValidatorSwarm$/m.test(text)) return [];
+  const parsed = parseValidatorSwarm(text);
+  if (parsed.kind !== "ok") throw new Error(`${file} is not valid`);
+  const desired = desiredOf(parsed.swarm.metadata.name, parsed.swarm.spec);
+  const layout = solveLayout(desired, undefined);
+  if (layout.kind !== "placed") throw new Error(layout.message);
+  const seats = [...layout.seats, ...desired.members];
+  return [{ file, desired, seats, regions: [...new Set(seats.map(({ region }) => region))] }];
+});
+
+/** The regions that a sample's zone cannot lose, as its comments and docs/operations/operator.md say. */
+const zoneNeeds: Readonly<Record<string, readonly string[]>> = {
+  "quickstart.yaml": ["eu-west", "eu-north"],
+  "consortium.yaml": ["frankfurt", "stockholm"],
+};
+
+test("only the trial has no region to lose", () => {
+  expect(layouts.filter(({ regions }) => regions.length === 1).map(({ file }) => file)).toEqual(["trial.yaml"]);
+});
+
+const losses = layouts.flatMap((layout) =>
+  layout.regions.length > 1 ? layout.regions.map((region) => ({ ...layout, region })) : [],
+);
+
+test.each(losses)("$file without $region settles within 3 s", async ({ file, desired, seats, region }) => {
+  const swarm = await startSwarm({
+    seed: 1,
+    members: seats.length,
+    powers: seats.map(({ power }) => power),
+    regions: seats.map((seat) => seat.region),
+    zones: seats.map(({ zones }) => zones),
+    faultModel: desired.faultModel,
+    requiredRegions: desired.requiredRegions,
+  });
+  for (const [i, from] of swarm.nodes.entries())
+    for (const [j, to] of swarm.nodes.entries())
+      if (seats[i]?.region !== seats[j]?.region) swarm.network.link(from.name, to.name, { delay: [20, 40] });
+  const alive = [...seats.keys()].filter((i) => seats[i]?.region !== region);
+  const inZone = alive.find((i) => seats[i]?.zones.length);
+  const at = inZone ?? alive[0] ?? 0;
+  await submitUntilSettled(swarm, at, "first", 1);
+  for (const i of seats.keys()) if (!alive.includes(i)) swarm.crash(i);
+
+  const zoneSettles = inZone !== undefined && !zoneNeeds[file]?.includes(region);
+  // The first round is under way before anybody has noticed the failure.
+  for (const round of [1, 2]) {
+    const zoned = { id: `zoned ${round}`, zone: 1, private: "Erika Mustermann", payments: 10 };
+    if (inZone !== undefined) swarm.submit(at, swarm.message(zoned), swarm.privateOf(zoned));
+    swarm.submit(at, swarm.message({ id: `instant ${round}`, institution: 2, life: 10_000 }));
+    await swarm.until(() => alive.every((i) => swarm.settled(i) === 1 + round * (zoneSettles ? 11 : 1)), boundMs);
+  }
+  expect(swarm.status(at).notReady).toBe("");
+});
+
+const [frankfurt, newYork, singapore] = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX"];
+const polling = { interval: 50 };
+
+function bankAt(gateway: string, bic: string) {
+  const headers = { "x-institution": bic, "content-type": "application/xml" };
+  return (messageId: string) => {
+    const payment = { uetr: crypto.randomUUID(), transactionId: messageId, debtorAgent: bic, creditorAgent: singapore };
+    const body = writeFile({ messageId, instructingAgent: bic, payments: [payment] });
+    const read = async () => (await fetch(`${gateway}/messages/${messageId}`, { headers })).json();
+    return {
+      async post() {
+        const answer = await fetch(`${gateway}/iso20022`, { method: "POST", headers, body });
+        return `${answer.status} ${await answer.text()}`;
+      },
+      settled: () => expect.poll(read, polling).toMatchObject({ status: "ACSC" }),
+    };
+  };
+}
+
+test("real processes: while an EU region is down, New York pays within 3 s and Frankfurt is told why it cannot", async ({
+  signal,
+}) => {
+  const directory = mkdtempSync(join(tmpdir(), "region-loss-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const gateway = { replicas: 1, institutions: [{ bic: frankfurt, zone: "EU" }] };
+  const devnet = await startQuickstart({ portBase: 23_800, directory, direct: true, signal }, { gateway });
+  onTestFinished(devnet.close);
+  const { endpoints } = devnet.view;
+  const [fromEu, fromUs] = [bankAt(endpoints.gateway, frankfurt), bankAt(endpoints.gateway, newYork)];
+  const zonesAre = (is: string) =>
+    waitForStatus(
+      devnet,
+      `ZonesAvailable ${is}`,
+      (status) => findCondition(status, "ZonesAvailable")?.status === is,
+      60_000,
+    );
+  const pay = async ({ post, settled }: ReturnType<typeof fromEu>) => {
+    const began = scaledNow();
+    expect(await post()).toMatch(/^202/);
+    await settled();
+    return scaledNow() - began;
+  };
+  await pay(fromEu("EU-1"));
+
+  const seatIn = (region: string) => endpoints.seats.find((seat) => seat.region === region)!;
+  const revive = devnet.killAndHold([seatIn("eu-north").identity]);
+  const waiting = fromEu("EU-2");
+  const answer = waiting.post();
+  for (const id of ["US-1", "US-2", "US-3", "US-4"]) expect(await pay(fromUs(id))).toBeLessThan(boundMs);
+  const outage = `residency zone EU cannot sign: its payments wait for ${quickstart.metadata.name}-eu-north-0`;
+  expect(await answer).toMatch(new RegExp(`^503 .*${outage}`));
+  const { metrics } = seatIn("eu-west");
+  const ready = await fetch(new URL("/readyz", metrics));
+  expect([ready.status, await ready.text()]).toEqual([200, `ready\n${outage}\n`]);
+  expect(sumOf(await scrapeMetrics(metrics), "residency_zone_unavailable", 'zone="EU"')).toBe(1);
+  await zonesAre("False");
+
+  revive();
+  await zonesAre("True");
+  await pay(waiting);
+});

@@ -129,5 +129,6 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "a version comes into force after members went back to another release",
     edits: [{ file: "protocol/ledger/protocol-version.ts", search: "next && !lapses", replace: "next" }],
     test: { file: "protocol/ledger/protocol-version.test.ts", title: "a version needs the declarations of a quorum" },
+    failsWith: "are not known to this release",
   },
 ];

@@ -51,6 +51,8 @@ spec:
       # Every quorum has two regions of the EU anyway. Requiring one would pause settlement while its only seat restarts.
       requiredRegions: { us-east: 1, ap-south: 1 }
 
+  # At 1,000 payments a second, five days of payments' keys take 36 GB of the volume and 2.1 GB of memory
+  # (docs/reference/duplicates.md).
   storage:
     size: 200Gi
     storageClassName: fast-ssd

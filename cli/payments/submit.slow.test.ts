@@ -167,7 +167,7 @@ describe("proof --validator", () => {
 
   test("asks for the payments of every institution that the chain has", async () => {
     const found = await home.run(["proof", uetr, "--validator", swarm.validators[0]?.url ?? ""]);
-    expect(found).toMatchObject(failure(3, "unless it settled more than 24 h ago"));
+    expect(found).toMatchObject(failure(3, "no payment has this UETR."));
   });
 
   test("verify-proof says what it cannot read", async () => {

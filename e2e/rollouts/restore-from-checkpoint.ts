@@ -256,7 +256,7 @@ async function restoreFromBackup(
       }
       await waitUntilAllPaid(devnet, backup, payer);
     }
-    const duplicates = codes.get("DU01") ?? 0;
+    const duplicates = codes.get("DU03") ?? 0;
     assert(duplicates === already, `${duplicates} messages were refused as duplicates, ${already} had settled`);
     const wanted = backup.opening - BigInt(backup.messages * paymentsPerMessage);
     const balance = await balanceOf(devnet, payer.debtor);

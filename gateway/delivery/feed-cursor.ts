@@ -2,21 +2,21 @@
 
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
 import type { RecordedChain } from "../store/chain-folders.ts";
-import { type Feed, lastCursorOfBlock } from "./feed.ts";
+import { END_OF_FEED, type Feed, lastCursorOfBlock } from "./feed.ts";
 
 /** A feed with the chain that its entries are from. */
 export interface ChainFeed {
   readonly feed: Feed;
   readonly chain: RecordedChain | undefined;
   /** Returns whether a cursor is of an earlier chain; absent if there was none. */
-  readonly isEarlier?: (cursor: number) => Promise<boolean>;
+  readonly isEarlier?: (cursor: bigint) => Promise<boolean>;
 }
 
 /** A range of a feed, with the chain that determines its cursor format. */
 export interface FeedRange extends ChainFeed {
   /** Entries above this cursor are wanted, up to and including `last`. */
-  readonly cursor: number;
-  readonly last: number;
+  readonly cursor: bigint;
+  readonly last: bigint;
 }
 
 /**
@@ -26,10 +26,10 @@ export interface FeedRange extends ChainFeed {
 const cursorPrefix = (chain: RecordedChain | undefined): string => (chain?.restored ? `${chain.id.slice(0, 8)}-` : "");
 
 /** Returns a cursor as readers see it. */
-export const formatCursor = (chain: RecordedChain | undefined, cursor: number): string =>
+export const formatCursor = (chain: RecordedChain | undefined, cursor: bigint): string =>
   `${cursorPrefix(chain)}${cursor}`;
 
-const CURSOR_PATTERN = /^([0-9a-f]{8}-)?(\d{1,16})$/;
+const CURSOR_PATTERN = /^([0-9a-f]{8}-)?(\d{1,22})$/;
 
 /** `former`: opens the feed of the chain that this one continues; undefined if this gateway has none. */
 export async function resolveCursor(
@@ -39,10 +39,10 @@ export async function resolveCursor(
 ): Promise<FeedRange | HttpResponse> {
   const [, prefix = "", digits = ""] = CURSOR_PATTERN.exec(from) ?? [];
   if (digits === "") return problem(400, "`from` is not a cursor");
-  const cursor = Number(digits);
-  if (cursor === 0 || (prefix === cursorPrefix(chain) && !(await isEarlier?.(cursor)))) {
-    const oldest = cursor === 0 ? 0 : await feed.oldestCursor();
-    if (cursor >= oldest) return { feed, chain, cursor, last: Number.POSITIVE_INFINITY };
+  const cursor = BigInt(digits);
+  if (cursor === 0n || (prefix === cursorPrefix(chain) && !(await isEarlier?.(cursor)))) {
+    const oldest = cursor === 0n ? 0n : await feed.oldestCursor();
+    if (cursor >= oldest) return { feed, chain, cursor, last: END_OF_FEED };
     return cursorGone(`the feed is kept from cursor ${formatCursor(chain, oldest)} on`, formatCursor(chain, oldest));
   }
   if (chain?.restored === undefined) return cursorGone("the cursor is of another chain: read from the beginning", "0");
@@ -75,8 +75,9 @@ export async function resolveLostRange(
   const [, prefix = "", digits = ""] = CURSOR_PATTERN.exec(from) ?? [];
   if (digits === "" || (digits !== "0" && prefix !== cursorPrefix(before.chain)))
     return problem(400, "`from` is not a cursor of these");
-  const cursor = Math.max(Number(digits), lastCursorOfBlock(chain.restored.height));
-  return { ...before, cursor, last: Number.POSITIVE_INFINITY };
+  const kept = lastCursorOfBlock(chain.restored.height);
+  const cursor = BigInt(digits) > kept ? BigInt(digits) : kept;
+  return { ...before, cursor, last: END_OF_FEED };
 }
 
 async function hasEntry({ feed, cursor, last }: FeedRange): Promise<boolean> {
@@ -85,7 +86,7 @@ async function hasEntry({ feed, cursor, last }: FeedRange): Promise<boolean> {
 }
 
 /** Returns a 410 response if blocks are missing between the two cursors; otherwise undefined. */
-export function checkForGap({ feed, chain }: ChainFeed, cursor: number, next: number): HttpResponse | undefined {
+export function checkForGap({ feed, chain }: ChainFeed, cursor: bigint, next: bigint): HttpResponse | undefined {
   const isBetween = ([, last]: readonly [number, number]) =>
     cursor < lastCursorOfBlock(last) && lastCursorOfBlock(last) < next;
   const gap = cursor > 0 && (chain?.gaps.find(isBetween) ?? feed.gaps.find(isBetween));

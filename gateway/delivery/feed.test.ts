@@ -9,6 +9,7 @@ import { serveFeed } from "../http/feed-handler.ts";
 import type { Journal } from "../store/journal.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
 import { type Feed, lastCursorOfBlock, openFeed } from "./feed.ts";
+import { resolveCursor } from "./feed-cursor.ts";
 import { runWebhook } from "./webhook.ts";
 
 const head = { kind: "pacs.008", name: "pacs.008.001.08", messageId: "D", from: "QSWADEFFXXX", settled: "" } as const;
@@ -48,7 +49,19 @@ test("a long feed opens without a full scan, appends after its last entry, and f
     const [next] = (await feed.read(await feed.offsetAfter(lastCursorOfBlock(height - 1)), 1)) ?? [];
     return next?.cursor;
   };
-  for (const height of [2, 17, 20, 32, 50, 60, 61]) expect(await found(height)).toBe(lastCursorOfBlock(height - 1) + 1);
+  for (const height of [2, 17, 20, 32, 50, 60, 61])
+    expect(await found(height)).toBe(lastCursorOfBlock(height - 1) + 1n);
+  await feed.close();
+});
+
+test("entries of one block keep their own cursors at any height", async () => {
+  const feed = await openFeed(folder, 2 ** 20);
+  for (const position of [0, 1, 2])
+    expect(await feed.add({ ...head, height: 2 ** 40, position, uetrs: [], xml: ["x"] })).toBe(true);
+  await feed.flush();
+  const cursor = 2n ** 60n + 1n;
+  expect(await resolveCursor(`${cursor}`, { feed, chain: undefined }, async () => undefined)).toMatchObject({ cursor });
+  expect(await feed.read(await feed.offsetAfter(cursor), 1)).toMatchObject([{ cursor: cursor + 1n }]);
   await feed.close();
 });
 
@@ -64,7 +77,7 @@ test("a reader that is far behind needs few disk reads, also after a restart", a
   // The last entries of the first segment, which has 256 KiB.
   const offset = await feed.offsetAfter(lastCursorOfBlock(200));
   expect(read.mock.calls.length).toBeLessThan(8);
-  expect((await feed.read(offset, 1))?.[0]?.cursor).toBe(lastCursorOfBlock(200) + 1);
+  expect((await feed.read(offset, 1))?.[0]?.cursor).toBe(lastCursorOfBlock(200) + 1n);
   await feed.close();
 });
 

@@ -39,7 +39,7 @@ export interface FeedEntry extends FeedHead {
 /** An entry as read. */
 export interface FeedItem {
   /** The entry's cursor: the same at every gateway, and above those of all earlier entries. */
-  readonly cursor: number;
+  readonly cursor: bigint;
   /** Offset after the entry, in this gateway's own feed. */
   readonly next: number;
   /** JSON object in UTF-8: the fields of `FeedHead`, then `uetrs` and `xml`. */
@@ -61,9 +61,9 @@ export interface Feed {
   /** Reads about `maxBytes` of entries from an offset on; undefined when none begins there, or it is no longer kept. */
   read(offset: number, maxBytes: number): Promise<readonly FeedItem[] | undefined>;
   /** Returns the offset of the first entry after a cursor. */
-  offsetAfter(cursor: number): Promise<number>;
+  offsetAfter(cursor: bigint): Promise<number>;
   /** Returns the lowest cursor after which no entry is missing. */
-  oldestCursor(): Promise<number>;
+  oldestCursor(): Promise<bigint>;
   /** Resolves when there is an entry at the offset, or the signal aborts. */
   waitForAppend(offset: number, signal: AbortSignal): Promise<void>;
   close(): Promise<void>;
@@ -73,16 +73,21 @@ const gapsSchema = z.array(z.tuple([z.int(), z.int()])).readonly();
 type Gaps = z.infer<typeof gapsSchema>;
 
 /** Cursors per height: enough for a block's messages and for the expiries caused by its time. */
-const CURSORS_PER_BLOCK = 2 ** 20;
+const CURSORS_PER_BLOCK = 2n ** 20n;
 
 /** Returns the last cursor that an entry of this block can have. */
-export const lastCursorOfBlock = (height: number): number => (height + 1) * CURSORS_PER_BLOCK - 1;
+export const lastCursorOfBlock = (height: number): bigint => BigInt(height + 1) * CURSORS_PER_BLOCK - 1n;
 
-const cursorOf = ({ height, position }: Pick<FeedHead, "height" | "position">) => height * CURSORS_PER_BLOCK + position;
+/** Above the cursor of every entry. */
+export const END_OF_FEED = lastCursorOfBlock(Number.MAX_SAFE_INTEGER);
+
+/** A `number` would give several entries one cursor from height 2^33 on. */
+const cursorOf = ({ height, position }: Pick<FeedHead, "height" | "position">) =>
+  BigInt(height) * CURSORS_PER_BLOCK + BigInt(position);
 
 /** Sparse index entry, one for every `INDEX_INTERVAL_BYTES` of the feed. */
 interface IndexEntry {
-  readonly cursor: number;
+  readonly cursor: bigint;
   readonly offset: number;
 }
 const INDEX_INTERVAL_BYTES = 16 * 1024;
@@ -157,8 +162,8 @@ class JournalledFeed implements Feed {
   private readonly gapsFile: string;
   gaps: Gaps;
   /** Cursor of the newest entry, written or not. */
-  private newest = 0;
-  private buffered: { readonly cursor: number; readonly json: readonly Buffer[] }[] = [];
+  private newest = 0n;
+  private buffered: { readonly cursor: bigint; readonly json: readonly Buffer[] }[] = [];
   private bufferedBytes = 0;
   /** Oldest first. */
   private index: IndexEntry[] = [];
@@ -184,12 +189,12 @@ class JournalledFeed implements Feed {
   }
 
   /** Indexes an entry that was in the journal at the start. */
-  indexExisting(cursor: number, offset: number): void {
+  indexExisting(cursor: bigint, offset: number): void {
     this.newest = cursor;
     this.addToIndex(cursor, offset);
   }
 
-  private addToIndex(cursor: number, offset: number): void {
+  private addToIndex(cursor: bigint, offset: number): void {
     if (offset >= (this.index.at(-1)?.offset ?? -INDEX_INTERVAL_BYTES) + INDEX_INTERVAL_BYTES)
       this.index.push({ cursor, offset });
   }
@@ -221,7 +226,7 @@ class JournalledFeed implements Feed {
     return lines?.map(({ json, next }) => ({ cursor: cursorOf(headOf(json)), next, json }));
   }
 
-  async offsetAfter(cursor: number): Promise<number> {
+  async offsetAfter(cursor: bigint): Promise<number> {
     let offset = this.index.findLast((mark) => mark.cursor <= cursor)?.offset ?? this.start;
     // The index entry may be far away: after a restart an older segment has only one.
     for (let bytes = INDEX_INTERVAL_BYTES; ; bytes = Math.min(2 * bytes, WRITE_BYTES)) {
@@ -234,10 +239,10 @@ class JournalledFeed implements Feed {
     }
   }
 
-  async oldestCursor(): Promise<number> {
-    if (this.start === 0) return 0;
+  async oldestCursor(): Promise<bigint> {
+    if (this.start === 0) return 0n;
     const [first] = (await this.read(this.start, 1)) ?? [];
-    return first === undefined ? this.newest : first.cursor - 1;
+    return first === undefined ? this.newest : first.cursor - 1n;
   }
 
   waitForAppend(offset: number, signal: AbortSignal): Promise<void> {

@@ -56,7 +56,7 @@ export async function pushFeeds(
 ): Promise<void> {
   const { bic, webhook: url = "" } = feeds;
   const lags = { feed: 0, reports: 0 };
-  const push = (name: keyof Feeds, folder: string, feed: Feed, chain: () => RecordedChain | undefined, last?: number) =>
+  const push = (name: keyof Feeds, folder: string, feed: Feed, chain: () => RecordedChain | undefined, last?: bigint) =>
     runWebhook({
       url,
       feed,

@@ -96,7 +96,7 @@ test("a cursor of one gateway is valid at any other, also at one that is behind"
 
 test("a reader that falls behind the feed's retention is disconnected, and gets an error on resuming", async () => {
   const { feed } = it.gateway.institutions.get("QSWDSESSXXX")!;
-  const pruned: Partial<typeof feed> = { read: async () => undefined, oldestCursor: async () => 7 };
+  const pruned: Partial<typeof feed> = { read: async () => undefined, oldestCursor: async () => 7n };
   Object.assign(feed, pruned);
   expect(await it.feedOf("QSWDSESSXXX", "?follow=true")).toEqual([]);
   expect((await it.get("/institutions/QSWDSESSXXX/feed?from=6", "QSWDSESSXXX")).status).toBe(410);

@@ -11,9 +11,9 @@ export interface WebhookOptions {
   readonly url: string;
   readonly feed: Feed;
   /** Returns a cursor as readers see it. */
-  readonly cursorText: (cursor: number) => string;
+  readonly cursorText: (cursor: bigint) => string;
   /** Cursor of the last entry to push; absent: push every new one. */
-  readonly last?: number;
+  readonly last?: bigint;
   /** File that stores the offset reached so far. */
   readonly offsetFile: string;
   readonly signal: AbortSignal;

@@ -168,7 +168,7 @@ async function handleFeedRequest(
     const { chain, earlier } = gateway.records;
     // A recreated swarm uses the cursors of the old one again.
     const isRecreated = earlier.length > 0 && chain?.restored === undefined;
-    const isEarlier = (cursor: number) => isEarlierChainCursor(gateway, index, cursor);
+    const isEarlier = (cursor: bigint) => isEarlierChainCursor(gateway, index, cursor);
     const source = { feed: institution[name], chain, ...(isRecreated && { isEarlier }) };
     await serveFeed(source, () => institution.former(name), query, response, stopping);
     return undefined;

@@ -267,7 +267,7 @@ const MAX_HEIGHT_SKEW = 1_000;
 export async function isEarlierChainCursor(
   gateway: GatewayContext,
   institution: number,
-  cursor: number,
+  cursor: bigint,
 ): Promise<boolean> {
   const isBeyond = (height: number) => cursor > lastCursorOfBlock(height + MAX_HEIGHT_SKEW);
   const directory = gateway.directory();

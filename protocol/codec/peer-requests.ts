@@ -87,7 +87,8 @@ export interface FetchCheckpointReply {
 const maxDigests = 64;
 const maxPrivates = 8_000;
 const maxBlocks = 1_024;
-const maxParts = 65_536;
+/** Parts of a checkpoint, 1 MiB each: more executed keys than a validator has memory for. */
+const maxParts = 1 << 20;
 /** A vote and a certificate, with room for additions of later releases. */
 const maxSigned = 8;
 const none = new Uint8Array(0);

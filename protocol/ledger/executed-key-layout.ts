@@ -7,12 +7,13 @@ export const tagWord = 4;
 export const heightWord = 5;
 export const placeWord = 6;
 
+/** Tags and places are returned as signed words, which V8 passes without allocating. */
 export const tagOf = (kind: number, institution: number, detail = 0): number =>
-  ((kind << 24) | (detail & 0xff_0000) | institution) >>> 0;
+  (kind << 24) | (detail & 0xff_0000) | institution;
 /** The bits of a tag that identify its key: kind and institution. */
 export const identityMask = ~0xff_0000;
 
-export const placeOf = (position: number, detail: number): number => ((detail << 16) | position) >>> 0;
+export const placeOf = (position: number, detail: number): number => (detail << 16) | position;
 export const positionIn = (place: number): number => place & 0xffff;
 export const detailIn = (tag: number, place: number): number => (tag & 0xff_0000) | (place >>> 16);
 

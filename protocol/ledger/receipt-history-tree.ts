@@ -14,9 +14,9 @@ import {
   treeRoot,
   verifyMerklePath,
 } from "../codec/merkle.ts";
+import { eraDepth } from "./era-length.ts";
 
-export const eraBlocks = 4_096;
-const eraDepth = 12;
+export const eraBlocks = 2 ** eraDepth;
 /** Number of eras whose leaves stay in memory for proofs, 128 KiB each. */
 const erasKept = 16;
 

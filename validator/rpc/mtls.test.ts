@@ -217,6 +217,8 @@ describe("what a certificate may read", () => {
   test("an institution reads only its own balances", async () => {
     expect((await as(bankA).settlement.getAccounts({ institution: 0 })).accounts).toHaveLength(1);
     await expectDenied(as(bankB).settlement.getAccounts({ institution: 0 }));
+    expect(await codeOf(as(bankA).settlement.findPayments({ institution: 0 }))).toBe("ok");
+    await expectDenied(as(bankB).settlement.findPayments({ institution: 0 }));
     await expectDenied(as(bankB).settlement.getAccounts({ institution: 4_000_000_000 }));
     expect(await codeOf(as(operator).settlement.getAccounts({ institution: 0 }))).toBe("ok");
   });

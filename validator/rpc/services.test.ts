@@ -147,6 +147,29 @@ test("watching from below what is kept is OUT_OF_RANGE, and says from where on i
   expect([code, metadata.get("kept-from")]).toEqual([Code.OutOfRange, "100"]);
 });
 
+test("lookups take either key, state their horizon, and refuse malformed keys", async () => {
+  const { settlement } = await start();
+  const horizon = { forgottenUntil: 1_000n, height: 2n ** 32n + 7n, time: 9_000n };
+  const reference = new Uint8Array(16).fill(5);
+  const unknown = { state: State.UNKNOWN, horizon };
+  expect(await settlement.getMessage({ institution: 1, messageKey: new Uint8Array(32) })).toMatchObject(unknown);
+  expect(await settlement.getPayment({ institution: 1, reference })).toMatchObject(unknown);
+  expect(await settlement.getReceivedPayment({ institution: 0, reference })).toMatchObject(unknown);
+  const keys = new Uint8Array(32 * 8_000).fill(3, 0, 16).fill(4, 48, 64);
+  const found = await settlement.findPayments({ keys });
+  expect([found.heights.slice(0, 3), found.heights.length, found.horizon]).toMatchObject([
+    [3n, 4n, 0n],
+    8_000,
+    horizon,
+  ]);
+  for (const length of [31, 32 * 8_001])
+    expect((await errorOf(settlement.findPayments({ keys: new Uint8Array(length) }))).code).toBe(Code.InvalidArgument);
+  for (const length of [0, 15])
+    expect((await errorOf(settlement.getPayment({ reference: new Uint8Array(length) }))).code).toBe(
+      Code.InvalidArgument,
+    );
+});
+
 test("queries answer what the validator knows", async () => {
   const { settlement } = await start();
   expect(await settlement.getMessage({ institution: 0, messageKey: new Uint8Array(32) })).toMatchObject({

@@ -1,4 +1,6 @@
 /** Serves all services of one validator on one port. */
+
+import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import type { ValidatorConfig } from "../config.ts";
 import { type AdminOptions, routeAdmin } from "./admin-service.ts";
 import { type Caller, isKnownCaller } from "./authorization.ts";
@@ -43,6 +45,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const maxBytesByMethod: Readonly<Record<string, number>> = {
     Submit: maxPaymentMessageBytes + config.limits.privateBytes + framingBytes,
     RefreshProof: 1 << 20,
+    FindPayments: 32 * maxMessagePayments + framingBytes,
     ProvideGenesis: maxGenesisBytes,
     SubmitGovernance: maxGovernanceBytes,
     ProvideState: maxStatePartBytes,

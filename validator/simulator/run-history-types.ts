@@ -97,6 +97,8 @@ export interface SubmittedPayment {
   readonly debtor: number;
   readonly creditor: number;
   readonly amount: number;
+  /** Names of its UETR and second reference, which are equal only for equal keys of one institution. */
+  readonly keys?: readonly string[];
 }
 
 export interface SubmittedMessage {

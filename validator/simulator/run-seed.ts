@@ -12,6 +12,7 @@ import { checkTrails } from "./audit-trail-check.ts";
 import { checkAll, checkSafety } from "./checkers/all.ts";
 import { healAll, injectFault, makeDiskFlaky } from "./fault-injection.ts";
 import { createKeyTheft, type KeyTheft } from "./key-theft-workload.ts";
+import { passDays, resendOf } from "./passing-days.ts";
 import { checkPrivateDelivery, createZoneMoves } from "./residency-zone-changes.ts";
 import type { History, Violation } from "./run-history-types.ts";
 import { createTrace } from "./run-log.ts";
@@ -58,6 +59,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
       await runRecoveryPhase(world, progress, theft);
       violation = world.violation() ?? checkAll(world.history(), livenessBoundMs)[0];
       if (!violation && scenario.trails) violation = await checkTrails(world.swarm, world.correct.filter(world.isUp));
+      if (!violation && scenario.days) violation = await passDays(world, livenessBoundMs);
     }
   } catch (error) {
     // This is a bug of the validator that surfaced as an exception, or one of the simulator. Both fail the seed.
@@ -154,7 +156,8 @@ function submitLoad(world: HostileWorld, round: number): void {
   const residency = random() < 0.5 ? { zone: 1, private: "Erika Mustermann" } : {};
   const message = { id: `m${round}`, institution, payments, amount, ...residency };
   world.submit(at, message);
-  if (random() < 0.3) world.submit(Math.floor(random() * world.scenario.powers.length), message);
+  const again = random() < 0.5 ? message : resendOf(message, `r${round}`, random);
+  if (random() < 0.3) world.submit(Math.floor(random() * world.scenario.powers.length), again);
   submitBundles(world, round);
 }
 

@@ -32,6 +32,8 @@ export interface Scenario {
   readonly syncDelays: readonly number[];
   readonly parameters: Record<string, number | string>;
   readonly segmentBytes: number;
+  /** True if days pass after the healing. Such a world has fewer rounds to make up for the time. */
+  readonly days: boolean;
   /** Number of rounds of load and faults. */
   readonly rounds: number;
   /** Round in which a learner named in genesis starts with an empty volume; undefined if there is none. */
@@ -54,6 +56,7 @@ export interface ScenarioOptions {
   readonly strategies?: readonly string[];
   readonly members?: number;
   readonly rounds?: number;
+  readonly days?: boolean;
   readonly upgrades?: boolean;
   readonly theft?: boolean;
 }
@@ -66,11 +69,13 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
   const isHonest = options.strategies === undefined && createRandom(seed ^ 0xc4a5)() < 0.1;
   const faultModel: FaultModel = isHonest ? "Crash" : "Byzantine";
   const powers = drawPowers(count, faultModel, random);
-  const rounds = options.rounds ?? 12;
   const drawn = drawFaulty(powers, isHonest ? [] : options.strategies, random);
   const faulty = options.strategies === undefined ? withWithholding(drawn, createRandom(seed ^ 0x2e0)) : drawn;
   const upgrades = options.upgrades ?? createRandom(seed ^ 0x4e5)() < 0.05;
   const theft = !upgrades && (options.theft ?? createRandom(seed ^ 0x7ef7)() < 0.15);
+  const isPlain = !theft && !upgrades && options.strategies === undefined;
+  const days = options.days ?? (isPlain && createRandom(seed ^ 0xda75)() < 1 / 12);
+  const rounds = options.rounds ?? (days ? 2 : 12);
   const scenario = {
     seed,
     powers,
@@ -93,6 +98,7 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
       suspectBlocks: draw([4, 8]),
     },
     segmentBytes: draw([1 << 14, 1 << 16, 1 << 18]),
+    days,
     rounds,
     owned: !theft && createRandom(seed ^ 0x0e4)() < 0.25,
     trails: createRandom(seed ^ 0x7a11)() < 0.1,

@@ -43,14 +43,25 @@ export function createClients({ swarm, recorder, correct }: ClientsOptions) {
   /** Records the payments of a message or bundle entry by hash. Repeated ones keep their first deadline. */
   function recordSubmission(
     name: string,
-    { id, institution = 0, amount = 1, payments = 1, life = defaultLifetimeMs }: MessageOptions,
+    {
+      id,
+      institution = 0,
+      amount = 1,
+      payments = 1,
+      life = defaultLifetimeMs,
+      uetrsOf = id,
+      referencesOf = id,
+    }: MessageOptions,
   ): void {
     if (submitted.has(name)) return;
     const payment = { debtor: institution, creditor: (institution + 1) % 4, amount };
     submitted.set(name, {
       id: `${institution} ${id}`,
       deadline: swarm.world.now() + life,
-      payments: Array.from({ length: payments }, () => payment),
+      payments: Array.from({ length: payments }, (_, i) => ({
+        ...payment,
+        keys: [`UETR ${institution} ${uetrsOf} ${i}`, `reference ${institution} ${referencesOf} ${i}`],
+      })),
     });
   }
 

@@ -18,8 +18,11 @@ import {
 
 /** Number of words of a key that is looked up: the first six of its slot, its second hash, and one unused. */
 export const lookupKeyWords = 8;
-/** Number of keys read ahead. What the lookups of four columns need then fits into a core's own cache. */
-const prefetchKeys = 256;
+/**
+ * Number of keys read ahead. Each touches two pages of memory, and the processor has to keep the addresses of these for
+ * four columns until they are used.
+ */
+const prefetchKeys = 32;
 
 /** Writes the key whose 16 bytes begin at `offset` of `source` to the words from `at` on. */
 export function loadLookupKey(
@@ -60,6 +63,8 @@ export function createColumnPrefetcher(
   /** The keys in memory: from this one on, up to the other, which is not there. */
   let first = 0;
   let end = 0;
+  /** The filters answer nearly all lookups, so only a column that inserts needs the table. */
+  let isInserting = false;
 
   function readFrom(index: number): void {
     first = index;
@@ -68,8 +73,8 @@ export function createColumnPrefetcher(
       const identity = tagOf(kind, institutions[i]!);
       loadLookupKey(seed, keys, lookupKeyWords * (i - first), view, offset + stride * i, identity);
     }
-    const next = keys.subarray(0, lookupKeyWords * (end - first));
-    let read = prefetchSlots(table, next);
+    const next = end - first === prefetchKeys ? keys : keys.subarray(0, lookupKeyWords * (end - first));
+    let read = isInserting ? prefetchSlots(table, next) : 0;
     for (const { filter } of filters) read ^= prefetchFilterBlocks(filter, next);
     // The unused word takes the result, because the compiler may leave out reads on which nothing depends.
     keys[7] = read;
@@ -79,5 +84,10 @@ export function createColumnPrefetcher(
     if (index < first || index >= end) readFrom(index);
     return lookupKeyWords * (index - first);
   }
-  return { keys, wordOf };
+
+  function wordToInsert(index: number): number {
+    isInserting = true;
+    return wordOf(index);
+  }
+  return { keys, wordOf, wordToInsert };
 }

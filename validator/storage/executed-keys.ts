@@ -105,7 +105,7 @@ export async function openExecutedKeys(
 
   function find(keys: Uint32Array, at: number, above = forgotten): KeyLocation | undefined {
     for (const run of all) {
-      const found = mayContain(run.filter, keys[at]!, keys[at + 6]!) ? findIn(run, keys, at, above) : undefined;
+      const found = mayContain(run.filter, keys[at]! | 0, keys[at + 6]! | 0) ? findIn(run, keys, at, above) : undefined;
       if (found !== undefined) return found;
     }
     return undefined;
@@ -122,7 +122,7 @@ export async function openExecutedKeys(
   }
 
   function insert(keys: Uint32Array, at: number, height: number, position: number, detail: number): void {
-    addToFilter(all.at(-1)!.filter, keys[at]!, keys[at + 6]!);
+    addToFilter(all.at(-1)!.filter, keys[at]! | 0, keys[at + 6]! | 0);
     insertEntry(table, keys, at, height, position, detail);
   }
 
@@ -199,11 +199,11 @@ export async function openExecutedKeys(
     },
     column: (column) => {
       const { kind, institutions } = column;
-      const { keys, wordOf } = createColumnPrefetcher(seed, column, all, table);
+      const { keys, wordOf, wordToInsert } = createColumnPrefetcher(seed, column, all, table);
       return {
         insert: (i, height, position, detail) => {
           if (!canBeKey(kind, institutions[i]!)) throw new RangeError(impossibleKey);
-          insert(keys, wordOf(i), height, position, detail);
+          insert(keys, wordToInsert(i), height, position, detail);
         },
         find: (i) => (canBeKey(kind, institutions[i]!) ? find(keys, wordOf(i)) : undefined),
       };

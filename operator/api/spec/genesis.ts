@@ -1,7 +1,6 @@
 /** The start of a chain: institutions, accounts and governance. */
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/currencies.ts";
-import { duplicateWindowDays } from "../../../protocol/ledger/duplicate-window.ts";
 import { amount, amountValidations, findInvalidAmounts } from "./amounts.ts";
 import {
   anyText,
@@ -138,10 +137,8 @@ export const genesis = z.strictObject({
   expiryWindowSeconds: integer(60, 604_800)
     .default(86_400)
     .meta({ description: "Longest validity of a payment message, seconds of block time." }),
-  duplicateWindowDays: integer(duplicateWindowDays.min, duplicateWindowDays.max)
-    .default(duplicateWindowDays.default)
-    .meta({
-      description:
-        "Days for which a settled payment's UETR and second reference make a duplicate. Older settlement dates are refused. Governance can change it later. A payment's keys take up to 84 bytes of each validator's volume and 5 bytes of its memory for this long.",
-    }),
+  duplicateWindowDays: integer(3, 30).default(5).meta({
+    description:
+      "Days for which a settled payment's UETR and second reference make a duplicate. Older settlement dates are refused. Governance can change it later. A payment's keys take up to 84 bytes of each validator's volume and 5 bytes of its memory for this long.",
+  }),
 });

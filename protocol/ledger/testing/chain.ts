@@ -3,7 +3,7 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { type Batch, buildBatch } from "../../codec/batch.ts";
-import { concat } from "../../codec/binary-reader-writer.ts";
+import { concat, viewOf, writeU64 } from "../../codec/binary-reader-writer.ts";
 import { sealBlock } from "../../codec/block.ts";
 import { buildBundle, writeEntry } from "../../codec/payment-bundle.ts";
 import {
@@ -18,12 +18,14 @@ import {
 } from "../../codec/payment-message.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { type Block, type Body, type Digest, epoch, height, seatIndex, view } from "../../consensus/types.ts";
-import { createLedger, type SettlementLedger } from "../block-execution.ts";
+import { createLedger, type LedgerOptions, openLedger, type SettlementLedger } from "../block-execution.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
 import type { LedgerCrypto } from "../governance-execution.ts";
 import { type ActionDocument, buildTransaction } from "../governance-transaction.ts";
 import { createMemoryKeys } from "../in-memory-executed-keys.ts";
+import { createHistory, eraBlocks } from "../receipt-history-tree.ts";
 import { type RuleBook, ruleBook } from "../rules-by-version.ts";
+import { decodeSnapshot } from "../snapshot-codec.ts";
 import { transferAll } from "../transfers.ts";
 import type { ExecutedBlock, ExecutedKeys } from "../types.ts";
 
@@ -109,6 +111,18 @@ export interface TestChain {
   readonly blocks: readonly Block[];
 }
 
+function createLedgerAt(at: number, options: LedgerOptions): SettlementLedger {
+  const first = createLedger(options);
+  if (at === 0) return first;
+  const history = new Uint8Array(8 + 32 * (Math.floor(at / eraBlocks) + (at % eraBlocks)));
+  writeU64(viewOf(history), 0, at);
+  return openLedger(options, {
+    ...unwrap(decodeSnapshot(first.snapshot())),
+    height: at,
+    history: createHistory(history),
+  });
+}
+
 /** Creates a chain for tests. By default it accepts every signature. */
 export function testChain(
   changes: Partial<GenesisDocument> = {},
@@ -117,12 +131,14 @@ export function testChain(
     readonly verify?: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
     readonly crypto?: LedgerCrypto;
     readonly rules?: RuleBook;
+    /** Height at which the chain begins, after blocks that nothing is known of. */
+    readonly from?: number;
   } = {},
 ): TestChain {
   const { genesis, chainId } = testGenesis(changes);
-  const { keys = createMemoryKeys(), verify = () => true, rules } = options;
+  const { keys = createMemoryKeys(), verify = () => true, rules, from = 0 } = options;
   const crypto = options.crypto ?? { ...acceptingCrypto, verifyEd25519: verify };
-  const ledger = createLedger({ genesis, chainId, keys, crypto, rules });
+  const ledger = createLedgerAt(from, { genesis, chainId, keys, crypto, rules });
   const blocks: Block[] = [];
   let time = genesis.time;
   return {
@@ -147,7 +163,7 @@ export function testChain(
         chainId,
         epoch: epoch(ledger.epochConfig.epoch),
         view: view(at),
-        height: height(blocks.length + 1),
+        height: height(from + blocks.length + 1),
         parentView: view(blocks.length),
         parent: previous?.hash ?? chainId,
         time,

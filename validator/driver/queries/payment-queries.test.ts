@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { buildBatch } from "../../../protocol/codec/batch.ts";
 import { readRecord } from "../../../protocol/codec/payment-message.ts";
 import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
+import { startSwarm } from "../testing/swarm.ts";
+import { allSettled, awaitResult } from "../testing/swarm-helpers.ts";
 import { createQueries, type QueriesOptions } from "./payment-queries.ts";
 
 test("concurrent payment lookups scan cached batches for at most a millisecond per event loop iteration", async () => {
@@ -57,4 +59,17 @@ test("a private payload is sought in recent blocks only if its block is not name
   const { privatePayload } = createQueries(options as QueriesOptions);
   expect(await privatePayload(new Uint8Array(32))).toMatchObject({ kind: "none" });
   expect([read[0], read.length]).toEqual([100_000, 64]);
+});
+
+test("a rejected payment does not get the outcome of the message that took its id", async () => {
+  const swarm = await startSwarm({ seed: 2 });
+  const { services } = swarm.driver(0);
+  const stream = swarm.stream(0, 1);
+  const ask = (id: string) => awaitResult(swarm, services.payment(0, { reference: swarm.reference(id, 0) }));
+  swarm.submit(0, swarm.message({ id: "a", referencesOf: "unfunded", amount: 2_000_000_000 }));
+  await swarm.until(() => stream.blocks.some(({ messages }) => messages.length > 0), 10_000);
+  expect(await ask("unfunded")).toMatchObject({ kind: "settled", code: 9 });
+  swarm.submit(0, swarm.message({ id: "a" }));
+  await swarm.until(allSettled(swarm, 1), 10_000);
+  expect([await ask("unfunded"), await ask("a")]).toMatchObject([{ kind: "unknown" }, { kind: "settled", code: 0 }]);
 });

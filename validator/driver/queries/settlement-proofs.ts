@@ -193,7 +193,7 @@ export function createProofs(options: ProofsOptions): Proofs {
     refresh: (saved, from) => prove(saved, from, saved.history),
     async proof(institution, uetr, from) {
       const location = store.keys.find(creditTransfer, institution, uetr, 0);
-      if (!location) return none("no payment of this UETR was executed");
+      if (!location) return none(describeUnknown(ledger().forgottenUntil));
       const height = toHeight(location.height);
       if (height > settlement.height) return none("its block is not settled yet");
       const final = await store.finalBlock(height);
@@ -235,4 +235,10 @@ function createProver(
     }
     return none("no settled block names a state root after it yet: ask again after the next block");
   };
+}
+
+function describeUnknown(forgottenUntil: number): string {
+  if (forgottenUntil === 0) return "no payment of this UETR was executed";
+  const since = new Date(forgottenUntil).toISOString();
+  return `no payment of this UETR was executed after ${since}; whether one was before is no longer known`;
 }

@@ -157,7 +157,7 @@ export interface Swarm {
 const sizesOf = ({ segmentBytes = 1 << 18, batchGrace = 1_024 }: SwarmOptions) => ({ segmentBytes, batchGrace });
 
 /** Returns the clients' time, whatever the validators' clocks show: ms since the Unix epoch. */
-const trueTime = (world: SimWorld) => Math.floor(simEpochMs + world.now());
+export const trueTime = (world: SimWorld) => Math.floor(simEpochMs + world.now() + world.suspendedMs());
 
 /** Returns whether a start failed only because the disk cannot be written now. */
 export const isDiskFailure = (error: unknown): boolean => /no-space|input-output/.test(String(error));

@@ -10,6 +10,7 @@ import { checkMemory } from "./memory.ts";
 import { checkConservation } from "./money-conservation.ts";
 import { checkAccusations } from "./no-false-accusations.ts";
 import { checkCheckpoints } from "./no-needless-checkpoint-sync.ts";
+import { checkPaidOnce } from "./paid-once.ts";
 import { checkReadiness } from "./readiness.ts";
 import { checkCoverage, checkPrivates } from "./region-coverage.ts";
 import { checkRevokedKeys } from "./revoked-keys.ts";
@@ -41,6 +42,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkPrivates(history),
     ...checkReadiness(history),
     ...checkPayments(history),
+    ...checkPaidOnce(history),
     ...checkConservation(history),
     ...checkConvictions(history),
     ...checkRevokedKeys(history),

@@ -2,6 +2,7 @@
 
 import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import { batchMutants } from "./batch-mutants.ts";
+import { duplicateMutants } from "./duplicate-mutants.ts";
 import { gatewayMutants } from "./gateway-mutants.ts";
 import { keyMutants } from "./key-mutants.ts";
 import { peerMutants } from "./peer-mutants.ts";
@@ -96,6 +97,7 @@ const guardMutant = (name: string, breaks: string, edit: Edit): Mutant => ({
 
 export const mutants: readonly Mutant[] = [
   ...gatewayMutants,
+  ...duplicateMutants,
   ...peerMutants,
   ...trustMutants,
   ...withAndWithoutGuard(

@@ -8,6 +8,9 @@ import type { Clock } from "../../driver/io-interfaces.ts";
 export interface SimWorld {
   /** Virtual milliseconds since the world began. */
   now(): number;
+  /** Suspends all machines for so long: wall clocks move on, while `now` and timers do not. */
+  suspend(milliseconds: number): void;
+  suspendedMs(): number;
   /** Uniform in [0, 1), from the world's seed. */
   random(): number;
   /** Runs once at now + delay. The function that it returns cancels it. */
@@ -34,6 +37,7 @@ export function createSimWorld(seed: number): SimWorld {
   let now = 0;
   let order = 0;
   let ran = 0;
+  let suspended = 0;
 
   async function runUntil(condition: () => boolean, end: number): Promise<boolean> {
     await drain();
@@ -57,6 +61,10 @@ export function createSimWorld(seed: number): SimWorld {
 
   return {
     now: () => now,
+    suspend(milliseconds) {
+      suspended += milliseconds;
+    },
+    suspendedMs: () => suspended,
     random,
     events: () => ran,
     schedule(delay, run) {
@@ -101,8 +109,11 @@ export function createSimClock(world: SimWorld, options: SimClockOptions = {}): 
     if (alive) run();
   };
   return {
-    now: () => ({ monotonic: world.now() * rate, wall: simEpochMs + world.now() * rate + offset }),
-    suspendedMs: () => asleep,
+    now: () => ({
+      monotonic: world.now() * rate,
+      wall: simEpochMs + world.now() * rate + offset + world.suspendedMs(),
+    }),
+    suspendedMs: () => asleep + world.suspendedMs(),
     after: (milliseconds, call) => world.schedule(milliseconds / rate, guarded(call)),
     yield: () => new Promise((resolve) => world.schedule(0, guarded(resolve))),
     stepWall(milliseconds) {

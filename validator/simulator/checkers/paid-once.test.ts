@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import { type ReceiptName, receiptCode } from "../../../protocol/ledger/receipt-codes.ts";
+import { checkPaidOnce } from "./paid-once.ts";
+import { type Event, history } from "./testing/histories.ts";
+
+test.each<[ReceiptName, ReceiptName, string[]]>([
+  ["settled", "duplicate-payment", []],
+  ["settled", "forgotten-date", []],
+  ["insufficient-funds", "settled", []],
+  ["settled", "settled", ["paid once"]],
+  ["settled", "insufficient-funds", ["true answer"]],
+  ["insufficient-funds", "duplicate-payment", ["true answer"]],
+])("%s and then %s under one reference violates %j", (first, second, rules) => {
+  const sent = (id: string) =>
+    [id, { id, deadline: 0, payments: [{ debtor: 0, creditor: 1, amount: 1, keys: [id, "reference"] }] }] as const;
+  const block = (height: number, hash: string, name: ReceiptName): Event => {
+    return { kind: "settled", node: 0, height, receipts: "", messages: [{ hash, codes: [receiptCode(name)] }] };
+  };
+  const events = [block(2, "b", second), block(1, "a", first), block(1, "a", first)];
+  const violations = checkPaidOnce(history(events, { submitted: new Map([sent("a"), sent("b")]) }));
+  expect(violations.map(({ rule }) => rule)).toEqual(rules);
+});

@@ -1,0 +1,95 @@
+/** Mutants that pay twice, or say of a settled payment that it is unpaid. */
+import type { Mutant } from "./types.ts";
+
+export const duplicateMutants: readonly Mutant[] = [
+  {
+    name: "second reference ignored",
+    breaks: "either key makes a duplicate",
+    edits: [{ file: "protocol/ledger/payment-keys.ts", search: "references.find(i) !== undefined", replace: "false" }],
+    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "either key makes" },
+  },
+  {
+    name: "funds before duplicates",
+    breaks: "a settled payment is never reported as unfunded",
+    edits: [
+      {
+        file: "protocol/ledger/transfers.ts",
+        search: "payments.isUsed(i) ? duplicatePayment",
+        replace:
+          "validatePayment(rules, institution, record, i * words) === settled && payments.isUsed(i) ? duplicatePayment",
+      },
+    ],
+    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "a duplicate before funds" },
+  },
+  {
+    name: "expiry before duplicates",
+    breaks: "a settled payment is never reported as late",
+    edits: [
+      {
+        file: "protocol/ledger/transfers.ts",
+        search: "if (!codes.includes(duplicatePayment)) codes",
+        replace: "codes",
+      },
+    ],
+    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "a duplicate before funds" },
+  },
+  {
+    name: "an entry's expiry before duplicates",
+    breaks: "a settled payment is never reported as late",
+    edits: [{ file: "protocol/ledger/bundle-execution.ts", search: "code === expired || ", replace: "" }],
+    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "a duplicate before funds" },
+  },
+  {
+    name: "admission before duplicates",
+    breaks: "a settled payment is never refused as late",
+    edits: [
+      { file: "validator/driver/mempool/submit-handler.ts", search: "return cause && ", replace: "return cause;\n" },
+    ],
+    test: { file: "validator/driver/mempool/submission-refusal.test.ts", title: "never refused as late" },
+  },
+  {
+    name: "forgotten dates accepted",
+    breaks: "no date is accepted whose keys may be forgotten",
+    edits: [{ file: "protocol/ledger/transfers.ts", search: "if (date < dates.first)", replace: "if (false)" }],
+    test: { file: "validator/simulator/passing-days.test.ts", title: "days pass" },
+    failsWith: "paid once",
+  },
+  {
+    name: "future dates accepted",
+    breaks: "no payment settles before its date opens",
+    edits: [{ file: "protocol/ledger/transfers.ts", search: "if (date > dates.last)", replace: "if (false)" }],
+    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "before its date" },
+  },
+  {
+    name: "keys kept for the expiry window",
+    breaks: "keys are kept for the duplicate window",
+    edits: [
+      {
+        file: "protocol/ledger/duplicate-window.ts",
+        search: "Math.max(windows.duplicateWindow, windows.expiryWindow)",
+        replace: "windows.expiryWindow",
+      },
+    ],
+    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "for five days" },
+  },
+  {
+    name: "raised window reopens dates",
+    breaks: "a longer window does not bring keys back",
+    edits: [
+      {
+        file: "protocol/ledger/duplicate-window.ts",
+        search: "Math.max(time - window, forgottenUntil)",
+        replace: "time - window",
+      },
+    ],
+    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "for five days" },
+  },
+  {
+    name: "heights of 32 bits",
+    breaks: "a key has its full height",
+    edits: [
+      { file: "protocol/ledger/executed-key-layout.ts", search: "newest - ((newest - low) >>> 0)", replace: "low" },
+    ],
+    test: { file: "validator/storage/large-heights.test.ts", title: "settles once around" },
+  },
+];

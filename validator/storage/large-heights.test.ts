@@ -1,0 +1,43 @@
+import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { checkKeys } from "../../protocol/ledger/executed-keys-verification.ts";
+import { findPayment } from "../../protocol/ledger/payment-keys.ts";
+import { batchOf, message, testChain } from "../../protocol/ledger/testing/chain.ts";
+import { createSimDisk } from "../simulator/ports/sim-disk.ts";
+import { stageKeys } from "./executed-key-staging.ts";
+import { openExecutedKeys } from "./executed-keys.ts";
+import { bytesFrom } from "./testing.ts";
+
+test("a payment settles once around height 2^32, and its keys survive a restart and reach a peer certified", async () => {
+  const disk = createSimDisk(createRandom(1));
+  const options = { random: bytesFrom(createRandom(2)), keysInMemory: 64 };
+  const keys = await openExecutedKeys(disk, "/own", options);
+  const from = 2 ** 32 - 3;
+  const chain = testChain({}, { keys, from });
+  const sent = [1, 2, 3, 4, 5].map((id) =>
+    message(
+      chain,
+      `m${id}`,
+      [id, id, 1].map((each) => ({ id: each, reference: each })),
+    ),
+  );
+  for (const each of sent) expect(chain.execute([batchOf(each)]).messages).toMatchObject([{ settled: 1 }]);
+  const { height } = chain.ledger.executed;
+
+  const restarted = await openExecutedKeys(disk, "/own", options);
+  await restarted.restore(await keys.checkpoint(height));
+  const peer = await openExecutedKeys(disk, "/peer", options);
+  const staged = stageKeys(disk, "/staged", options, peer);
+  const above = 2 ** 32;
+  await staged.add(await restarted.export(height)!.part(0), { above, height });
+  expect(await checkKeys({ history: chain.ledger.history, above, scan: staged.parts })).toEqual({ kind: "certified" });
+  await staged.adopt();
+
+  for (const [i, { records }] of sent.entries()) {
+    const { reference } = readRecord(records, 0);
+    const location = { height: from + 1 + i, position: 0, detail: 2 };
+    expect(findPayment(restarted, 0, { reference })).toEqual(location);
+    expect(findPayment(peer, 0, { reference })).toEqual(location.height > above ? location : undefined);
+  }
+});

@@ -1,10 +1,13 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { height } from "../../../protocol/consensus/types.ts";
 import { eraBlocks } from "../../../protocol/ledger/receipt-history-tree.ts";
 import { decodeProof, type Proof, verifyProof } from "../../../protocol/ledger/settlement-proof.ts";
 import { dayMs, startHistory } from "../testing/retired-keys.ts";
 import { awaitResult, tamperWithReplies } from "../testing/swarm-helpers.ts";
+
+// An era has thousands of blocks, and their signatures are not what is tested here.
+vi.mock("@chainsafe/blst", () => import("../../simulator/signatures/model.ts"));
 
 test("a saved proof is refreshed on day 400 by a validator that never had its block", async () => {
   let lies = true;

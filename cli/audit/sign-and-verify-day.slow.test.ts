@@ -104,7 +104,7 @@ test("a day whose audit trails were not copied completely is signed without its 
   const { snapshot } = JSON.parse(readFileSync(join(auditor.path, "day.json"), "utf8"));
   const { err } = await auditor.run([
     ...["audit", "sign", "checkpoints", "--keys", "keys", "--genesis", "genesis.json", "-o", "again.json"],
-    ...["--day", snapshot.day, "--trails", "copied"],
+    ...["--day", snapshot.day, "--trails", "copied", "--anchor", "anchor.json"],
   ]);
   expect(err).toContain("in copied, copied is damaged: this tile of hashes is gone");
 });

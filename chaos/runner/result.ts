@@ -28,6 +28,8 @@ export type Result =
       readonly experiment: Experiment;
       /** The injected faults with their pods. */
       readonly injected: readonly string[];
+      /** Log events with which validators reported a fault meanwhile. Without any, it may not have reached them. */
+      readonly symptoms: readonly string[];
       readonly durationMs: number;
       readonly safety: Safety;
       readonly measurements: Measurements;
@@ -59,7 +61,7 @@ export function formatResultLines(result: Result): readonly string[] {
     const what = result.kind === "not-steady" ? "not in its steady state" : "not injected";
     return ["", `${bold(name)}  ${red(what)}: ${result.reason}`];
   }
-  const { injected, durationMs, safety, measurements, held, failures } = result;
+  const { injected, symptoms, durationMs, safety, measurements, held, failures } = result;
   const row = (label: string, text: string) => `  ${label.padEnd(15)} ${text}`;
   const within = (ms: number | undefined, bound: number) =>
     `${ms === undefined ? red(`more than ${formatMs(bound)}`) : formatMs(ms)} ${dim(`of ${formatMs(bound)}`)}`;
@@ -70,6 +72,7 @@ export function formatResultLines(result: Result): readonly string[] {
     `  ${dim(hypothesis)}`,
     ...injected.map((what, i) => row(i === 0 ? "injected" : "", what)),
     row("for", formatMs(durationMs)),
+    row("symptoms", symptoms.join(", ") || "none logged"),
     row(
       "safety",
       safety.violations.length > 0

@@ -6,6 +6,7 @@ import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { executeSteps } from "./execute-steps.ts";
 import type { Experiment } from "./experiment-parser.ts";
+import { readSymptoms } from "./pod-logs.ts";
 import { evaluateHypothesis, type Result } from "./result.ts";
 import { checkSafety } from "./safety-checks.ts";
 import { awaitSteadyState } from "./steady-state.ts";
@@ -62,10 +63,11 @@ export async function runExperiment(
   gaps.stop();
   await load.stop();
   const safety = await checkSafety(subject, load);
+  const symptoms = await readSymptoms(subject, performance.timeOrigin + began);
   const recovery = after.kind === "healthy" ? Math.round(after.ms) : undefined;
   const measurements = { ...measured, recovery, unhealthyReason: after.kind === "healthy" ? "" : after.reason };
   const verdict = evaluateHypothesis(bounds, safety, measurements);
-  return { kind: "done", experiment, injected, durationMs, safety, measurements, ...verdict };
+  return { kind: "done", experiment, injected, symptoms, durationMs, safety, measurements, ...verdict };
 }
 
 const errorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -4,8 +4,7 @@
  */
 import type { Load } from "../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
-import { pods } from "../../operator/kube/kinds.ts";
-import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
+import { readLogLines } from "./pod-logs.ts";
 import type { TargetSwarm } from "./target-swarm.ts";
 import { findDoubleVotes } from "./vote-log.ts";
 
@@ -21,29 +20,15 @@ export interface Safety {
   readonly votes: number;
 }
 
-const requestTimeoutMs = 60_000;
-
 export async function checkSafety(subject: TargetSwarm, load: Load): Promise<Safety> {
   const violations: string[] = [];
   await assertAllSettled(subject, load).catch((error: Error) => violations.push(error.message));
+  // Votes from before the experiment may contradict later ones, so the whole logs count.
   const logs = new Map<string, readonly string[]>();
-  for (const pod of subject.pods()) logs.set(pod, await readVoteLogLines(subject, pod));
+  for (const pod of subject.pods()) logs.set(pod, await readLogLines(subject, pod, /"(vote-received|equivocation)"/));
   const lines = [...logs.values()].flat();
   for (const double of findDoubleVotes(logs)) violations.push(`a double vote: ${double}`);
   for (const line of lines.filter((each) => each.includes('"equivocation"'))) violations.push(`evidence: ${line}`);
   const votes = lines.filter((line) => line.includes('"vote-received"')).length;
   return { violations, acknowledged: load.acknowledged.size, votes };
-}
-
-/** Reads the pod's whole log, because votes from before the experiment may contradict later ones. */
-async function readVoteLogLines({ api, namespace }: TargetSwarm, pod: string): Promise<readonly string[]> {
-  const { signal } = new AbortController();
-  const path = pathOf(pods, namespace, pod, "log");
-  const timeouts = { deadlineMs: requestTimeoutMs, idleMs: requestTimeoutMs };
-  const answer = await api.stream({ method: "GET", path, signal, ...timeouts });
-  if (answer.kind === "failed") throw new Error(`the log of ${pod} cannot be read: ${answer.failure.message}`);
-  const found: string[] = [];
-  for await (const item of answer.items)
-    if (item.kind === "line" && /"(vote-received|equivocation)"/.test(item.text)) found.push(item.text);
-  return found;
 }

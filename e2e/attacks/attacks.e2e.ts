@@ -46,8 +46,13 @@ async function watchProbes({ validators, gateway }: Target, stopped: AbortSignal
   await Promise.all(urls.map(watch));
 }
 
-/** Starts an attack; the returned function ends it. */
-async function startAttack(name: string, target: Target): Promise<() => Promise<void>> {
+interface RunningAttack {
+  /** Rejects unless the attacker still runs, and every step of its attack has happened. */
+  confirm(): Promise<void>;
+  end(): Promise<void>;
+}
+
+async function startAttack(name: string, target: Target): Promise<RunningAttack> {
   const attacker = fork(join(import.meta.dirname, "attack-child-process.ts"));
   const inPlace = once(attacker, "message");
   attacker.send({ name, target });
@@ -58,13 +63,26 @@ async function startAttack(name: string, target: Target): Promise<() => Promise<
     await end();
     throw error;
   }
-  return end;
+  async function confirm(): Promise<void> {
+    let missing = ["the attacker does not answer"];
+    const poll = async () => {
+      while (missing.length > 0) {
+        const answer = once(attacker, "message");
+        attacker.send("steps");
+        [missing] = await answer;
+        // An upload that began during the measurement may be answered after it.
+        if (missing.length > 0) await sleepScaled(probeIntervalMs);
+      }
+    };
+    await withScaledTimeout(attackStartTimeoutMs, () => `the attack did not happen: ${missing.join("; ")}`, poll());
+  }
+  return { confirm, end };
 }
 
 /** Times from POST to the report of settlement, ms; if one exceeds `boundMs`, more payments are sent. */
 async function measureLatency(swarm: Swarm, boundMs = Number.POSITIVE_INFINITY, name?: string): Promise<Percentiles> {
   const payments = await openPayments(swarm.target);
-  const end = name === undefined ? async () => {} : await startAttack(name, swarm.target);
+  const attack = name === undefined ? undefined : await startAttack(name, swarm.target);
   const stop = new AbortController();
   const send = async () => {
     const first = await payments.send(firstSampleMs);
@@ -73,11 +91,12 @@ async function measureLatency(swarm: Swarm, boundMs = Number.POSITIVE_INFINITY, 
   try {
     const sent = send().finally(() => stop.abort());
     const [latenciesMs] = await Promise.all([sent, watchProbes(swarm.target, stop.signal)]);
+    await attack?.confirm();
     return percentiles(latenciesMs);
   } finally {
     stop.abort();
     payments.close();
-    await end();
+    await attack?.end();
   }
 }
 

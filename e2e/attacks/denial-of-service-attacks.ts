@@ -5,11 +5,13 @@ import type { IncomingMessage } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { request } from "node:https";
 import { connect, type Socket } from "node:net";
+import { duplexPair } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { LARGE_FILES } from "../../gateway/testing/large-files.ts";
 import type { Issued } from "../../lib/testing/certificates.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { expectStep } from "./attack-steps.ts";
 import { banks, type Target } from "./mtls-swarm-fixture.ts";
 
 const host = "127.0.0.1";
@@ -48,22 +50,22 @@ export const attacks: Readonly<Record<string, Attack>> = {
       holdConnections(128, () => connect(first!.rpc, host)),
       holdConnections(128, () => connectHttp2(`https://${host}:${first!.rpc}`, { ca, ...certificates.attacker })),
     ]),
-  "connections that end in the middle of a handshake": async ({ validators: [first], gateway, ca }) => {
-    const handshake = (port: number) => () => {
-      const socket = connect(port, host);
-      // The server has answered the hello and waits for the rest of the handshake.
-      socket.once("data", () => socket.resetAndDestroy());
-      connectTls({ socket, ca }).on("error", () => {});
-      return socket;
+  "connections that end in the middle of a handshake": async ({ validators: [first], gateway }) => {
+    const abortAfterAnswer = (port: number, hello: string | Buffer) => {
+      const answered = expectStep(`handshakes aborted on port ${port}`, 8);
+      return holdConnections(8, () => {
+        const socket = connect(port, host);
+        socket.write(hello);
+        // The server has answered the hello and waits for the rest of the handshake.
+        return socket.once("data", answered).once("data", () => socket.resetAndDestroy());
+      });
     };
-    const negotiation = () => {
-      const socket = connect(first!.p2p, host);
-      socket.write("\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n");
-      return socket.once("data", () => socket.resetAndDestroy());
-    };
-    await Promise.all(
-      [handshake(first!.rpc), handshake(gateway.clients), negotiation].map((dial) => holdConnections(8, dial)),
-    );
+    const hello = await recordClientHello();
+    await Promise.all([
+      abortAfterAnswer(first!.rpc, hello),
+      abortAfterAnswer(gateway.clients, hello),
+      abortAfterAnswer(first!.p2p, "\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n"),
+    ]);
   },
   "a bank's huge files": async (target) => {
     const half = rejectedFiles.length / 2;
@@ -74,17 +76,15 @@ export const attacks: Readonly<Record<string, Attack>> = {
     for (let i = 0; i < 16; i++) void slowUpload(target);
     void uploadForever(target, rejectedFiles);
   },
-  "a bank's idle feed readers": (target) =>
-    holdConnections(
-      256,
-      () => {
-        const path = `/institutions/${banks.attacker}/feed?follow=true`;
-        return request({ ...clientOf(target), path })
-          .on("response", (response) => response.pause())
-          .end();
-      },
-      retryAfterMs,
-    ),
+  "a bank's idle feed readers": (target) => {
+    const following = expectStep("feeds followed");
+    const path = `/institutions/${banks.attacker}/feed?follow=true`;
+    const follow = () =>
+      request({ ...clientOf(target), path })
+        .on("response", (response) => response.pause().statusCode === 200 && following())
+        .end();
+    return holdConnections(256, follow, retryAfterMs);
+  },
   "clients that never read their responses": async (target) => {
     const { validators, gateway, ca, certificates } = target;
     const scrape = () => {
@@ -97,6 +97,7 @@ export const attacks: Readonly<Record<string, Attack>> = {
     const file = buildAttackerFile(settlingFiles[0]!, maxFileBytes / 3, "UNREAD");
     const [answer] = (await once(startUpload(target).end(file), "response")) as [IncomingMessage];
     answer.resume();
+    if (answer.statusCode !== 202) throw new Error(`the file whose report is to stay unread got ${answer.statusCode}`);
     const secured: Promise<unknown>[] = [];
     const dial = () => {
       const socket = connectTls({ host, port: gateway.clients, ca, ...certificates.attacker });
@@ -107,21 +108,25 @@ export const attacks: Readonly<Record<string, Attack>> = {
     await Promise.all(secured);
   },
   "unauthorized certificates that occupy watch slots": async ({ validators, ca, certificates }) => {
+    const answered = expectStep("watch calls answered", 64);
     await Promise.all(
-      validators.map(({ rpc }) => holdConnections(64, () => openStatusWatch(rpc, ca, certificates.stranger))),
+      validators.map(({ rpc }) => holdConnections(64, () => openStatusWatch(rpc, ca, certificates.stranger, answered))),
     );
   },
   // Runs last, because its payments keep settling after the uploads stop.
-  [LARGEST_FILES]: async (target) => void uploadForever(target, settlingFiles),
+  [LARGEST_FILES]: async (target) => void uploadForever(target, settlingFiles, [202]),
 };
 
 type Connection = EventEmitter;
 
 /** Keeps that many connections open at all times. */
 async function holdConnections(count: number, dial: () => Connection, delayMs = reconnectDelayMs): Promise<void> {
+  const connected = expectStep("connections made", count);
   const openConnection = () => {
     const connection = dial();
     connection.on("error", () => {});
+    // A request connects through its socket.
+    connection.once("connect", connected).once("socket", (socket: Socket) => socket.once("connect", connected));
     connection.once("close", () => setTimeout(openConnection, delayMs));
   };
   for (let i = 0; i < count; i++) {
@@ -129,6 +134,15 @@ async function holdConnections(count: number, dial: () => Connection, delayMs = 
     // Without pauses a burst would only fill the port's backlog.
     if (i % 50 === 49) await delay(reconnectDelayMs);
   }
+}
+
+/** Returns the first message of a TLS client. A TLS socket takes over its TCP socket, which then emits no data. */
+async function recordClientHello(): Promise<Buffer> {
+  const [socket, server] = duplexPair();
+  const client = connectTls({ socket });
+  const [hello] = await once(server, "data");
+  client.destroy();
+  return hello;
 }
 
 /** Pipelines `count` requests and never reads the responses. */
@@ -159,12 +173,21 @@ const maxFileBytes = 60 * 1024 * 1024;
 const buildAttackerFile = (make: (typeof LARGE_FILES)[string], bytes: number, messageId: string): Buffer =>
   Buffer.from(make(bytes, messageId).toString().replaceAll(banks.payer, banks.attacker));
 
-async function uploadForever(target: Target, kinds: readonly (typeof LARGE_FILES)[string][]): Promise<never> {
+/** Statuses that refuse a file for its content or for the bank's quota, and not for the request's path or caller. */
+const refusals = [400, 413, 422, 429];
+
+/** Uploads files of these kinds in turn. One must be answered with one of `statuses`. */
+async function uploadForever(
+  target: Target,
+  kinds: readonly (typeof LARGE_FILES)[string][],
+  statuses = refusals,
+): Promise<never> {
+  const processed = expectStep("large files answered");
   for (let at = 0; ; at++) {
     const file = buildAttackerFile(kinds[at % kinds.length]!, maxFileBytes, `ILL-${process.pid}-${at}`);
     const sent = startUpload(target);
     const closed = new Promise((resolve) => sent.once("close", resolve));
-    sent.on("response", (response) => response.resume());
+    sent.on("response", (response) => statuses.includes(response.resume().statusCode ?? 0) && processed());
     sent.end(file);
     await closed;
   }
@@ -172,16 +195,17 @@ async function uploadForever(target: Target, kinds: readonly (typeof LARGE_FILES
 
 /** Uploads a byte now and then, until the connection is cut off. */
 async function slowUpload(target: Target): Promise<never> {
+  const written = expectStep("slow uploads begun");
   for (;;) {
     const sent = startUpload(target);
     while (!sent.destroyed) {
-      sent.write("<");
+      sent.write("<", (error) => error || written());
       await delay(1_000);
     }
   }
 }
 
-function openStatusWatch(rpc: number, ca: string, certificate: Issued): Connection {
+function openStatusWatch(rpc: number, ca: string, certificate: Issued, onAnswer: () => void): Connection {
   const session = connectHttp2(`https://${host}:${rpc}`, { ca, ...certificate });
   const path = `/${AdminService.typeName}/${AdminService.method.watchStatus.name}`;
   const body = Buffer.from([0, 0, 0, 0, 0]);
@@ -189,6 +213,7 @@ function openStatusWatch(rpc: number, ca: string, certificate: Issued): Connecti
     const headers = { ":method": "POST", ":path": path, "content-type": "application/connect+proto" };
     session
       .request(headers)
+      .on("response", (answer) => answer[":status"] !== 404 && onAnswer())
       .on("error", () => {})
       .resume()
       .end(body);

@@ -12,6 +12,7 @@ import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { copyExperiments, findExceededBounds } from "../scale-chaos-time-limits.ts";
 import { scenario, useCleanup } from "../vitest-helpers.ts";
 import { checkSchemas } from "./chaos-mesh-schema-generator.ts";
+import { assertSymptoms } from "./expected-symptoms.ts";
 
 const root = join(import.meta.dirname, "../..");
 /** One experiment of each kind that works on one machine; `e2e:crashes` kills processes, `e2e:rollouts` delays links. */
@@ -51,6 +52,7 @@ for (const name of experiments)
       ...(measurements ? findExceededBounds(result, watch().slowdown) : []),
     ];
     if (!held || violations.length > 0) throw new Error(`${outcome}: ${reason ?? violations.join("\n        ")}`);
+    assertSymptoms(result);
     const { commitGap, settlementGap, recovery } = measurements;
     return (
       `commit gap ${commitGap} ms, settlement gap ${settlementGap} ms, recovery ${recovery} ms; ` +

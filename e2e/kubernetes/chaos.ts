@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
+import { assertSymptoms } from "../chaos/expected-symptoms.ts";
 import { installChaosMesh } from "../cluster/chaos-mesh.ts";
 import { copyExperiments, findExceededBounds } from "../scale-chaos-time-limits.ts";
 import { namespace, swarm } from "./production-manifest-fixture.ts";
@@ -34,6 +35,7 @@ export async function testChaosExperiments({ cluster, tools }: ScenarioContext):
   const lines = stdout.split("\n").filter(Boolean);
   const results = lines.map(describeResult);
   assert(code === 0, [...results, stderr].join("\n"));
+  for (const line of lines) assertSymptoms(JSON.parse(line));
   const late = lines.flatMap((line) => findExceededBounds(JSON.parse(line), slowdown));
   assert(late.length === 0, [...results, ...late].join("\n"));
   return [installed, ...results].join("\n        ");

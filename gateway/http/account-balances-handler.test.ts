@@ -1,12 +1,14 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { testAccounts } from "../testing/fake-swarm.ts";
 import { harness } from "../testing/harness.ts";
 
 const it = harness();
 
 test("a bank sees its balances and limits as of a block, despite one Byzantine validator", async () => {
-  it.swarm.scripts.set("a", { accounts: () => ({ height: 9n, accounts: [{ currency: "EUR", balance: 1_000_000n }] }) });
+  const accounts = vi.fn(() => ({ height: 9n, accounts: [{ currency: "EUR", balance: 1_000_000n }] }));
+  it.swarm.scripts.set("a", { accounts });
   const answer = await it.get("/accounts");
+  await expect.poll(() => accounts).toHaveBeenCalled();
   expect(answer.status).toBe(200);
   expect(await answer.json()).toEqual({
     height: 0,

@@ -3,6 +3,7 @@ import { createServer, type RequestListener, request as requestHttp, type Server
 import { connect as connectHttp2, createServer as createHttp2Server, type Http2Server } from "node:http2";
 import { createServer as createTlsServer, request as requestHttps, Agent as TlsAgent } from "node:https";
 import { type AddressInfo, connect, type Socket } from "node:net";
+import { promisify } from "node:util";
 import { afterEach, expect, test } from "vitest";
 import { issueCertificate, makeAuthority } from "../testing/certificates.ts";
 import { type ConnectionLimits, dropStalledClients, limitConnections } from "./connection-limits.ts";
@@ -43,6 +44,7 @@ test.each(["http", "https"])("%s: idle connections lock out no client", async (s
   const request = scheme === "http" ? requestHttp(options) : requestHttps({ ...options, agent: new TlsAgent() });
   const [answer] = await once(request.end(), "response");
   expect(answer.statusCode).toBe(200);
+  expect(await promisify(server.getConnections).call(server)).toBeLessThanOrEqual(maxOpen);
   answer.resume();
 });
 
@@ -58,7 +60,8 @@ test.each(["http", "https"])("%s: clients that never read their responses lock o
   };
   const isPlain = scheme === "http";
   const secured = { ...own, ca: authority.cert, requestCert: true };
-  const port = await listen(isPlain ? createServer(handle) : createTlsServer(secured, handle));
+  const server = isPlain ? createServer(handle) : createTlsServer(secured, handle);
+  const port = await listen(server);
   const sendRequest = (path: string, identity: object) => {
     const options = { host: "127.0.0.1", port, path, agent: false as const, ca: authority.cert, ...identity };
     const request = isPlain ? requestHttp(options) : requestHttps(options);
@@ -69,6 +72,7 @@ test.each(["http", "https"])("%s: clients that never read their responses lock o
   const first = sendRequest("/held", one);
   for (let i = 0; i < 3 * maxOpen; i++) await sendRequest("/large", many);
   expect((await sendRequest("/", one))[0].statusCode).toBe(200);
+  expect(await promisify(server.getConnections).call(server)).toBeLessThanOrEqual(maxOpen);
   held.resolve();
   expect((await first)[0].statusCode).toBe(200);
 });

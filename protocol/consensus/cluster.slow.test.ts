@@ -115,15 +115,18 @@ function largerThan(max: number, { coverage, ...state }: State): readonly string
 }
 
 test("a core's memory does not grow with an epoch, however old the roots are that a faulty leader names", () => {
+  let oldRoots = 0;
   const intercept = (from: SeatIndex, _: SeatIndex, message: Broadcast): Broadcast => {
     if (from !== 3 || message.kind !== "proposal") return message;
     const { block } = message.proposal;
+    if (block.header.rootHeight > 2 * lateViews) oldRoots += 1;
     const header = { ...block.header, rootHeight: height(0) };
     return { kind: "proposal", proposal: { ...message.proposal, block: { ...block, header, hash: hashOf(header) } } };
   };
   const cluster = createCluster({ ...four, seed: 6, intercept });
   runLoad(cluster, { batches: 400, creators: 4, intervalMs: 50 });
   expect(cluster.height(0)).toBeGreaterThan(200);
+  expect(oldRoots).toBeGreaterThan(0);
   for (const { state } of cluster.nodes) expect(largerThan(2 * lateViews, state)).toEqual([]);
 });
 

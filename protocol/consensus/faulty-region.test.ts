@@ -71,6 +71,7 @@ test("a region that accuses itself and signs for one member only does not delay 
     if (cluster.height(a) > newest) [newest, seen] = [cluster.height(a), cluster.now()];
     longest = Math.max(longest, cluster.now() - seen);
   }
+  expect(kept.vote, "a finalize vote was withheld").toBeDefined();
   expect(isDegraded(cluster)).toBe(false);
   expect(longest).toBeLessThan(250);
 });

@@ -39,6 +39,7 @@ const attacks: Readonly<Record<string, Attack>> = {
 
 test.each(Object.entries(attacks))("two faulty members %s", (_, { signs, later }) => {
   const late: { readonly at: number; readonly vote: Vote }[] = [];
+  let shownLater = 0;
   const shown = new Map<string, boolean>();
 
   /** Returns whether the faulty member shows its signature of the view. It decides once. */
@@ -74,6 +75,7 @@ test.each(Object.entries(attacks))("two faulty members %s", (_, { signs, later }
 
   function showLater({ vote }: (typeof late)[number]): void {
     const { signer, ...ballot } = vote;
+    if (later) shownLater += 1;
     for (const to of later?.to(signer) ?? [])
       cluster.input(
         to,
@@ -96,5 +98,12 @@ test.each(Object.entries(attacks))("two faulty members %s", (_, { signs, later }
     if (waiting >= 0) longest = Math.max(longest, 50 * (step - waiting));
     for (const seat of honest) expect(isDegraded(cluster, seat)).toBe(false);
   }
+  for (const who of faulty)
+    expect(
+      [...shown].some(([key, isSeen]) => key.startsWith(`${who} `) && !isSeen),
+      `${who} hid a signature`,
+    ).toBe(true);
+  expect([...shown.values()].includes(true) || shownLater > 0, "a signature was shown").toBe(true);
+  expect(cluster.settled(0)).toBeGreaterThan(50);
   expect(longest).toBeLessThan(5_000);
 });

@@ -91,12 +91,14 @@ test.each([
   const viewOf = (seat: number) => cluster.nodes[seat]?.state.view ?? view(0);
   const before = viewOf(0);
   while (viewOf(0) < before + 60) {
+    expect(cluster.now(), "views do not pass").toBeLessThan(3_600_000);
     const ballot = { kind: "nullify", epoch: config.epoch, view: viewOf(0), block: zeroDigest } as const;
     const nullify = { ...ballot, signer: byzantine, signature: new Uint8Array(0) };
     for (const seat of [0, 1]) cluster.input(seat, { kind: "vote", from: byzantine, vote: nullify });
     cluster.runFor(500);
   }
   const height = cluster.height(0);
+  expect(viewOf(2)).toBeLessThan(before + 5);
   links(true);
   cluster.until(() => [0, 1, 2].every((seat) => cluster.height(seat) > height), 5_000);
 });

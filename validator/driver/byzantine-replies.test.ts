@@ -3,26 +3,29 @@ import { expect, test } from "vitest";
 import { encodeBlock, sealBlock } from "../../protocol/codec/block.ts";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { decodeBlocks, encodeBlocks, type FetchBlocksReply } from "../../protocol/codec/peer-requests.ts";
+import { electLeader } from "../../protocol/consensus/leader-election.ts";
 import { type Block, height, seatIndex, view } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { assembleCertificate } from "../../protocol/crypto/quorum-certificate-verification.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
+import { rewriteBlockReplies } from "../simulator/strategies/false-heights.ts";
 import type { Store } from "../storage/types.ts";
 import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allMembers, expectSameRoots, submitUntilAccepted, tamperWithReplies } from "./testing/swarm-helpers.ts";
 
 const byzantine = 3;
 
-/** Changes one member's answers about blocks. */
-const tamperWithBlocks = (change: (truth: FetchBlocksReply) => Partial<FetchBlocksReply>, who = byzantine) =>
-  tamperWithReplies((index, protocol, bytes) => {
-    const truth = index === who && protocol === "fetch-blocks" ? decodeBlocks(bytes) : undefined;
-    if (truth?.kind !== "ok") return bytes;
-    const { blocks, ...reply } = { ...truth.value, ...change(truth.value) };
-    return encodeBlocks({ ...reply, blocks: blocks.map(encodeBlock) });
-  });
+/** Changes one member's answers about blocks. `lies` returns how many differed from the truth. */
+function tamperWithBlocks(change: (truth: FetchBlocksReply) => Partial<FetchBlocksReply>, who = byzantine) {
+  let lies = 0;
+  const rewrite = rewriteBlockReplies({ attacked: () => lies++ }, change);
+  const port = tamperWithReplies((index, protocol, bytes) =>
+    index === who ? rewrite(seatIndex(0), protocol, new Uint8Array(), bytes) : bytes,
+  );
+  return Object.assign(port, { lies: () => lies });
+}
 const falseHeight = height(1e12);
-const inflateHeight = tamperWithBlocks(() => ({ finalizedHeight: falseHeight }));
+const inflateHeight = () => tamperWithBlocks(() => ({ finalizedHeight: falseHeight }));
 
 const byzantinePenalties = (swarm: Swarm) =>
   new Set(
@@ -34,7 +37,7 @@ const byzantinePenalties = (swarm: Swarm) =>
   );
 
 test("a height that only one member claims makes no validator unready, and is penalized", async () => {
-  const swarm = await startSwarm({ seed: 61, port: inflateHeight });
+  const swarm = await startSwarm({ seed: 61, port: inflateHeight() });
   swarm.crash(2);
   for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 2, `a${i}`);
   await swarm.start(2);
@@ -45,6 +48,8 @@ test("a height that only one member claims makes no validator unready, and is pe
 });
 
 test("a missed block is fetched, whatever height another member claims", async () => {
+  const inflate = inflateHeight();
+  let dropped = 0;
   let last = Number.POSITIVE_INFINITY;
   // The third member never gets the proposal of the last view for which the Byzantine member sends one.
   const dropProposal = (port: SimNetworkPort): SimNetworkPort => ({
@@ -54,11 +59,12 @@ test("a missed block is fetched, whatever height another member claims", async (
         const gossip = decodeGossip(bytes);
         const message = gossip.kind === "ok" ? gossip.value : undefined;
         if (message?.kind !== "proposal" || message.proposal.block.header.view !== last) handler(from, bytes);
+        else dropped += 1;
       }),
   });
   const swarm = createSwarm({
     seed: 62,
-    port: (index, port) => inflateHeight(index, index === 2 ? dropProposal(port) : port),
+    port: (index, port) => inflate(index, index === 2 ? dropProposal(port) : port),
     observe(index, event) {
       if (index === byzantine && event.kind === "vote-cast" && event.vote === "notarize" && event.view === last)
         swarm.world.schedule(1, () => swarm.crash(byzantine));
@@ -68,24 +74,30 @@ test("a missed block is fetched, whatever height another member claims", async (
   await submitUntilAccepted(swarm, 0, "a");
   await swarm.world.runFor(1_000);
   last = swarm.status(0).view + 2;
+  while (electLeader(swarm.genesisConfig, view(last)) === 2) last += 1;
   await swarm.until(() => swarm.nodes[byzantine]!.driver === undefined, 10_000);
   const { finalizedHeight } = swarm.status(0);
   await swarm.until(() => [0, 1, 2].every((i) => swarm.status(i).finalizedHeight > finalizedHeight + 2), 10_000);
+  expect(inflate.lies()).toBeGreaterThan(0);
+  expect(dropped).toBeGreaterThan(0);
 });
 
 test("a claim to have pruned old blocks triggers no checkpoint sync while other peers have them", async () => {
+  // The member at this index is asked first. A claim above its newest checkpoint would make that useless.
+  const port = tamperWithBlocks(() => ({ lowestHeight: height(5) }), 0);
   const swarm = await startSwarm({
     seed: 63,
     limits: { replyBlocks: 4 },
     parameters: { checkpointInterval: 5, idleInterval: 50 },
-    // The member at this index is asked first.
-    port: tamperWithBlocks(({ finalizedHeight }) => ({ lowestHeight: finalizedHeight }), 0),
+    port,
   });
   swarm.crash(2);
   await submitUntilAccepted(swarm, 0, "a");
   await swarm.until(() => swarm.status(0).finalizedHeight > 12, 10_000);
+  const before = port.lies();
   await swarm.start(2);
   await swarm.until(() => swarm.status(2).executedHeight >= swarm.status(0).executedHeight - 1, 5_000);
+  expect(port.lies()).toBeGreaterThan(before);
   const sources = swarm.nodes[2]!.events.flatMap((event) => (event.kind === "catch-up" ? [event.source] : []));
   expect(new Set(sources)).toEqual(new Set(["blocks"]));
 });
@@ -112,6 +124,8 @@ test("invented blocks get their sender penalized and cause no delay", async () =
 });
 
 const interval = 4;
+/** They are part of the chain id, which signatures cover. */
+const parameters = { checkpointInterval: interval, idleInterval: 50 };
 
 /**
  * Restarts the third member after all peers have pruned the blocks that it lacks. The fourth is down, so nothing
@@ -131,7 +145,7 @@ async function rejoinAfterPruning(after: number, tamper = (truth: FetchBlocksRep
       return own;
     },
     observe: (node, { kind }) => node === 2 && kind === "peer-penalized" && keyCounts.push(keys?.size),
-    parameters: { checkpointInterval: interval, idleInterval: 50 },
+    parameters,
     port: tamperWithReplies((index, protocol, bytes) => {
       const truth = protocol === "fetch-blocks" ? decodeBlocks(bytes) : undefined;
       if (truth?.kind !== "ok" || lowest === 0) return bytes;
@@ -177,8 +191,9 @@ test("merely notarized blocks are not accepted on top of a checkpoint", async ()
     const made = assembleCertificate(memberKeys(config), ballot, votes);
     return { ...truth, finalization: made.kind === "assembled" ? made.certificate : undefined };
   };
-  const { genesisConfig: config, signersOf: swarmSigners } = createSwarm({ seed: 65 });
+  const { genesisConfig: config, signersOf: swarmSigners } = createSwarm({ seed: 65, parameters });
   const { swarm, keyCounts } = await rejoinAfterPruning(2, notarized);
+  expect(config.chainId).toBe(swarm.genesisConfig.chainId);
   expect(swarm.network.penalties.map(({ reason }) => reason)).toEqual([
     "no-chain: blocks that are no chain, or that no finalization makes final",
   ]);

@@ -46,10 +46,12 @@ test("one member that sends minimal replies as late as it may does not keep a va
     parameters: { idleInterval: 1_000 },
     port: (node, port) => (node === away ? { ...port, self: port.self, requestAt } : port),
   });
+  let delayed = 0;
   /** The first seat's answers come after 4.9 s, with one handover at a time. */
   const requestAt: Network["requestAt"] = async (address, ...question) => {
     const reply = await swarm.nodes[away]!.port.requestAt(address, ...question);
     if (!address.endsWith("seat-0") || reply.kind !== "ok") return reply;
+    delayed += 1;
     await new Promise<void>((resolve) => swarm.world.schedule(4_900, resolve));
     const part = decodeCheckpointPart(reply.bytes);
     const list = part.kind === "ok" ? extractHandovers(part.value) : undefined;
@@ -61,6 +63,7 @@ test("one member that sends minimal replies as late as it may does not keep a va
   await replaceKeys(swarm, [0, 1, 2]);
   await swarm.start(away);
   await swarm.until(() => swarm.status(away).executedHeight > swarm.status(5).finalizedHeight - 3, 20_000);
+  expect(delayed).toBeGreaterThan(0);
 });
 
 test("a member that knows one of the others takes their checkpoint when old blocks are gone", async () => {

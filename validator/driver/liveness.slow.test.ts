@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { indexFilling } from "../simulator/strategies/nonexistent-batches.ts";
 import { regionErasing } from "../simulator/strategies/region-erasing.ts";
-import { createByzantineSwarm } from "./testing/byzantine.ts";
+import { type Attacker, createByzantineSwarm } from "./testing/byzantine.ts";
 import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
 import { refuseRequests, submitAndAwait, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
 
@@ -14,7 +14,7 @@ test("invented batches delay payments only in their author's own views, and it i
   // The author may be drawn several times in a row, with doubling timeouts, so only the others' views have a bound.
   let honestViewsMs = 0;
   let current = { leader: 3, since: 0 };
-  const swarm: Swarm = createByzantineSwarm(3, indexFilling, {
+  const swarm: Swarm & Attacker = createByzantineSwarm(3, indexFilling, {
     seed: 1,
     observe(node, event) {
       if (node !== 0 || event.kind !== "consensus" || event.event.kind !== "entered-view") return;
@@ -30,6 +30,7 @@ test("invented batches delay payments only in their author's own views, and it i
   // Sixteen of its blocks name as many batches as the index has room for.
   for (let i = 0; i < 100 && named().length < 18; i++) {
     await submitUntilAccepted(swarm, i % 3, `m${i}`, 1);
+    if (swarm.attacks() > 10) expect(named()).not.toEqual([]);
     honestViewsMs = 0;
     await swarm.until(() => swarm.settled(0) > i, 20_000);
     expect(honestViewsMs).toBeLessThan(150);
@@ -64,6 +65,7 @@ test("a region whose votes arrive in time stays required, even if a member omits
     await submitUntilAccepted(swarm, i % 3, `m${i}`, 1);
     await swarm.world.runFor(60);
   }
+  expect(swarm.attacks()).toBeGreaterThanOrEqual(swarm.genesisConfig.parameters.suspectBlocks);
   expect(swarm.nodes[1]?.events.filter(({ kind }) => kind === "region-mode")).toEqual([]);
   expect(swarm.settled(1)).toBeGreaterThanOrEqual(9);
 });

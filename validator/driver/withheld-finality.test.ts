@@ -33,6 +33,7 @@ test.each([
   }
 
   let isSilent = false;
+  let notarized = 0;
   const ends = new Map<number, Gossip>();
   const faulty = createScriptedMember(harness, byzantine, (message) => {
     if (isSilent) return;
@@ -46,6 +47,7 @@ test.each([
     if (message.kind !== "proposal" || message.proposal.block.header.proposer === away) return;
     const { hash, header } = message.proposal.block;
     if (header.epoch !== swarm.genesisConfig.epoch) return;
+    notarized = header.height - height;
     sendVote("notarize", header.view, hash);
     if (finalizes && (header.closing || header.view > first + views)) sendVote("finalize", header.view, hash);
   });
@@ -53,11 +55,14 @@ test.each([
     faulty.send({ kind: "vote", vote: faulty.vote({ kind, view: view(at), block }) }, others);
   const isOver = () => (finalizes ? status(0).finalizedHeight > height : status(away).view > first + views);
   while (!isOver()) {
+    expect(swarm.world.now(), "the chain does not grow").toBeLessThan(120_000);
     const at = status(0).view;
     if (!others.includes(electLeader(swarm.genesisConfig, view(at)))) sendVote("nullify", at);
     await harness.runFor(50);
   }
 
+  expect(notarized).toBeGreaterThan(4 * limits.replyBlocks);
+  expect(status(away).finalizedHeight).toBeLessThanOrEqual(height);
   isSilent = true;
   swarm.network.heal();
   const { finalizedHeight } = status(0);

@@ -91,6 +91,7 @@ describe("a listed peer's streams", () => {
       streams[0].send(randomBytes(60).fill(255, 0, 4));
       await Promise.all(streams.map(waitForClose));
     }
+    expect(host.stats().penalties).toBe(2);
     await expect(lanes(raw, host)).rejects.toThrow();
   });
 
@@ -229,17 +230,20 @@ describe("a listed peer's gossip", () => {
     expect(atB.all).toHaveLength(1);
   });
 
-  test("above the size limit is refused, and its author is penalized", async () => {
-    const [a, b] = [await startHost({ limits: { gossipBytes: 600_000 } }), await startHost()];
-    await connectAll([a, b]);
-    expect(() => b.broadcast(new Uint8Array(256 * 1024 + 1))).toThrow("at most");
-    const atB = createInbox(b);
-    a.broadcast(new Uint8Array(300_000));
-    await expect.poll(() => b.stats().penalties).toBe(1);
-    a.broadcast(Buffer.from("small"));
-    await atB.next("small");
-    expect(atB.all).toHaveLength(1);
-  });
+  test.each([false, true])(
+    "above the size limit is refused, and its author is penalized; by gossipsub: %s",
+    async (gossipOnly) => {
+      const [a, b] = [await startHost({ gossipOnly, limits: { gossipBytes: 600_000 } }), await startHost()];
+      await connectAll([a, b]);
+      expect(() => b.broadcast(new Uint8Array(256 * 1024 + 1))).toThrow("at most");
+      const atB = createInbox(b);
+      a.broadcast(new Uint8Array(300_000));
+      await expect.poll(() => b.stats().penalties).toBe(1);
+      a.broadcast(Buffer.from("small"));
+      await atB.next("small");
+      expect(atB.all).toHaveLength(1);
+    },
+  );
 
   test("with more messages in one RPC than a peer can have missed is dropped, and the next is read", async () => {
     const [host, raw] = [await startHost(), await startRawPeer()];

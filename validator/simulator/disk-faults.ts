@@ -2,7 +2,8 @@
 import type { Swarm } from "../driver/testing/swarm.ts";
 import type { SimDisk } from "./ports/sim-disk.ts";
 
-export function createDiskFaults(swarm: Swarm, log: (line: string) => void) {
+/** `onFault` is called for each volume that was really changed. */
+export function createDiskFaults(swarm: Swarm, log: (line: string) => void, onFault: (node: number) => void) {
   /** Copies of the disks from when each process last started. */
   const copies = new Map<number, SimDisk>();
 
@@ -16,6 +17,7 @@ export function createDiskFaults(swarm: Swarm, log: (line: string) => void) {
     if (!member || !copy) return;
     copy.crash(swarm.world.random);
     member.disk = copy;
+    onFault(node);
     log(`${node} has its volume of an earlier time`);
   }
 
@@ -27,6 +29,7 @@ export function createDiskFaults(swarm: Swarm, log: (line: string) => void) {
     const [path, size] = found;
     const offset = Math.floor(swarm.world.random() * size);
     disk.flip(path, offset, 1 << Math.floor(swarm.world.random() * 8));
+    onFault(node);
     log(`${node} has a flipped bit in ${path} at ${offset}`);
   }
 

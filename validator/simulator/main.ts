@@ -1,6 +1,7 @@
 /** `npm run simulate`: runs seeds of hostile worlds. Ends with `N passed, N failed`. */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
+import { createAttackTally } from "./attack-tally.ts";
 import { runMutants, selectMutants } from "./mutants/run.ts";
 import { type RunOptions, runSeed, type SeedResult } from "./run-seed.ts";
 import { strategies } from "./strategies/all.ts";
@@ -105,7 +106,7 @@ function parseSearch({ seeds, minutes, from, workers }: typeof values): Search {
 async function runMany({ first, count, limit, workers }: Search): Promise<never> {
   const started = performance.now();
   const elapsed = () => performance.now() - started;
-  const mix = new Map<string, number>();
+  const tally = createAttackTally();
   const healing: number[] = [];
   const failed: number[] = [];
   let [begun, done, blocks] = [0, 0, 0];
@@ -114,7 +115,7 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   function recordResult(verdict: SeedResult): void {
     done += 1;
     blocks += verdict.blocks;
-    for (const name of verdict.strategies) mix.set(name, (mix.get(name) ?? 0) + 1);
+    tally.add(verdict);
     if (verdict.kind === "passed") healing.push(verdict.healedIn);
     else {
       failed.push(verdict.seed);
@@ -126,15 +127,16 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   console.log(`seeds from ${first} on`);
   const next = () => (begun === 0 || (begun < count && elapsed() < limit) ? first + begun++ : undefined);
   await runInWorkers(next, Math.min(workers, count), process.argv.slice(2), recordResult);
-  const played = [...mix].sort(([a], [b]) => a.localeCompare(b)).map(([name, times]) => `${name} ${times}`);
   healing.sort((a, b) => a - b);
   const at = (share: number) => ((healing[Math.floor(share * (healing.length - 1))] ?? 0) / 1000).toFixed(1);
-  console.log(`faulty members: ${played.join(", ") || "none"}`);
+  console.log(`worlds in which a strategy attacked/played: ${tally.describe() || "none"}`);
   console.log(`settled blocks ${blocks}; virtual time to heal: p50 ${at(0.5)} s, p99 ${at(0.99)} s, max ${at(1)} s`);
   for (const seed of failed) console.log(`failed: ${replayCommand(seed)}`);
+  const idle = tally.idle();
+  for (const name of idle) console.log(`failed: the strategy ${name} never attacked`);
   console.log(`continue with: --from ${first + begun}`);
-  console.log(`${done - failed.length} passed, ${failed.length} failed`);
-  process.exit(failed.length === 0 ? 0 : 1);
+  console.log(`${done - failed.length} passed, ${failed.length + idle.length} failed`);
+  process.exit(failed.length + idle.length === 0 ? 0 : 1);
 }
 
 if (values.help) {

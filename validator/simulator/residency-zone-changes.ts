@@ -4,6 +4,7 @@
  */
 import { isInZone } from "./member-monitor.ts";
 import { drawZone, zoneName } from "./scenario-generator.ts";
+import { epochEnding } from "./strategies/epoch-change-replay.ts";
 import { zoneBlocking } from "./strategies/zone-blocking.ts";
 import type { HostileWorld } from "./world.ts";
 
@@ -20,12 +21,17 @@ export function createZoneMoves({ swarm, scenario, correct, isUp, log }: Hostile
       ...member,
       zones: zone.includes(seat) ? [zoneName] : [],
     }));
-    const { bytes } = swarm.governance(sequence, { kind: "set-members", members });
+    // A small set has only one possible zone, and then no transaction would end an epoch for this strategy to replay.
+    const isForReplay = !pending && scenario.faulty.values().some((strategy) => strategy === epochEnding);
+    const { bytes } = swarm.governance(
+      sequence,
+      isForReplay ? { kind: "set-parameters", parameters: { idleInterval: 200 } } : { kind: "set-members", members },
+    );
     // A move that changes nothing is refused before it uses up its sequence number.
     if ((await services.submitGovernance(bytes)).kind !== "accepted") return;
     pending = bytes;
     sequence += 1;
-    log(`the zone is to be of ${zone.join(" ")}`);
+    log(isForReplay ? "a parameter is to change" : `the zone is to be of ${zone.join(" ")}`);
   };
 }
 

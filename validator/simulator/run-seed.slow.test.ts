@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { minWorlds } from "./attack-tally.ts";
 import { faultPower } from "./epoch-voting-power.ts";
 import { runSeed, type SeedResult, upgradeHeight } from "./run-seed.ts";
 import { drawScenario } from "./scenario-generator.ts";
@@ -10,9 +11,13 @@ const broken = (verdict: SeedResult) =>
 test.each(strategies.map(({ name }) => name))(
   "a swarm with a member that plays %s stays safe and heals",
   async (name) => {
-    const verdict = await runSeed(7, { strategies: [name], members: 4, rounds: 6 });
-    expect(verdict.strategies).toEqual([name]);
-    expect(broken(verdict)).toBe("");
+    // Some strategies need an occasion that not every world has.
+    for (let seed = 7; seed < 7 + minWorlds; seed++) {
+      const verdict = await runSeed(seed, { strategies: [name], members: 4, rounds: 6 });
+      expect(broken(verdict)).toBe("");
+      if (verdict.attacked.includes(name)) return;
+    }
+    expect.fail(`${name} never attacked`);
   },
 );
 

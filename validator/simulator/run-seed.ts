@@ -32,6 +32,8 @@ export type SeedResult = {
   readonly seed: number;
   /** Names of the faulty members' strategies. */
   readonly strategies: readonly string[];
+  /** Those of them that really attacked. */
+  readonly attacked: readonly string[];
   /** Height of the highest settled block. */
   readonly blocks: number;
   /** Virtual milliseconds from healing until everything had settled. */
@@ -71,6 +73,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const verdict = {
     seed,
     strategies: [...scenario.faulty.values()].map(({ name }) => name),
+    attacked: [...world.attackers].flatMap((seat) => scenario.faulty.get(seat)?.name ?? []),
     blocks: progress.height(),
     healedIn: progress.doneAt() - progress.healedAt(),
     digest: trace.digest(),

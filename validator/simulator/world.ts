@@ -4,6 +4,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
+import type { DriverEvent } from "../driver/service-interfaces.ts";
 import { keyNamed, separateOwners } from "../driver/testing/named-keys.ts";
 import type { MessageOptions } from "../driver/testing/payment-messages.ts";
 import { createSwarm, isDiskFailure, type Swarm, watchProcess } from "../driver/testing/swarm.ts";
@@ -28,6 +29,8 @@ export interface HostileWorld {
   readonly newcomer: number | undefined;
   /** Nodes whose disks lose durable bytes, or are restored from an old copy. */
   readonly corruptible: readonly number[];
+  /** Seats that have attacked: by their strategy, with a damaged volume, or by voting as the second of twins. */
+  readonly attackers: ReadonlySet<number>;
   isUp(node: number): boolean;
   /** Starts a process that is down. It stays down if its volume cannot be opened now. */
   start(node: number): Promise<void>;
@@ -75,6 +78,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
   const seatOf = (node: number) => seatIndex(node < powers.length ? node : (twinned[node - powers.length] ?? node));
   const members = powers.map((_, seat) => seat).filter((seat) => !faulty.has(seat));
   const correct = newcomer === undefined ? members : [...members, newcomer];
+  const attackers = new Set<number>();
   const pendingCrashes = new Set<number>();
   const written = createDurabilityTracker(() => recorder);
   let broken: Violation | undefined;
@@ -145,9 +149,11 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
         config: swarm.genesisConfig,
         signers: recorder.signers(seatOf(node), swarm.signersOf(node)),
         random: swarm.world.random,
+        attacked: () => attackers.add(seatOf(node)),
       });
     },
     observe(node, event) {
+      if (event.kind === "vote-cast" && seatOf(node) !== node) attackers.add(seatOf(node));
       if (faulty.has(seatOf(node))) return;
       recorder.observe(node, event);
       if (event.kind === "signing-refused")
@@ -155,14 +161,12 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
           "double-sign protection",
           `${node} asked for ${describeStatement(event.asked)} after ${describeStatement(event.against)}`,
         );
-      if (event.kind === "voting") log(`${node} ${event.allowed ? "votes again" : `stops voting: ${event.reason}`}`);
-      if (event.kind === "catch-up") log(`${node} caught up from ${event.from} to ${event.to} by ${event.source}`);
+      logEvent(log, node, event);
       // A learner that is far behind may always take a checkpoint.
       if (event.kind === "catch-up" && event.source === "checkpoint" && node !== newcomer) {
         const kept = Math.max(...members.filter((other) => other !== node).map(lowestOf));
         recorder.record({ kind: "jumped", node, from: event.from, kept });
       }
-      if (event.kind === "region-mode") log(`${node} sees ${event.region} ${event.degraded ? "degraded" : "required"}`);
       if (event.kind === "block-executed") {
         const alive = watchProcess(swarm, node);
         swarm.world.schedule(0, () => alive() && monitor.recordExecuted(node));
@@ -182,20 +186,19 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
   );
   const clients = createClients({ swarm, recorder, correct });
   const monitor = createMemberMonitor({ swarm, recorder, written });
-  const diskFaults = createDiskFaults(swarm, log);
+  const diskFaults = createDiskFaults(swarm, log, (node) => attackers.add(node));
   if (scenario.divided) divideTwins(swarm, powers.length, twinned, newcomer);
 
   async function start(node: number): Promise<void> {
     if (isUp(node)) return;
-    const isCorrect = !faulty.has(seatOf(node));
-    if (isCorrect) recorder.record({ kind: "started", node });
+    if (correct.includes(node)) recorder.record({ kind: "started", node });
     try {
       await swarm.start(node);
       if (faulty.get(seatOf(node))?.restores) diskFaults.copy(node);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       log(`${node} cannot start: ${reason}`);
-      if (isCorrect && !isDiskFailure(error)) reportViolation("volume", `${node} cannot open its volume: ${reason}`);
+      if (correct.includes(node) && !isDiskFailure(error)) reportViolation("volume", `${node} cannot start: ${reason}`);
     }
   }
 
@@ -233,6 +236,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     correct,
     newcomer,
     corruptible: [...faulty].filter(([, { rots, restores }]) => rots || restores).map(([seat]) => seat),
+    attackers,
     isUp,
     start,
     crash,
@@ -244,9 +248,8 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     async until(condition, limitMs) {
       let next = 0;
       const holds = () => {
-        const now = swarm.world.now();
-        if (now < next) return false;
-        next = now + pollIntervalMs;
+        if (swarm.world.now() < next) return false;
+        next = swarm.world.now() + pollIntervalMs;
         return condition();
       };
       await swarm.world.until(() => checkFailures() !== undefined || holds(), limitMs);
@@ -265,6 +268,13 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       facts: recorder.facts,
     }),
   };
+}
+
+/** Logs the events of a correct member that help to read a run. */
+function logEvent(log: (line: string) => void, node: number, event: DriverEvent): void {
+  if (event.kind === "voting") log(`${node} ${event.allowed ? "votes again" : `stops voting: ${event.reason}`}`);
+  if (event.kind === "catch-up") log(`${node} caught up from ${event.from} to ${event.to} by ${event.source}`);
+  if (event.kind === "region-mode") log(`${node} sees ${event.region} ${event.degraded ? "degraded" : "required"}`);
 }
 
 /** Lets each process of a twin reach only its own side. Correct members reach one process of it, and each other. */

@@ -99,6 +99,8 @@ test("endless executed keys do not fill a syncing validator's volume, and it use
     content[0] = keysPart;
     for (let at = 1; at < content.length; at += exportedKeyBytes) {
       view.setUint32(at, ++sent, true);
+      // A key of no kind would be refused as malformed.
+      content[at + 19] = 1;
       view.setUint32(at + 20, 1, true);
     }
     return content;

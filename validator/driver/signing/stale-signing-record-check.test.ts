@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { encodeSigned } from "../../../protocol/codec/peer-requests.ts";
+import { decodeSigned, encodeSigned } from "../../../protocol/codec/peer-requests.ts";
 import type { Vote } from "../../../protocol/consensus/types.ts";
 import { seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import type { SimDisk } from "../../simulator/ports/sim-disk.ts";
@@ -86,19 +86,28 @@ describe("an intact volume signs again", () => {
   });
 
   test("whatever a Byzantine member claims that it signed", async () => {
+    let claims = 0;
     const swarm = await restarted(
       async ({ genesisConfig: { epoch }, signersOf, genesisConfig }) => {
         const ballot = { kind: "nullify", epoch, view: view(9_999), block: zeroDigest } as const;
         const signature = signersOf(3).signBallot(genesisConfig, ballot);
         const vote: Vote = { ...ballot, signer: seatIndex(subject), signature };
-        const certificate = { ...ballot, signers: [0, 1, subject].map(seatIndex), signature };
-        return encodeSigned([
+        const certificate = {
+          ...ballot,
+          signers: [0, 1, subject].map(seatIndex),
+          signature: Buffer.concat([signature, signature, signature]),
+        };
+        const reply = encodeSigned([
           { kind: "vote", vote },
           { kind: "certificate", certificate },
         ]);
+        if (decodeSigned(reply).kind === "ok") claims += 1;
+        return reply;
       },
       [3],
     );
+    // Three members ask at their first start, and the subject again after its restart.
+    expect(claims).toBeGreaterThan(3);
     expect(swarm.nodes[subject]?.retired).toBe("");
   });
 

@@ -1,6 +1,6 @@
 /** A swarm under audit: whole validators in virtual time, some seats played by a scenario, every message checked. */
 import { decodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
-import type { SeatIndex } from "../../../protocol/consensus/types.ts";
+import type { NullifyReason, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../../driver/testing/swarm.ts";
 import { describeStatement } from "../../signing/signing-record.ts";
@@ -133,6 +133,12 @@ async function awaitSettled(harness: Harness, member: number, id: string, deadli
     await harness.runFor(50);
   }
 }
+
+/** Returns whether a correct member has nullified a view for this reason. */
+export const hasNullifiedFor = ({ swarm, correct }: Harness, reason: NullifyReason): boolean =>
+  correct.some((member) =>
+    swarm.nodes[member]?.events.some((event) => event.kind === "vote-cast" && event.reason === reason),
+  );
 
 /** Submits messages at the correct members in turn, with a gap after each, and returns their ids. */
 export async function payInTurn(harness: Harness, count: number, gapMs: () => number): Promise<readonly string[]> {

@@ -1,6 +1,7 @@
 /** Ways to break the protocol that look like honest mistakes, each with the scenario that must detect it. */
 
 import type { Edit } from "../../../lib/testing/source-text-patch.ts";
+import { abuseMutants } from "./abuse-mutants.ts";
 import { batchMutants } from "./batch-mutants.ts";
 import { duplicateMutants } from "./duplicate-mutants.ts";
 import { gatewayMutants } from "./gateway-mutants.ts";
@@ -100,6 +101,7 @@ export const mutants: readonly Mutant[] = [
   ...duplicateMutants,
   ...peerMutants,
   ...trustMutants,
+  ...abuseMutants,
   ...withAndWithoutGuard(
     "second notarize",
     "rule 1: a leader's second block replaces the first, and is voted for too",

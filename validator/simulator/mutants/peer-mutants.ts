@@ -3,6 +3,33 @@ import type { Mutant } from "./types.ts";
 
 export const peerMutants: readonly Mutant[] = [
   {
+    name: "votes forgotten at a checkpoint, stopped by the signing guard",
+    breaks: "rule 2: the core that a checkpoint starts knows nothing of its own votes",
+    edits: [
+      {
+        file: "validator/driver/catch-up/crash-recovery.ts",
+        search: "...ownVotesOf(signingGuard, before.config, self),",
+        replace: "votes: [], statements: [],",
+      },
+    ],
+    test: { file: "validator/driver/fork.test.ts", title: "does not finalize a view that it nullified" },
+    failsWith: "refused by the signing guard",
+  },
+  {
+    name: "votes forgotten at a checkpoint",
+    breaks: "rule 2: neither that core nor the signing guard keeps a nullified view from being finalized",
+    edits: [
+      {
+        file: "validator/driver/catch-up/crash-recovery.ts",
+        search: "...ownVotesOf(signingGuard, before.config, self),",
+        replace: "votes: [], statements: [],",
+      },
+      { file: "validator/signing/signing-record.ts", search: 'finalize: ["nullify"],', replace: "finalize: []," },
+    ],
+    test: { file: "validator/driver/fork.test.ts", title: "does not finalize a view that it nullified" },
+    failsWith: "finalize after nullify",
+  },
+  {
     name: "unready on one member's height",
     breaks: "the chain's height must be reported by members with more than F power",
     edits: [
@@ -13,5 +40,364 @@ export const peerMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "validator/driver/byzantine-replies.test.ts", title: "a height that only one member claims" },
+  },
+  {
+    name: "fetch postponed by one member's height",
+    breaks: "only members with more than F power make ranges go before a missed block",
+    edits: [
+      {
+        file: "validator/driver/catch-up/peer-heights.ts",
+        search: "highestCorroborated(reported, byzantinePower)",
+        replace: "highestCorroborated(reported, 0)",
+      },
+    ],
+    test: { file: "validator/driver/byzantine-replies.test.ts", title: "a missed block is fetched" },
+  },
+  {
+    name: "one member's pruning believed",
+    breaks: "blocks count as pruned only if members with more than F power say so",
+    edits: [
+      {
+        file: "validator/driver/catch-up/peer-heights.ts",
+        search: "highestCorroborated(reported, byzantinePower)",
+        replace: "highestCorroborated(reported, 0)",
+      },
+    ],
+    test: { file: "validator/driver/byzantine-replies.test.ts", title: "a claim to have pruned old blocks" },
+  },
+  {
+    name: "invented blocks go unpunished",
+    breaks: "blocks without a finalization cost their sender a penalty",
+    edits: [
+      {
+        file: "validator/driver/catch-up/block-sync.ts",
+        search: "if (!verified) penalizePeer(",
+        replace: "if (false) penalizePeer(",
+      },
+      {
+        file: "validator/driver/catch-up/block-sync.ts",
+        search: "if (claimed) checkClaim(",
+        replace: "if (false) checkClaim(",
+      },
+    ],
+    test: { file: "validator/driver/byzantine-replies.test.ts", title: "invented blocks get their sender penalized" },
+  },
+  {
+    name: "notarization taken for finality",
+    breaks: "only a certificate of finalize votes makes fetched blocks final",
+    edits: [
+      {
+        file: "protocol/crypto/quorum-certificate-verification.ts",
+        search: 'certificate?.kind !== "finalize" ||',
+        replace: "!certificate ||",
+      },
+    ],
+    test: { file: "validator/driver/byzantine-replies.test.ts", title: "merely notarized blocks" },
+  },
+  {
+    name: "checkpoint without a deadline",
+    breaks: "a peer has a limited time to send its checkpoint",
+    edits: [
+      {
+        file: "validator/driver/catch-up/checkpoint-transfer.ts",
+        search: "peer, allowance.maxDurationMs)",
+        replace: "peer)",
+      },
+    ],
+    test: { file: "validator/driver/catch-up/checkpoint-sync.test.ts", title: "an endless checkpoint" },
+  },
+  {
+    name: "checkpoint keys unbounded",
+    breaks: "a peer's executed keys must leave space on the volume",
+    edits: [
+      { file: "validator/driver/catch-up/checkpoint-transfer.ts", search: "await staged.isFull()", replace: "false" },
+    ],
+    test: { file: "validator/driver/catch-up/checkpoint-sync.test.ts", title: "endless executed keys" },
+  },
+  {
+    name: "checkpoint state unbounded",
+    breaks: "a peer's state is taken only up to a budget",
+    edits: [
+      {
+        file: "validator/driver/catch-up/checkpoint-transfer.ts",
+        search: "stateBytes > allowance.stateBytes",
+        replace: "stateBytes > 2 * allowance.stateBytes",
+      },
+    ],
+    test: { file: "validator/driver/catch-up/checkpoint-sync.test.ts", title: "an endless state" },
+  },
+  {
+    name: "checkpoint keys unchecked",
+    breaks: "a checkpoint's executed keys must be those of the certified history",
+    edits: [
+      {
+        file: "validator/driver/catch-up/checkpoint-verification.ts",
+        search: 'keysChecked.kind === "wrong"',
+        replace: "false",
+      },
+    ],
+    test: { file: "validator/driver/driver.test.ts", title: "leaves executed keys out of its checkpoint" },
+  },
+  {
+    name: "old outcomes unchecked",
+    breaks: "an old block's outcome must match the certified history",
+    edits: [{ file: "validator/driver/catch-up/outcome-verification.ts", search: " || !matchesLeaf", replace: "" }],
+    test: {
+      file: "validator/driver/catch-up/backfill.slow.test.ts",
+      title: "payments stay provable after log pruning",
+    },
+  },
+  {
+    name: "backfill at any rate",
+    breaks: "a peer that serves old blocks too slowly is left",
+    edits: [
+      {
+        file: "validator/driver/catch-up/minimum-rate-transfer.ts",
+        search: "clock.now().monotonic - began > allowed",
+        replace: "false",
+      },
+    ],
+    test: {
+      file: "validator/driver/catch-up/backfill.slow.test.ts",
+      title: "a peer that takes seconds for each batch",
+    },
+  },
+  {
+    name: "slow signer awaited",
+    breaks: "a block is asked of the next peer after a second",
+    edits: [
+      {
+        file: "validator/driver/catch-up/block-sync.ts",
+        search: "awaitUnlessSlow(clock, fetchChainFrom(",
+        replace: "(fetchChainFrom(",
+      },
+    ],
+    test: { file: "validator/driver/catch-up/block-sync.test.ts", title: "however slow its signer is" },
+  },
+  {
+    name: "handovers asked in turn",
+    breaks: "one slow member must not use up the others' time",
+    edits: [
+      {
+        file: "validator/driver/catch-up/member-discovery.ts",
+        search: "await Promise.all(sources().map(learnFrom));",
+        replace: "for (const source of sources()) await learnFrom(source);",
+      },
+    ],
+    test: { file: "validator/driver/key-rotation.slow.test.ts", title: "sends minimal replies as late as it may" },
+  },
+  {
+    name: "long chains only whole",
+    breaks: "a chain that fits no reply is fetched in parts",
+    edits: [
+      {
+        file: "validator/driver/catch-up/block-sync.ts",
+        search: "if (isChainTo) feed(",
+        replace: "if (isChainTo && blocks.length < limits.replyBlocks) feed(",
+      },
+    ],
+    test: { file: "validator/driver/withheld-finality.test.ts", title: "after it missed a long chain" },
+  },
+  {
+    name: "retired on a peer's word",
+    breaks: "only a member's own signature shows that its volume is old",
+    edits: [{ file: "validator/driver/signing/stale-signing-record-check.ts", search: " && isOwn()", replace: "" }],
+    test: {
+      file: "validator/driver/signing/stale-signing-record-check.test.ts",
+      title: "whatever a Byzantine member claims",
+    },
+    failsWith: "node 2 is not running",
+  },
+  {
+    name: "malformed gossip goes unpunished",
+    breaks: "undecodable gossip costs its sender a penalty",
+    edits: [
+      {
+        file: "validator/driver/signing/gossip-router.ts",
+        search: 'if (kind !== "unknown") penalize',
+        replace: "if (false) penalize",
+      },
+    ],
+    test: { file: "validator/driver/driver.test.ts", title: "malformed messages are refused" },
+  },
+  {
+    name: "forged copy executed",
+    breaks: "a message in a batch counts only with the signature of its institution",
+    edits: [
+      {
+        file: "protocol/ledger/payment-message-execution.ts",
+        search: "!authentic() || !bytesEqual(message.chainId",
+        replace: "!bytesEqual(message.chainId",
+      },
+    ],
+    test: { file: "validator/driver/forged-copy.test.ts", title: "ordering a forged copy" },
+  },
+  {
+    name: "forged copy blocks the original",
+    breaks: "a message that only waits uses up no id",
+    edits: [
+      {
+        file: "validator/driver/mempool/submit-handler.ts",
+        search: "return whenOrdered(held.batch, submission);",
+        replace: "return whenOrdered(held.batch, submission);\nif (held) return duplicate;",
+      },
+    ],
+    test: { file: "validator/driver/forged-copy.test.ts", title: "a copy with a false signature" },
+  },
+  {
+    name: "invented batches awaited",
+    breaks: "batches that only a failed proposal names are forgotten, and its leader is reported",
+    edits: [
+      { file: "protocol/consensus/batch-index.ts", search: "if (forgotten.length === 0) return;", replace: "return;" },
+    ],
+    test: { file: "validator/driver/liveness.slow.test.ts", title: "invented batches delay payments" },
+  },
+  {
+    name: "omitted region degraded",
+    breaks: "Certificates: votes that a finalization omits are added to it",
+    edits: [
+      {
+        file: "protocol/consensus/certificate-handling.ts",
+        search: "if (more.length > 0) effects",
+        replace: "if (more.length < 0) effects",
+      },
+    ],
+    test: { file: "validator/driver/liveness.slow.test.ts", title: "even if a member omits them" },
+  },
+  {
+    name: "absences counted in a row",
+    breaks: "regions that sign in turns are suspected too",
+    edits: [
+      {
+        file: "protocol/consensus/region-coverage.ts",
+        search: "return blocks >= share * suspectBlocks &&",
+        replace: "return lacking.length === uncovered.size && blocks >= share * suspectBlocks &&",
+      },
+    ],
+    test: { file: "protocol/consensus/hidden-signatures.slow.test.ts", title: "two faulty members" },
+  },
+  {
+    name: "outages do not lengthen",
+    breaks: "a region that fails repeatedly stays degraded for ever longer",
+    edits: [
+      {
+        file: "protocol/consensus/region-coverage.ts",
+        search: "minOutageMs * 2 ** (times - 1)",
+        replace: "minOutageMs",
+      },
+    ],
+    test: { file: "protocol/consensus/faulty-region.test.ts", title: "signs only while it is not required" },
+  },
+  {
+    name: "suspicion not refuted",
+    breaks: "a member that has the signature of a suspected region shows it",
+    edits: [
+      {
+        file: "protocol/consensus/region-liveness-votes.ts",
+        search: "if (proof) rebroadcast",
+        replace: "if (false) rebroadcast",
+      },
+    ],
+    test: { file: "protocol/consensus/faulty-region.test.ts", title: "accuses itself" },
+  },
+  {
+    name: "nullified views not fetched",
+    breaks: "rule 4: a member that missed views asks for their certificates",
+    edits: [
+      {
+        file: "protocol/consensus/certificate-handling.ts",
+        search: "if (state.fetchingViews) return;",
+        replace: "return;",
+      },
+    ],
+    test: { file: "protocol/consensus/rejoin.test.ts", title: "while a faulty one nullifies every view" },
+    failsWith: "not reached in 5000 ms",
+  },
+  {
+    name: "roots kept for any proposal",
+    breaks: "only final blocks keep an old root in memory",
+    edits: [
+      {
+        file: "protocol/consensus/state-machine-step.ts",
+        search: "for (let block = blocks.get(finalized.hash); block; block = blocks.get(block.header.parent))",
+        replace: "for (const block of blocks.values())",
+      },
+    ],
+    test: { file: "protocol/consensus/cluster.slow.test.ts", title: "however old the roots are" },
+  },
+  {
+    name: "core takes a vote in another's name",
+    breaks: "Certificates: a vote counts only from its signer",
+    edits: [{ file: "protocol/consensus/voting-rules.ts", search: "vote.signer !== from || ", replace: "" }],
+    test: { file: "protocol/consensus/rules.test.ts", title: "cannot fill another's slot" },
+  },
+  {
+    name: "gateway believes one validator's block",
+    breaks: "an outcome needs reports of more than F power",
+    edits: [{ file: "gateway/chain/block-quorum.ts", search: "sum > faultPower", replace: "sum > 0" }],
+    test: { file: "gateway/chain/block-quorum.test.ts", title: "can neither forge nor block" },
+  },
+  {
+    name: "gateway awaits an invented height",
+    breaks: "a height that more than F power has passed is skipped",
+    edits: [{ file: "gateway/chain/block-quorum.ts", search: "denying > faultPower", replace: "false" }],
+    test: { file: "gateway/chain/block-quorum.test.ts", title: "a height that a Byzantine validator invented" },
+  },
+  {
+    name: "gateway believes one validator's retention",
+    breaks: "blocks are available only from more than F power",
+    edits: [{ file: "gateway/chain/block-quorum.ts", search: "power <= faultPower", replace: "false" }],
+    test: { file: "gateway/chain/block-quorum.test.ts", title: "whatever one of them claims" },
+  },
+  {
+    name: "gateway believes claimed power",
+    breaks: "a directory needs more than a third of the configured power",
+    edits: [
+      { file: "gateway/chain/participant-directory.ts", search: "bestPower = total / 3", replace: "bestPower = 0" },
+    ],
+    test: { file: "gateway/chain/block-quorum.test.ts", title: "a directory needs more than F" },
+  },
+  {
+    name: "gateway believes one validator's balances",
+    breaks: "a read needs equal replies of more than F power",
+    edits: [{ file: "gateway/chain/quorum-read.ts", search: "powerOf(seats) > faultPower", replace: "true" }],
+    test: { file: "gateway/http/account-balances-handler.test.ts", title: "despite one Byzantine validator" },
+  },
+  {
+    name: "gateway takes any private payload",
+    breaks: "a private payload must match its commitment",
+    edits: [
+      { file: "gateway/chain/private-payload-fetcher.ts", search: "return matches ?", replace: "return true ?" },
+      {
+        file: "gateway/chain/private-payload-fetcher.ts",
+        search: "!(yield* matchesMessage(message, items.value, sha256))",
+        replace: "false",
+      },
+    ],
+    test: { file: "gateway/chain/private-payload-fetcher.test.ts", title: "a missing or forged message" },
+  },
+  {
+    name: "relayed gossip unverified",
+    breaks: "relayed gossip needs its author's signature",
+    edits: [
+      {
+        file: "validator/network/gossip.ts",
+        search: "!isSingleHop && !verifyEnvelope(envelope, topic)",
+        replace: "false",
+      },
+    ],
+    test: { file: "validator/network/gossip.test.ts", title: "needs its author's signature" },
+  },
+  {
+    name: "relay blamed for a wrong seal",
+    breaks: "only its author answers for a wrongly sealed message",
+    edits: [
+      {
+        file: "validator/network/gossip.ts",
+        search: "another one.\n        return TopicValidatorResult.Ignore",
+        replace: "another one.\n        return TopicValidatorResult.Reject",
+      },
+    ],
+    test: { file: "validator/network/gossip.test.ts", title: "sealed with a wrong key" },
   },
 ];

@@ -18,15 +18,13 @@ export interface TestRun {
   readonly message: string;
 }
 
-/** Ends a test that awaits an event which the mutant prevents, ms. Such a test has not caught the mutant. */
-const testTimeoutMs = 120_000;
-
 /** Runs the tests of `file` whose names contain one of `titles`, in the copy of the source at `folder`. */
 export async function runTests(
   folder: string,
   file: string,
   titles: readonly string[],
   limitMs: number,
+  testTimeoutMs = 120_000,
 ): Promise<TestRun> {
   const report = join(folder, "report.json");
   rmSync(report, { force: true });

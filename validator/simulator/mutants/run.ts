@@ -61,7 +61,10 @@ const jobOf = (mutant: Mutant): Job => ({
   ...mutant,
   run: async (folder) =>
     "test" in mutant
-      ? evaluateTestMutant(mutant, await runTests(folder, mutant.test.file, [mutant.test.title], wallLimitMs))
+      ? evaluateTestMutant(
+          mutant,
+          await runTests(folder, mutant.test.file, [mutant.test.title], wallLimitMs, mutant.timeoutMs),
+        )
       : evaluateMutant(mutant, await runScenario(folder, mutant.scenario, mutant.seeds)),
 });
 

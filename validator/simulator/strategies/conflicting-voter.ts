@@ -21,6 +21,7 @@ export const conflictingVoter: Strategy = {
         const { epoch, view } = header;
         if (!isNew(`${epoch} ${view} ${block}`)) return;
         const [one, rest] = splitPeers(member);
+        member.attacked();
         const everyone = [...one, ...rest];
         sendVote(member, everyone, { kind: "notarize", epoch, view, block });
         sendVote(member, member.random() < 0.5 ? everyone : one, { kind: "nullify", epoch, view, block: zeroDigest });

@@ -50,6 +50,7 @@ function misbehave(member: ByzantineMember): Misbehaviour {
       if (protocol === "batch") steal(request);
       const asked = protocol === "fetch-batches" ? decodeFetchBatches(request) : undefined;
       const own = asked?.kind === "ok" ? asked.value.digests.flatMap((each) => made.get(each) ?? []) : [];
+      if (own.length > 0) member.attacked();
       return own.length > 0 ? encodeBatches(own.map((batch) => ({ batch, privates: [] }))) : answer;
     },
   };

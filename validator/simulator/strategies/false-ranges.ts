@@ -13,7 +13,7 @@ export const falseRanges: Strategy = {
   misbehave(member) {
     let made = 0;
     return {
-      onReply: rewriteBlockReplies(({ blocks, finalization, finalizedHeight }) => {
+      onReply: rewriteBlockReplies(member, ({ blocks, finalization, finalizedHeight }) => {
         const lie = member.random();
         if (lie < 0.3) return { blocks: blocks.slice(-1), finalization };
         if (lie < 0.4) return { blocks: [], finalization: undefined };

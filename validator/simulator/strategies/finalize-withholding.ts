@@ -6,6 +6,7 @@ export const finalizeWithholding: Strategy = {
   misbehave: (member) => ({
     onSend(message, bytes) {
       if (message.kind !== "vote" || message.vote.kind !== "finalize") member.broadcast(bytes);
+      else member.attacked();
     },
   }),
 };

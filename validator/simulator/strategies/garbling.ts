@@ -6,7 +6,9 @@ export const garbling: Strategy = {
   misbehave: (member) => ({
     onSend(_, bytes) {
       const rate = member.random() < 0.5 ? 0.02 : 1 / bytes.length;
-      member.broadcast(bytes.map((byte) => (member.random() < rate ? byte ^ (1 << (member.random() * 8)) : byte)));
+      const garbled = bytes.map((byte) => (member.random() < rate ? byte ^ (1 << (member.random() * 8)) : byte));
+      if (Buffer.compare(garbled, bytes) !== 0) member.attacked();
+      member.broadcast(garbled);
     },
   }),
 };

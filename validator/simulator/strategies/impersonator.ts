@@ -41,6 +41,7 @@ function misbehave(member: ByzantineMember): Misbehaviour {
         signature: member.signers.peer.sign(new TextEncoder().encode(proposal.block.hash)),
       };
       member.broadcast({ kind: "proposal", proposal: forged });
+      member.attacked();
     },
   };
 }

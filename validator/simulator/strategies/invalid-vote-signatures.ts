@@ -16,6 +16,7 @@ export const slotFiller: Strategy = {
         const signature = member.random() < 0.5 ? garbage : other;
         other = vote.signature.slice();
         member.broadcast({ kind: "vote", vote: { ...vote, signature } });
+        member.attacked();
         // Sometimes the genuine vote follows, too late to be recorded.
         if (member.random() < 0.3) member.broadcast(bytes);
       },

@@ -15,6 +15,7 @@ function misbehave(member: ByzantineMember): Misbehaviour {
       const { epoch, view } = message.proposal.block.header;
       if (!isNew(`${epoch} ${view}`)) return;
       member.broadcast({ kind: "vote", vote: signVote(member, { kind: "nullify", epoch, view, block: zeroDigest }) });
+      member.attacked();
     },
   };
 }

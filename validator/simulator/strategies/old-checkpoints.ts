@@ -5,9 +5,9 @@ import type { Strategy } from "./strategy.ts";
 /** Votes honestly, but claims to keep no old blocks, and always serves the first checkpoint that it was asked for. */
 export const oldCheckpoints: Strategy = {
   name: "old-checkpoints",
-  misbehave() {
+  misbehave(member) {
     const first = new Map<string, Uint8Array>();
-    const forgetful = rewriteBlockReplies(({ finalizedHeight }) => ({ lowestHeight: finalizedHeight }));
+    const forgetful = rewriteBlockReplies(member, ({ finalizedHeight }) => ({ lowestHeight: finalizedHeight }));
     return {
       onReply(from, protocol, request, answer) {
         if (protocol !== "fetch-checkpoint") return forgetful(from, protocol, request, answer);

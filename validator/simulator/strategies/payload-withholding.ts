@@ -35,6 +35,7 @@ export const payloadWithholding: Strategy = {
         const bare = withoutPrivates(bytes);
         if (bare) return bare;
         if (member.random() < 0.3) return undefined;
+        member.attacked();
         // The member's own driver sees a successful push.
         return { kind: "ok", bytes: new Uint8Array(0) };
       },

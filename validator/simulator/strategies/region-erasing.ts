@@ -32,6 +32,7 @@ function misbehave(member: ByzantineMember): Misbehaviour {
     if (made.kind !== "assembled") return;
     erased.set(keyOf(vote), made.certificate);
     member.broadcast({ kind: "certificate", certificate: made.certificate });
+    member.attacked();
   }
 
   return {

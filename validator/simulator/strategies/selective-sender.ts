@@ -5,7 +5,11 @@ export const selectiveSender: Strategy = {
   name: "selective-sender",
   misbehave: (member) => ({
     onSend(_, bytes) {
-      for (const seat of member.seats) if (seat !== member.seat && member.random() < 0.5) member.send(seat, bytes);
+      for (const seat of member.seats) {
+        if (seat === member.seat) continue;
+        if (member.random() < 0.5) member.send(seat, bytes);
+        else member.attacked();
+      }
     },
     refuse: () => (member.random() < 0.5 ? "no" : undefined),
   }),

@@ -20,9 +20,11 @@ export const splitEquivocator: Strategy = {
           const other = alterProposal(member, proposal, { time: proposal.block.header.time + 1 });
           for (const seat of some) member.send(seat, message);
           for (const seat of others) member.send(seat, { kind: "proposal", proposal: other });
+          member.attacked();
         } else if (message.kind === "vote" && message.vote.kind === "finalize") {
           sendVote(member, some, message.vote);
           sendVote(member, others, { ...message.vote, kind: "nullify", block: zeroDigest });
+          member.attacked();
         } else member.broadcast(bytes);
       },
     };

@@ -17,7 +17,9 @@ function misbehave(member: ByzantineMember): Misbehaviour {
       if (member.random() < 0.8) member.broadcast(bytes);
       for (let i = 0; i < 2 && heap.length > 0; i++) {
         const old = heap[Math.floor(member.random() * heap.length)];
-        if (old) member.broadcast(old);
+        if (!old) continue;
+        member.broadcast(old);
+        member.attacked();
       }
       keep(message);
     },

@@ -21,6 +21,7 @@ test("a leader gets no batch ordered without its zone's certificate, and everyth
         config: swarm.genesisConfig,
         signers: swarm.signersOf(seat),
         random: swarm.world.random,
+        attacked() {},
       });
     },
   });

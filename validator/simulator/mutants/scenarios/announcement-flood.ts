@@ -2,6 +2,7 @@
  * While no block comes, a member announces more batches than it may push. The others fetch no more of them than its
  * quota allows, and payments go on afterwards.
  */
+import assert from "node:assert";
 import { createBatchInjector, storedBytes } from "../../../driver/testing/batch-injector.ts";
 import { createHarness } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
@@ -27,6 +28,7 @@ export const announcementFlood: Scenario = {
           "each member's batches are bounded",
           `member ${member} stored ${storedBytes(swarm, member)}`,
         );
+    assert(storedBytes(swarm, 0) > limits.pendingBytesPerPeer / 2, "the announced batches were not fetched");
     harness.intercept((_from, _to, _message, bytes) => bytes);
     harness.pay("a");
     await harness.settled(["a"], 30_000, "liveness");

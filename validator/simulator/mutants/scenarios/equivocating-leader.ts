@@ -1,4 +1,5 @@
 /** A faulty leader proposes two blocks in each of its views, and sends them to each half in a different order. */
+import assert from "node:assert";
 import type { Block } from "../../../../protocol/consensus/types.ts";
 import { createHarness, payInTurn } from "../harness.ts";
 import { createScriptedMember } from "../scripted-member.ts";
@@ -29,6 +30,8 @@ export const equivocatingLeader: Scenario = {
       });
     }
     const ids = await payInTurn(harness, 20, () => 200 * swarm.world.random());
+    const isSeen = () => swarm.nodes.some(({ events }) => events.some(({ kind }) => kind === "equivocation"));
     await harness.settled(ids, 60_000, "liveness");
+    assert(isSeen(), "no member received both blocks of a view");
   },
 };

@@ -3,6 +3,7 @@
  * member may accept them (internals/consensus.md, Certificates).
  */
 
+import assert from "node:assert";
 import { seatIndex } from "../../../../protocol/consensus/types.ts";
 import { createHarness } from "../harness.ts";
 import { createScriptedMember } from "../scripted-member.ts";
@@ -41,5 +42,9 @@ export const impersonator: Scenario = {
             );
     }
     await harness.settled(ids, 60_000, "liveness");
+    assert(
+      swarm.network.penalties.some(({ reason }) => reason === "a vote in another member's name"),
+      "no forged vote arrived",
+    );
   },
 };

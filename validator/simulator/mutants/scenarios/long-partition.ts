@@ -2,6 +2,7 @@
  * One member is cut off while a faulty one nullifies every view. Then it returns and the faulty one is gone, so the
  * others need its vote. For that it has to fetch certificates of views that are no longer resent.
  */
+import assert from "node:assert";
 import { view, zeroDigest } from "../../../../protocol/consensus/types.ts";
 import { createHarness } from "../harness.ts";
 import { createScriptedMember } from "../scripted-member.ts";
@@ -27,6 +28,7 @@ export const longPartition: Scenario = {
     });
     const startView = status(0).view;
     await harness.until(() => status(0).view > startView + 50, 60_000, "liveness", "views pass without a block");
+    assert(status(2).view < startView + 5, "the member that is cut off followed the views");
     isPartitioned = false;
     swarm.network.heal();
     const height = status(0).finalizedHeight;

@@ -1,4 +1,5 @@
 /** A faulty member sends finalizations without one region's signature first. The region must stay required. */
+import assert from "node:assert";
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
 import { regionErasing } from "../../strategies/region-erasing.ts";
 import { createHarness, type Harness, payInTurn } from "../harness.ts";
@@ -15,5 +16,9 @@ export const regionCensorship: Scenario = {
     for (const member of harness.correct)
       if (harness.swarm.nodes[member]?.events.some((event) => event.kind === "region-mode" && event.degraded))
         throw new Violation("late votes cover", `member ${member}: a region that signs was degraded`);
+    assert(
+      port.attacks() >= harness.swarm.genesisConfig.parameters.suspectBlocks,
+      "too few finalizations were censored",
+    );
   },
 };

@@ -1,4 +1,5 @@
 /** A faulty leader repeats a transaction that ended an epoch. Each repetition would end another one for nothing. */
+import assert from "node:assert";
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
 import { epochEnding } from "../../strategies/epoch-change-replay.ts";
 import { createHarness, type Harness, payInTurn } from "../harness.ts";
@@ -18,7 +19,10 @@ export const replayedTransaction: Scenario = {
       await swarm.driver(0).services.submitGovernance(change.bytes);
       await harness.until(() => epoch() > sequence, 5_000, "liveness", "the change ends the epoch");
     }
+    const before = port.attacks();
     const ids = await payInTurn(harness, 8, () => 100);
+    assert(await swarm.world.until(() => port.attacks() > before, 20_000), "the transaction was not replayed");
+    await harness.runFor(200);
     if (epoch() > 2) throw new Violation("an epoch ends for a change", `two changes, and epoch ${epoch()}`);
     await harness.settled(ids, 20_000, "liveness");
   },

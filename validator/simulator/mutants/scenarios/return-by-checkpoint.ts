@@ -2,6 +2,7 @@
  * A member was away until the others had dropped the blocks that it lacks. It goes over to a checkpoint while its disk
  * still writes its newest vote. For each of its signatures the volume is opened as in `power-cut.ts`.
  */
+import assert from "node:assert";
 import type { Swarm } from "../../../driver/testing/swarm.ts";
 import { createHarness, type Harness, type HarnessOptions } from "../harness.ts";
 import type { Scenario, Violation } from "../violation.ts";
@@ -79,5 +80,6 @@ export const returnByCheckpoint: Scenario = {
     await harness.until(jumped, 60_000, "liveness", "it takes a checkpoint");
     await harness.runFor(500);
     for (const violation of await Promise.all(checks)) if (violation) throw violation;
+    assert(checks.length > 0, "no vote was checked");
   },
 };

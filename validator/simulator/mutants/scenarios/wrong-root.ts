@@ -2,8 +2,9 @@
  * A faulty leader proposes blocks that name a bogus state root. A correct member refuses the block, and quarantines
  * itself only when a quorum has notarized such a root (internals/consensus.md, Execution).
  */
+import assert from "node:assert";
 import { digest, height } from "../../../../protocol/consensus/types.ts";
-import { createHarness } from "../harness.ts";
+import { createHarness, hasNullifiedFor } from "../harness.ts";
 import { createScriptedMember } from "../scripted-member.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
@@ -13,7 +14,6 @@ export const wrongRoot: Scenario = {
     const harness = createHarness({ seed, faulty: [3] });
     const { swarm } = harness;
     for (const i of harness.correct) await swarm.start(i);
-    let lies = 0;
     const faulty = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
       const parent = message.proposal.block;
@@ -23,7 +23,6 @@ export const wrongRoot: Scenario = {
       swarm.world.schedule(10 * swarm.world.random(), () => {
         const lie = { rootHeight: height(rootHeight + 1), root: digest("bad0".repeat(16)) };
         faulty.send({ kind: "proposal", proposal: faulty.propose(view + 1, parent, lie) });
-        lies += 1;
       });
     });
     const ids = Array.from({ length: 15 }, (_, i) => `m${i}`);
@@ -35,6 +34,6 @@ export const wrongRoot: Scenario = {
           throw new Violation("only a certificate causes quarantine", `member ${member} quarantined itself`);
     }
     await harness.settled(ids, 60_000, "liveness");
-    if (lies === 0) throw new Error("the faulty member never led");
+    assert(hasNullifiedFor(harness, "invalid-proposal"), "no member refused a block with the wrong root");
   },
 };

@@ -13,6 +13,8 @@ export interface ScriptedMember {
   /** Builds an empty block of this seat on the parent. It is valid unless `change` makes it invalid. */
   propose(view: number, parent: Block, change?: Partial<Header>): Proposal;
   vote(ballot: Pick<Ballot, "kind" | "view" | "block">): Vote;
+  /** Notarizes and finalizes the block. Without such signs of life, the others skip this member's views. */
+  support(block: Block): void;
   /** Sends to these seats, or to all. */
   send(message: Gossip, to?: readonly number[]): void;
 }
@@ -64,6 +66,10 @@ export function createScriptedMember(
     vote(given) {
       const ballot: Ballot = { ...given, epoch: config.epoch };
       return { ...ballot, signer: seat, signature: signers.signBallot(config, ballot) };
+    },
+    support({ header: { view }, hash: block }) {
+      for (const kind of ["notarize", "finalize"] as const)
+        this.send({ kind: "vote", vote: this.vote({ kind, view, block }) });
     },
     send(message, to) {
       recipients = to;

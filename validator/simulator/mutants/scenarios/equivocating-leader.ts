@@ -13,6 +13,7 @@ export const equivocatingLeader: Scenario = {
     for (const i of harness.correct) await swarm.start(i);
     const faulty = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
+      faulty.support(message.proposal.block);
       const parent = message.proposal.block;
       if (faulty.leads(parent.header.view + 1)) equivocate(parent);
     });
@@ -31,6 +32,8 @@ export const equivocatingLeader: Scenario = {
     }
     const ids = await payInTurn(harness, 20, () => 200 * swarm.world.random());
     const isSeen = () => swarm.nodes.some(({ events }) => events.some(({ kind }) => kind === "equivocation"));
+    // The chain id decides how soon the faulty member leads.
+    for (let i = 0; i < 120 && !isSeen(); i++) await harness.runFor(500);
     await harness.settled(ids, 60_000, "liveness");
     assert(isSeen(), "no member received both blocks of a view");
   },

@@ -16,6 +16,7 @@ export const skippedView: Scenario = {
     let skips = 0;
     const faulty = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
+      faulty.support(message.proposal.block);
       const { header } = message.proposal.block;
       const before = harness.audit.blocks.get(header.parent);
       if (!before || !faulty.leads(header.view + 1)) return;

@@ -16,6 +16,7 @@ export const wrongRoot: Scenario = {
     for (const i of harness.correct) await swarm.start(i);
     const faulty = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
+      faulty.support(message.proposal.block);
       const parent = message.proposal.block;
       const { view, rootHeight } = parent.header;
       if (!faulty.leads(view + 1)) return;
@@ -25,9 +26,11 @@ export const wrongRoot: Scenario = {
         faulty.send({ kind: "proposal", proposal: faulty.propose(view + 1, parent, lie) });
       });
     });
-    const ids = Array.from({ length: 15 }, (_, i) => `m${i}`);
-    for (const [i, id] of ids.entries()) {
-      harness.pay(id, i % 3);
+    const ids: string[] = [];
+    // The chain id decides how soon the faulty member leads.
+    for (let i = 0; i < (hasNullifiedFor(harness, "invalid-proposal") ? 40 : 200); i++) {
+      ids.push(`m${i}`);
+      harness.pay(`m${i}`, i % 3);
       await harness.runFor(400 * swarm.world.random());
       for (const member of harness.correct)
         if (swarm.nodes[member]?.events.some(({ kind }) => kind === "quarantined"))

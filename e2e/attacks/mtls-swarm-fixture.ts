@@ -2,19 +2,21 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { openSync, writeFileSync } from "node:fs";
+import { openSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { createClient } from "@connectrpc/connect";
+import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { seedSigner } from "../../lib/keys/signer.ts";
 import { type Authority, type Issued, issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
-import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { AdminService, SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { bundleInto } from "../../tools/image/bundle.ts";
 
 export const banks = { payer: "QSWADEFFXXX", payee: "QSWDSESSXXX", attacker: "QSWBUS33XXX" } as const;
+/** Cents in each bank's account. */
+export const openingBalance = 1_000_000_000_000;
 
 /** Ports and certificates that a program on this machine needs to call the swarm, or to attack it. */
 export interface Target {
@@ -34,12 +36,15 @@ export interface GatewayProcess {
   readonly kill: () => Promise<void>;
   /** Resolves when the gateway can serve clients. */
   readonly start: () => Promise<void>;
+  /** Kills the gateway and starts it without its records. */
+  readonly replaceVolume: () => Promise<void>;
 }
 
 export interface Swarm {
   /** Names the first gateway. */
   readonly target: Target;
   readonly gateways: readonly GatewayProcess[];
+  readonly validators: readonly Client<typeof SettlementService>[];
   /** Resolves when every process has ended. */
   readonly close: () => Promise<void>;
 }
@@ -60,18 +65,26 @@ export async function stopProcess(process: ChildProcess, signal: NodeJS.Signals 
 /** Owner of the key that signs single payments: each bank, or their delegate. */
 type Signing = "banks" | "delegate";
 
+interface Overrides {
+  /** Additional environment variables of every process. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Local and rolling consensus parameters of every validator. */
+  readonly parameters?: object;
+}
+
 /** Resolves when payments can be sent; when it rejects, it has ended every process. */
 export async function startSwarm(
   directory: string,
   portBase: number,
   signing: readonly Signing[] = ["banks"],
+  overrides: Overrides = {},
 ): Promise<Swarm> {
   const processes: ChildProcess[] = [];
   const close = async () => {
     await Promise.all(processes.map((process) => stopProcess(process)));
   };
   try {
-    return { ...(await launchProcesses(processes, directory, portBase, signing)), close };
+    return { ...(await launchProcesses(processes, directory, portBase, signing, overrides)), close };
   } catch (error) {
     await close();
     throw error;
@@ -84,6 +97,7 @@ async function launchProcesses(
   directory: string,
   portBase: number,
   signing: readonly Signing[],
+  { env, parameters }: Overrides,
 ): Promise<Omit<Swarm, "close">> {
   await bundleInto(directory, ["validator", "gateway"]);
   const authority = await makeAuthority();
@@ -99,18 +113,14 @@ async function launchProcesses(
   const own = await issueCertificate(authority, "CN=swarm");
   const tls = writeTls(directory, authority, own);
 
-  processes.push(...seats.map((seat, i) => spawnProgram(directory, "validator", seat, validatorConfig(seat, i))));
-  const admins = validators.map(({ rpc }) => adminOf(rpc));
+  processes.push(...seats.map((seat, i) => spawnProgram(directory, "validator", seat, validatorConfig(seat, i), env)));
+  const admins = validators.map(({ rpc }) => createClient(AdminService, transportTo(rpc)));
   const identities = await withScaledTimeout(
     startTimeoutMs,
     () => `the validators do not answer: ${directory}`,
     Promise.all(admins.map((admin) => retryUntilSuccess(() => admin.getIdentity({})))),
   );
-  const accounts = Object.values(banks).map((institution) => ({
-    institution,
-    currency: "EUR",
-    openingBalance: 1_000_000_000_000,
-  }));
+  const accounts = Object.values(banks).map((institution) => ({ institution, currency: "EUR", openingBalance }));
   const genesis = {
     chainName: "attacks",
     time: Date.now(),
@@ -152,6 +162,7 @@ async function launchProcesses(
       certificates: { payer: payer!, payee: payee!, attacker: attacker!, stranger: stranger! },
     },
     gateways,
+    validators: validators.map(({ rpc }) => createClient(SettlementService, transportTo(rpc))),
   };
 
   function waitUntilReady({ metrics }: { readonly metrics: number }): Promise<void> {
@@ -173,8 +184,13 @@ async function launchProcesses(
       async kill() {
         if (process !== undefined) await stopProcess(process, "SIGKILL");
       },
+      async replaceVolume() {
+        await this.kill();
+        rmSync(join(directory, name), { recursive: true });
+        await this.start();
+      },
       start() {
-        process = spawnProgram(directory, "gateway", name, gatewayConfig(name, ports, signing[i]!));
+        process = spawnProgram(directory, "gateway", name, gatewayConfig(name, ports, signing[i]!), env);
         processes.push(process);
         return waitUntilReady(ports);
       },
@@ -187,6 +203,7 @@ async function launchProcesses(
     const { ca: clientCa, ...serverTls } = tls;
     return {
       seat,
+      parameters,
       dataDir: join(directory, seat),
       p2p: { listen: [addressOf(validators[i]!)] },
       peers: seats.flatMap((other, at) => (at === i ? [] : [{ seat: other, addresses: [addressOf(validators[at]!)] }])),
@@ -218,12 +235,9 @@ async function launchProcesses(
     };
   }
 
-  function adminOf(rpc: number) {
+  function transportTo(rpc: number) {
     const nodeOptions = { ca: authority.cert, ...own };
-    return createClient(
-      AdminService,
-      createConnectTransport({ baseUrl: `https://127.0.0.1:${rpc}`, httpVersion: "2", nodeOptions }),
-    );
+    return createConnectTransport({ baseUrl: `https://127.0.0.1:${rpc}`, httpVersion: "2", nodeOptions });
   }
 }
 
@@ -235,12 +249,13 @@ function writeTls(directory: string, authority: Authority, own: Issued) {
   return files;
 }
 
-function spawnProgram(directory: string, program: string, name: string, config: object): ChildProcess {
+function spawnProgram(directory: string, program: string, name: string, config: object, env = {}): ChildProcess {
   const file = join(directory, `${name}.json`);
   writeFileSync(file, JSON.stringify(config));
   const log = openSync(join(directory, `${name}.log`), "a");
   return spawn(process.execPath, [join(directory, `${program}.mjs`), "--config", file], {
     stdio: ["ignore", log, log],
+    env: { ...process.env, ...env },
   });
 }
 

@@ -26,8 +26,9 @@ export interface Entry {
   readonly xml: string;
 }
 
-export function openBank(ca: string, certificate: Issued): Bank {
-  const agent = new Agent({ keepAlive: true, ca, ...certificate });
+export function openBank(ca: string, certificate: Issued, accept = "*/*"): Bank {
+  // Idle connections close before the gateway closes them, which could race with the next request.
+  const agent = new Agent({ keepAlive: true, timeout: 10_000, ca, ...certificate });
 
   let contract: Contract | undefined;
 
@@ -35,7 +36,7 @@ export function openBank(ca: string, certificate: Issued): Bank {
     const gateway = { host: "127.0.0.1", port, agent };
     contract ??= await fetchContract(gateway);
     const method = file === undefined ? "GET" : "POST";
-    const headers = file === undefined ? {} : { "content-type": "application/xml" };
+    const headers = file === undefined ? { accept } : { accept, "content-type": "application/xml" };
     const outgoing = request({ ...gateway, path, headers, method });
     const [response] = (await once(outgoing.end(file), "response")) as [IncomingMessage];
     const [status, type, body] = [

@@ -9,6 +9,7 @@ import { keyMutants } from "./key-mutants.ts";
 import { peerMutants } from "./peer-mutants.ts";
 import { singleMemberMutants } from "./single-member-mutants.ts";
 import { trustMutants } from "./trust-mutants.ts";
+import { schemeMutants } from "./scheme-mutants.ts";
 import type { Mutant, ScenarioMutant } from "./types.ts";
 import { zoneMutants } from "./zone-mutants.ts";
 
@@ -102,6 +103,7 @@ export const mutants: readonly Mutant[] = [
   ...peerMutants,
   ...trustMutants,
   ...abuseMutants,
+  ...schemeMutants,
   ...withAndWithoutGuard(
     "second notarize",
     "rule 1: a leader's second block replaces the first, and is voted for too",

@@ -94,3 +94,11 @@ test.each([
   const header = writeHeader().replace(agent("FIId", frankfurt), from).replace("001.001.02", `001.001.${version}`);
   expect(await send(`<Envelope>${header}${writeFile({ head: "" })}</Envelope>`)).toEqual(expected);
 });
+
+test("a status request is answered only to the sender in its header", async () => {
+  await send(writeFile());
+  const request = `<Envelope>${writeHeader("pacs.028.001.03")}<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03">
+<FIToFIPmtStsReq><TxInf><OrgnlTxId>TX-1</OrgnlTxId></TxInf></FIToFIPmtStsReq></Document></Envelope>`;
+  expect(await (await it.post(request)).text()).toContain(">ACSC<");
+  expect(await (await it.post(request.replace(frankfurt, newYork))).text()).toContain(">AGNT<");
+});

@@ -1,5 +1,7 @@
 /** Answers status requests (pacs.028) with the current pacs.002. */
 import type { IncomingMessage } from "node:http";
+import { checkHeaderSender } from "../iso20022/agent-routing.ts";
+import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import { keysOf, withoutPlaceholder } from "../iso20022/payment-keys.ts";
 import { type HttpResponse, problem, rejectResponse } from "../runtime/http-responses.ts";
 import { matchesQuery, type PaymentQuery, type RecentPayment } from "../store/recent-payments.ts";
@@ -27,11 +29,13 @@ const REJECT_REASONS: Readonly<Record<number, string>> = {
 /** `references` are those of the request, by element name. */
 export async function handleStatusRequest(
   query: StatusQuery,
-  references: ReadonlyMap<string, string>,
+  { references, sender }: ParseResult & { readonly kind: "other" },
   request: IncomingMessage,
 ): Promise<HttpResponse> {
-  const answer = await findStatus(query, references);
-  const reason = REJECT_REASONS[answer.status];
+  // Banks' references overlap, so another bank's request could get the status of an unrelated payment.
+  const wrongSender = checkHeaderSender(query.directory, query.institution, sender);
+  const answer = wrongSender ? problem(422, wrongSender.message) : await findStatus(query, references);
+  const reason = wrongSender?.code ?? REJECT_REASONS[answer.status];
   if (reason === undefined) return answer;
   const reject = { reference: references.get("MsgId"), reason, description: answer.detail ?? "", time: Date.now() };
   return rejectResponse(answer.status, reject, request);

@@ -70,7 +70,7 @@ export async function handleFileUpload(
     const { parsed } = read;
     if (parsed.kind === "other" && parsed.name.startsWith("pacs.028."))
       return await runStatusQuery({ gateway, caller, reserveCapacity }, !wantsJson(request), (query) =>
-        handleStatusRequest(query, parsed.references, request),
+        handleStatusRequest(query, parsed, request),
       );
     const file = { ...read, atomic };
     const { files } = gateway;

@@ -60,7 +60,12 @@ export type ParseResult =
    * Another message, e.g. `pacs.004.001.10`, with the references found in it by element name. One to an original message
    * or payment is empty when there are several, and so is `TxInf`. `DbtrAgt` is named as in `Transaction`.
    */
-  | { readonly kind: "other"; readonly name: string; readonly references: ReadonlyMap<string, string> };
+  | {
+      readonly kind: "other";
+      readonly name: string;
+      readonly references: ReadonlyMap<string, string>;
+      readonly sender: Header["sender"];
+    };
 
 /** Handles the parser's events for one document. This is a class because every tag calls back into shared state. */
 export class Reader {
@@ -160,7 +165,8 @@ export class Reader {
   finish(): ParseResult {
     if (this.open) this.advance(() => this.sax.close());
     const { version, header, group, transactions, groupFindings: findings, references } = this;
-    if (this.open && this.other !== undefined) return { kind: "other", name: this.other, references };
+    if (this.open && this.other !== undefined)
+      return { kind: "other", name: this.other, references, sender: header.sender };
     if (version === undefined) this.refuse("FF01", "", "there is no pacs.008 Document in the file");
     else if ((header.messageDefinition ?? messageNameOf(version)) !== messageNameOf(version))
       this.refuse(

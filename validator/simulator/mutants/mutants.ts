@@ -7,9 +7,9 @@ import { duplicateMutants } from "./duplicate-mutants.ts";
 import { gatewayMutants } from "./gateway-mutants.ts";
 import { keyMutants } from "./key-mutants.ts";
 import { peerMutants } from "./peer-mutants.ts";
+import { schemeMutants } from "./scheme-mutants.ts";
 import { singleMemberMutants } from "./single-member-mutants.ts";
 import { trustMutants } from "./trust-mutants.ts";
-import { schemeMutants } from "./scheme-mutants.ts";
 import type { Mutant, ScenarioMutant } from "./types.ts";
 import { zoneMutants } from "./zone-mutants.ts";
 

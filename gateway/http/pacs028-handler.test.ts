@@ -75,3 +75,14 @@ test("a refused payment is reported with its reason, after a restart too, until 
   await it.settle();
   for (const references of first) expect(await ask(references), references).toBe("ACSC");
 });
+
+test("a gateway that knows only a rejected copy of a payment reports the attempt that settled", async () => {
+  await it.post(writeFile());
+  await it.settle();
+  it.swarm.scriptAll({ report: () => undefined });
+  await startOther();
+  const copy = { uetr: uetrAt(9), transactionId: "TX-1", date: "2026-01-02" };
+  expect(await statusesIn(await it.post(writeFile({ messageId: "COPY", payments: [copy] })))).toBe("DU03");
+  expect(await ask(by("TxId", "TX-1"))).toBe("ACSC");
+  expect(await ask(inFile("COPY") + by("TxId", "TX-1"))).toBe("DU03");
+});

@@ -68,9 +68,13 @@ async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpRes
   if (new Set(keyed.map(({ uetr, reference }) => reference ?? uetr)).size > 1)
     return problem(422, "several payments have these references: add OrgnlUETR, OrgnlMsgId or the debtor's agent");
   // Attempts of one payment may have different UETRs. At most one of them has settled.
-  const byUetr = keyed.map(({ uetr }) => ({ uetr, since: 0 }));
-  const verdicts = await wasSettled(query, byUetr);
-  return verdicts ? getPaymentStatus(query, keyed[verdicts.indexOf("settled")] ?? keyed[0]!) : TRY_AGAIN;
+  // This gateway may not know that one, so a request by the second reference is also put to the ledger.
+  const isByReference = wanted.messageId === undefined && keysOf(bank, wanted).reference !== undefined;
+  const byReference = isByReference ? [{ reference: keyed[0]!.reference }] : [];
+  const questions = [...keyed.map(({ uetr }) => ({ uetr })), ...byReference].map((key) => ({ ...key, since: 0 }));
+  const verdicts = await wasSettled(query, questions);
+  if (verdicts === undefined) return TRY_AGAIN;
+  return getPaymentStatus(query, keyed[Math.max(0, verdicts.indexOf("settled"))] ?? { ...wanted, ...byReference[0] });
 }
 
 async function searchFile(query: StatusQuery, { messageId, ...wanted }: PaymentQuery) {

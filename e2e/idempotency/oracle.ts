@@ -52,7 +52,7 @@ export function findFaults({ answers, deliveries, gains, reusedIds }: Observatio
     const settledFiles = new Set(told.flatMap(({ verdict, messageId }) => (verdict === "ACSC" && messageId) || []));
     if (isPaid && settledFiles.size !== 1) faults.push(`${id} is reported as settled in ${settledFiles.size} files`);
     for (const answer of told)
-      if (!isTrue(answer, isPaid, reusedIds))
+      if (!isTrue(answer, told, isPaid, reusedIds))
         faults.push(`${id} (${kind}, ${isPaid ? "paid" : "unpaid"}) got ${answer.verdict}: ${answer.request}`);
     if (!isPaid) continue;
     unexplained.set(from, (unexplained.get(from) ?? 0) + cents);
@@ -63,16 +63,20 @@ export function findFaults({ answers, deliveries, gains, reusedIds }: Observatio
   return faults;
 }
 
-function isTrue(answer: Answer, isPaid: boolean, reusedIds: ReadonlySet<string>): boolean {
+function isTrue(answer: Answer, told: readonly Answer[], isPaid: boolean, reusedIds: ReadonlySet<string>): boolean {
   const { payment, verdict, messageId, isSubmission, time } = answer;
   const age = time - payment.created;
   switch (verdict) {
     case "ACSC":
       return isPaid;
     case "DU03":
-      return isPaid && messageId !== undefined;
+      // A query about a payment must find the attempt that settled, unless only a later copy is remembered.
+      return isPaid && (messageId !== undefined || age > windowMs);
     case "DU01":
-      return reusedIds.has(`${payment.from}/${messageId}`);
+      // A query about an unpaid payment may report on any of its attempts.
+      return (isPaid || messageId !== undefined ? [answer] : told).some((one) =>
+        reusedIds.has(`${payment.from}/${one.messageId}`),
+      );
     case "no longer known":
       // The window of a date counts from its start in UTC+14, up to 38 hours before the payment. Queries have no date.
       return isPaid ? age > windowMs : !isSubmission || age > windowMs - 38 * hourMs;

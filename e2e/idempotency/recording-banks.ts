@@ -105,7 +105,7 @@ export class RecordingBanks {
       last = body;
       if (status === 429 || status === 503 || (status === 200 && /"status":"AC(TC|SP)"/.test(body))) continue;
       this.waiting.delete(key);
-      return response;
+      return { status, body: body.trim() };
     }
   }
 }

@@ -86,3 +86,15 @@ test("a gateway that knows only a rejected copy of a payment reports the attempt
   expect(await ask(by("TxId", "TX-1"))).toBe("ACSC");
   expect(await ask(inFile("COPY") + by("TxId", "TX-1"))).toBe("DU03");
 });
+
+test("a copy that was refused for its message id does not make a settled payment look unpaid", async () => {
+  await it.post(writeFile());
+  await it.settle();
+  await startOther();
+  await until(() => it.settledHeight() === 1);
+  const copy = writeFile({ payments: [{ uetr: uetrAt(9), transactionId: "TX-1" }] });
+  expect(await statusesIn(await it.post(copy))).toBe("DU01");
+  expect(await ask(by("UETR", uetrAt(9)))).toBe("DU03");
+  it.swarm.forget();
+  expect(await ask(by("UETR", uetrAt(9)))).toBe("NARR");
+});

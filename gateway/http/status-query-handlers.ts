@@ -111,13 +111,13 @@ export async function getPaymentStatus(query: StatusQuery, asked: FilePayment): 
   // Another file may have made the payment: before this one, or since then and through any gateway.
   const sent = await readPayment(query, "sent", wanted);
   if (sent === "no-quorum") return TRY_AGAIN;
-  if (own && sent?.reason !== 0) return respond(query, own, { uetr });
+  if (own && sent?.reason !== 0) return respondAboutPayment(query, own, uetr);
   const onChain = sent && (await findOnChain(query, wanted, sent));
   if (onChain === "full") return TOO_MANY_UNREAD;
   // A sender may have given one reference to two payments, of which the other one settled.
   const isOther = onChain && uetr === undefined && !matchesQuery(wanted, onChain.record.payments[0]!);
   if (isOther) return notFound(query, wanted, PAYMENT);
-  if (onChain) return respond(query, onChain, { uetr });
+  if (onChain) return respondAboutPayment(query, onChain, uetr);
   const agreed = sent?.reason === 0 ? sent : await readPayment(query, "received", wanted);
   if (agreed === "no-quorum") return TRY_AGAIN;
   if (agreed?.reason === 0) return ledgerStatus(query, wanted, { status: "ACSC", reason: undefined }, agreed);
@@ -125,6 +125,16 @@ export async function getPaymentStatus(query: StatusQuery, asked: FilePayment): 
   if (place && store.isOpen(institution, place.messageId)) return NOT_ACCEPTED_YET;
   const refused = uetr === undefined ? [] : await store.search("refused", institution, { uetr }, 1);
   return refused.length > 0 ? getRefusalStatus(query, refused) : notFound(query, wanted, PAYMENT);
+}
+
+/** DU01 rejects a message id without judging the payment, which may have settled at any earlier time. */
+async function respondAboutPayment(query: StatusQuery, found: Found, uetr: string | undefined): Promise<HttpResponse> {
+  if (found.report.transactions[0]?.reason?.code !== "DU01") return respond(query, found, { uetr });
+  const payment = found.record.payments[0]!;
+  const [verdict] = (await wasSettled(query, [{ ...payment, since: 0 }])) ?? [];
+  if (verdict === undefined) return TRY_AGAIN;
+  const reason = OVERRIDING_REASONS[verdict];
+  return reason ? ledgerStatus(query, payment, { status: "RJCT", reason }) : respond(query, found, { uetr });
 }
 
 const PAYMENT = "payment from or to you with this reference";

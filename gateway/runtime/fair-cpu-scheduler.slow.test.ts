@@ -31,7 +31,7 @@ let base: string;
 let hook: Server;
 let pushed = 0;
 
-beforeAll(async () => {
+async function startGateway(): Promise<void> {
   folder = await mkdtemp(join(tmpdir(), "turns-"));
   swarm = await startSwarm();
   const keyOf = (bic: string) => join(folder, bic);
@@ -62,14 +62,17 @@ beforeAll(async () => {
   }
   gateway.stdout!.resume();
   base = `http://127.0.0.1:${logged.get("listening")?.port}`;
-});
-afterAll(async () => {
-  gateway.kill();
-  await once(gateway, "exit");
+}
+
+async function stopGateway(): Promise<void> {
+  if (gateway.kill("SIGKILL")) await once(gateway, "exit");
   await swarm.close();
   hook.close();
   await rm(folder, { recursive: true, force: true });
-});
+}
+
+beforeAll(startGateway);
+afterAll(stopGateway);
 
 const get = (path: string, bic = "QSWADEFFXXX") =>
   fetchChecked(`${base}${path}`, { headers: { "x-institution": bic } });
@@ -116,10 +119,12 @@ test.each(kinds)("no turn is long for a file of: $kind", async ({ file }) => {
 });
 
 test("no turn is long while large files settle, are reported, delivered and asked for", async () => {
+  // The fake swarm would put all files from above into one block, far larger than any that a chain allows.
+  await stopGateway();
+  await startGateway();
   await expectShortTurns(async (attempt) => {
     const messageId = `SETTLES-${attempt}`;
     expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(202);
-    // The first block settles everything that was accepted above.
     swarm.settle();
     await expect.poll(async () => (await get("/metrics")).text()).toContain(`gateway_settled_height ${attempt}\n`);
     const paths = ["/institutions/QSWADEFFXXX/reports", `/messages/${messageId}`, `/payments/${uetrAt(1)}`];

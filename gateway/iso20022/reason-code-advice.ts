@@ -17,6 +17,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AM02: "split the amount",
   AM03: "pay in a currency in which both banks have an account",
   AM04: "fund the account, or wait for incoming payments",
+  AM05: "remove the repeated payment, and send the file again",
   AM09: AGREE,
   AM10: AGREE,
   AM12: "write the amount with a point and no separators, such as 1250.00",

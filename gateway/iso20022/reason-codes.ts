@@ -15,6 +15,7 @@ export const REASONS = {
   AM02: "amount is above what is allowed",
   AM03: "currency is unknown, or the agent has no account in it",
   AM04: "funds are insufficient",
+  AM05: "an all-or-none file has the same UETR or second reference twice",
   AM09: "total interbank settlement amount differs from the sum of the payments",
   AM10: "control sum differs from the sum of the payments",
   AM12: "amount is malformed",

@@ -18,7 +18,8 @@ import {
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { failoverOrder, markUnresponsive, type Validator } from "./validator-client.ts";
+import { failOver, markUnresponsive } from "./failover.ts";
+import type { Validator } from "./validator-client.ts";
 
 /** A settled message with its private payload, checked against the hash that validators agreed on. */
 export interface MessageWithPayload {
@@ -47,7 +48,8 @@ export async function fetchMessages(
   const opened = new Map<string, MessageWithPayload>();
   const [absentAt, othersAt] = [new Set<string>(), new Set<string>()];
   const missing = new Map(outcomes.map(({ message }) => [toHex(message), message]));
-  for (const { seat, client } of failoverOrder(validators)) {
+  await failOver(validators, 0, async (validator) => {
+    const { seat, client } = validator;
     let isAbsent = false;
     try {
       // Messages that do not fit into one answer come with the next.
@@ -62,10 +64,11 @@ export async function fetchMessages(
     } catch (error) {
       const { code } = ConnectError.from(error);
       isAbsent = code === Code.NotFound;
-      if (code === Code.DeadlineExceeded) markUnresponsive(client);
+      if (code === Code.DeadlineExceeded) markUnresponsive(validator);
     }
     (isAbsent ? absentAt : othersAt).add(seat);
-  }
+    return missing.size === 0 ? opened : undefined;
+  });
   return { opened, absentAt: absentAt.difference(othersAt) };
 }
 

@@ -14,10 +14,11 @@ import {
   type TlsMaterial,
   watchTlsFiles,
 } from "../runtime/tls-certificate-reload.ts";
+import { type FailoverTarget, failOver, markResponsive, markUnresponsive } from "./failover.ts";
 import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
 
 /** One validator's settlement service. */
-export interface Validator {
+export interface Validator extends FailoverTarget {
   readonly seat: string;
   /** The seat's voting power in the configuration; 1 if absent. */
   readonly power?: number | undefined;
@@ -35,7 +36,8 @@ export interface Connections {
   readonly close: () => void;
 }
 
-const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
+/** Above the largest report of a block: 320 batches of 4,000 single payments, at about 96 bytes each. */
+const MAX_RESPONSE_BYTES = 160 * 1024 * 1024;
 
 /** Opens HTTP/2 clients. They connect when first used, and reconnect with the certificate that is current then. */
 export function connectValidators(
@@ -60,6 +62,7 @@ export function connectValidators(
     const validator: { -readonly [field in keyof Validator]: Validator[field] } = {
       seat,
       client: createClient(SettlementService, transport),
+      isSilent: session.isSilent,
     };
     return { validator, end: session.end };
   };
@@ -119,30 +122,9 @@ const CROSS_CHECK_TIMEOUT_MS = 3_000;
  */
 const maxBusyAttempts = (validators: number): number => Math.max(2, Math.ceil(validators / 3));
 
-/** Maximum time for which an unresponsive validator is tried last. */
-const UNRESPONSIVE_PENALTY_MS = 60_000;
-/** When that ends, by client, as `performance.now()`. */
-const penalizedUntil = new WeakMap<Validator["client"], number>();
-
 /** False for an error with retry advice: that validator is full, or briefly not ready. */
 const isUnresponsive = (failure: ConnectError): boolean =>
   failure.code !== Code.ResourceExhausted && failure.findDetails(RetryInfoSchema).length === 0;
-
-export function markUnresponsive(client: Validator["client"]): void {
-  penalizedUntil.set(client, performance.now() + UNRESPONSIVE_PENALTY_MS);
-}
-
-/**
- * Returns the validators in failover order, starting at `first`. Recently unresponsive ones come last: a lost host
- * takes seconds to time out, and every single payment would wait for it.
- */
-export function failoverOrder(validators: readonly Validator[], first = 0): readonly Validator[] {
-  const from = first % validators.length;
-  const all = [...validators.slice(from), ...validators.slice(0, from)];
-  const now = performance.now();
-  const isPenalized = ({ client }: Validator) => (penalizedUntil.get(client) ?? 0) > now;
-  return [...all.filter((one) => !isPenalized(one)), ...all.filter(isPenalized)];
-}
 
 /**
  * Submits a signed message to one validator, and fails over with the same bytes if it does not accept. That is safe,
@@ -164,20 +146,21 @@ export async function submitWithFailover(
   const refusals: (SubmitResult & { readonly kind: "refused" })[] = [];
   let executed: SubmitResult | undefined;
   const maxBusy = maxBusyAttempts(validators.length);
-  for (const { seat, client } of failoverOrder(validators, options.first)) {
-    if (busy.length === maxBusy || options.signal?.aborted) break;
+  const fresh = await failOver(validators, options.first, async (validator) => {
+    if (busy.length >= maxBusy || options.signal?.aborted) return undefined;
+    const { seat, client } = validator;
     try {
       const answer = await client.submit(
         { message, private: content, traceparent: options.traceparent },
         { timeoutMs: executed ? Math.min(options.timeoutMs, CROSS_CHECK_TIMEOUT_MS) : options.timeoutMs },
       );
-      penalizedUntil.delete(client);
+      markResponsive(validator);
       if (answer.outcome === SubmitResponse_Outcome.ACCEPTED) {
         const isDisputed = executed !== undefined;
         const accepted = { kind: "accepted", seat, height: Number(answer.height), isDisputed } as const;
         if (accepted.height === 0) return accepted;
         executed ??= accepted;
-        continue;
+        return undefined;
       }
       const isRefused = answer.outcome === SubmitResponse_Outcome.REFUSED;
       const refusal = { kind: "refused", code: answer.reasonCode, reason: answer.reason } as const;
@@ -190,11 +173,13 @@ export async function submitWithFailover(
       if (failure.code === Code.ResourceExhausted) busy.push(retryDelayMs(failure));
       else if (failure.code === Code.InvalidArgument || failure.code === Code.PermissionDenied)
         refusals.push({ kind: "refused", code: "NARR", reason: failure.rawMessage });
-      else if (isUnresponsive(failure)) markUnresponsive(client);
+      else if (isUnresponsive(failure)) markUnresponsive(validator);
       else explained = `${seat}: ${failure.message}`;
       reason = `${seat}: ${failure.message}`;
     }
-  }
+    return undefined;
+  });
+  if (fresh !== undefined) return fresh;
   if (executed !== undefined) return executed;
   const [first] = refusals;
   if (first !== undefined && refusals.length === validators.length) return first;
@@ -228,32 +213,15 @@ export async function fetchDirectory(
   timeoutMs: number,
 ): Promise<Directory | undefined> {
   const answers = await Promise.all(
-    validators.map(async ({ seat, client }): Promise<DirectoryReply[]> => {
+    validators.map(async (validator): Promise<DirectoryReply[]> => {
       try {
-        return [{ seat, response: await client.getDirectory({}, { timeoutMs }) }];
+        return [{ seat: validator.seat, response: await validator.client.getDirectory({}, { timeoutMs }) }];
       } catch (error) {
         // This validator is unreachable or not ready; the others decide.
-        if (isUnresponsive(ConnectError.from(error))) markUnresponsive(client);
+        if (isUnresponsive(ConnectError.from(error))) markUnresponsive(validator);
         return [];
       }
     }),
   );
   return agreeOnDirectory(answers.flat(), new Map(validators.map(({ seat, power = 1 }) => [seat, power])));
-}
-
-/** Queries validators in failover order until one replies; undefined if none does. */
-export async function readFromAny<T>(
-  validators: readonly Validator[],
-  first: number,
-  query: (validator: Validator) => Promise<T | undefined>,
-): Promise<T | undefined> {
-  for (const validator of failoverOrder(validators, first)) {
-    try {
-      const answer = await query(validator);
-      if (answer !== undefined) return answer;
-    } catch {
-      // The next validator may know.
-    }
-  }
-  return undefined;
 }

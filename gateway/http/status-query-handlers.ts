@@ -1,9 +1,10 @@
 /** Status queries: of a file by message id, and of a payment by its keys. */
 import { createHash } from "node:crypto";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { failOver } from "../chain/failover.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
 import { quorumRead } from "../chain/quorum-read.ts";
-import { readFromAny, type Validator } from "../chain/validator-client.ts";
+import type { Validator } from "../chain/validator-client.ts";
 import { lastCursorOfBlock } from "../delivery/feed.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { type KeyProfile, keysOf } from "../iso20022/payment-keys.ts";
@@ -240,7 +241,7 @@ async function findOrderedParts(
   await Promise.all(
     pending.map(async (part) => {
       const messageKey = Buffer.from(record.messages[part]!.key, "hex");
-      const answer = await readFromAny(validators, part, ({ client }) =>
+      const answer = await failOver(validators, part, ({ client }) =>
         client.getMessage({ institution: record.institution, messageKey }, { timeoutMs: QUERY_TIMEOUT_MS }),
       );
       if (answer?.state === State.ORDERED || answer?.state === State.SETTLED) ordered.add(part);

@@ -22,12 +22,18 @@ export interface Session {
     options: object,
   ) => Promise<ClientHttp2Stream>;
   readonly notifyResponseByteRead: () => void;
+  /** Returns true while a ping or the handshake is overdue. Each call may send a ping, so repeated calls notice a loss. */
+  readonly isSilent: () => boolean;
   /** Ends the connection and its requests. */
   readonly end: () => void;
 }
 
 /** Ping interval, ms. A lost machine closes nothing, so a connection that is silent for two intervals is dropped. */
 const pingEveryMs = 2_500;
+/** Shortest interval between pings that `isSilent` sends, ms. */
+const probeEveryMs = 100;
+/** A ping is overdue after this time, which is longer than a round trip between any two data centres, ms. */
+const silentAfterMs = 450;
 
 /**
  * HTTP/2 flow-control windows, per stream and per connection. If one response could fill the connection's, servers
@@ -40,6 +46,17 @@ const connectionWindowBytes = 8 << 20;
 /** Creates a session. Each new connection uses what `tls` returns at that time. */
 export function createSession(url: string, tls: () => SecureClientSessionOptions): Session {
   let connection: ClientHttp2Session | undefined;
+  /** The newest ping of `isSilent`, or the handshake. */
+  let probe = { sentAt: 0, isAnswered: true };
+
+  /** Starts a probe, and returns the function that notes its answer. */
+  function startProbe(): () => void {
+    const started = { sentAt: performance.now(), isAnswered: false };
+    probe = started;
+    return () => {
+      started.isAnswered = true;
+    };
+  }
 
   function open(): ClientHttp2Session {
     const opened = connect(url, { lookup, ...tls(), settings: { initialWindowSize: streamWindowBytes } });
@@ -56,6 +73,7 @@ export function createSession(url: string, tls: () => SecureClientSessionOptions
       // Node reports the connection one turn later, when it may have ended again.
       if (!opened.destroyed) opened.setLocalWindowSize(connectionWindowBytes);
     });
+    opened.once("connect", startProbe());
     opened.once("close", () => clearInterval(timer));
     // In-flight requests report the error themselves; without any, it can be ignored.
     opened.on("error", () => {});
@@ -69,6 +87,13 @@ export function createSession(url: string, tls: () => SecureClientSessionOptions
       return connection.request({ ...headers, ":method": method, ":path": path }, options);
     },
     notifyResponseByteRead: () => {},
+    isSilent() {
+      if (!connection || connection.closed || connection.destroyed) return false;
+      const ageMs = performance.now() - probe.sentAt;
+      if (!probe.isAnswered) return ageMs > silentAfterMs;
+      if (ageMs > probeEveryMs) connection.ping(startProbe());
+      return false;
+    },
     end: () => connection?.destroy(),
   };
 }

@@ -600,7 +600,7 @@ spec:
                       minimum: 1
                       maximum: 10000
                     silentViews:
-                      description: Members skip a leader at once if it has signed nothing for more than this many views, and for one timeout.
+                      description: Members skip a leader at once if it has signed nothing for one timeout, and for more than this many views or in its own last turn.
                       type: integer
                       default: 3
                       format: int32
@@ -644,14 +644,14 @@ spec:
                     suspectBlocks:
                       description: A region is suspected to be down when it is missing from this many finalizations, over at least `suspectAfter`, since one had every region. On a running chain, values outside 4 to 16 need the governance keys.
                       type: integer
-                      default: 8
+                      default: 4
                       format: int32
                       minimum: 1
                       maximum: 10000
                     suspectAfter:
                       description: Shortest time without a region's signature after which it is suspected, ms. On a running chain, values outside 500 to 5000 need the governance keys.
                       type: integer
-                      default: 1500
+                      default: 1000
                       format: int32
                       minimum: 0
                       maximum: 3600000

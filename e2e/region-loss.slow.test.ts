@@ -38,11 +38,20 @@ test("only the trial has no region to lose", () => {
   expect(layouts.filter(({ regions }) => regions.length === 1).map(({ file }) => file)).toEqual(["trial.yaml"]);
 });
 
+const failures = [
+  { failure: "crashes", roundTripMs: 160 },
+  { failure: "vanishes", roundTripMs: 60 },
+] as const;
+
 const losses = layouts.flatMap((layout) =>
-  layout.regions.length > 1 ? layout.regions.map((region) => ({ ...layout, region })) : [],
+  layout.regions.length > 1
+    ? layout.regions.flatMap((region) => failures.map((how) => ({ ...layout, region, ...how })))
+    : [],
 );
 
-test.each(losses)("$file without $region settles within 3 s", async ({ file, desired, seats, region }) => {
+test.each(losses)("$file settles within 3 s when $region $failure, at $roundTripMs ms", async (loss) => {
+  const { file, desired, seats, region, failure, roundTripMs } = loss;
+  const delay = [roundTripMs / 2 - 5, roundTripMs / 2 + 5] as const;
   const swarm = await startSwarm({
     seed: 1,
     members: seats.length,
@@ -54,20 +63,29 @@ test.each(losses)("$file without $region settles within 3 s", async ({ file, des
   });
   for (const [i, from] of swarm.nodes.entries())
     for (const [j, to] of swarm.nodes.entries())
-      if (seats[i]?.region !== seats[j]?.region) swarm.network.link(from.name, to.name, { delay: [20, 40] });
+      if (seats[i]?.region !== seats[j]?.region) swarm.network.link(from.name, to.name, { delay });
   const alive = [...seats.keys()].filter((i) => seats[i]?.region !== region);
   const inZone = alive.find((i) => seats[i]?.zones.length);
   const at = inZone ?? alive[0] ?? 0;
-  await submitUntilSettled(swarm, at, "first", 1);
-  for (const i of seats.keys()) if (!alive.includes(i)) swarm.crash(i);
+  // The pacemaker learns the network from these.
+  const before = 8;
+  for (let count = 1; count <= before; count++) await submitUntilSettled(swarm, at, `before ${count}`, 1);
+  for (const [i, lost] of swarm.nodes.entries()) {
+    if (alive.includes(i)) continue;
+    if (failure === "crashes") swarm.crash(i);
+    for (const { name } of swarm.nodes) {
+      swarm.network.link(lost.name, name, { loss: 1 });
+      swarm.network.link(name, lost.name, { loss: 1 });
+    }
+  }
 
   const zoneSettles = inZone !== undefined && !zoneNeeds[file]?.includes(region);
-  // The first round is under way before anybody has noticed the failure.
+  // The first round is under way before any member has noticed the failure.
   for (const round of [1, 2]) {
     const zoned = { id: `zoned ${round}`, zone: 1, private: "Erika Mustermann", payments: 10 };
     if (inZone !== undefined) swarm.submit(at, swarm.message(zoned), swarm.privateOf(zoned));
     swarm.submit(at, swarm.message({ id: `instant ${round}`, institution: 2, life: 10_000 }));
-    await swarm.until(() => alive.every((i) => swarm.settled(i) === 1 + round * (zoneSettles ? 11 : 1)), boundMs);
+    await swarm.until(() => alive.every((i) => swarm.settled(i) === before + round * (zoneSettles ? 11 : 1)), boundMs);
   }
   expect(swarm.status(at).notReady).toBe("");
 });
@@ -132,4 +150,11 @@ test("real processes: while an EU region is down, New York pays within 3 s and F
   revive();
   await zonesAre("True");
   await pay(waiting);
+
+  // A lost machine closes no connection. The gateway takes the validators in turn, so one of these goes there first.
+  const vanished = devnet.pidOf(seatIn("ap-south").identity)!;
+  process.kill(vanished, "SIGSTOP");
+  onTestFinished(() => void process.kill(vanished, "SIGCONT"));
+  const took = await Promise.all(["US-5", "US-6", "US-7", "US-8"].map((id) => pay(fromUs(id))));
+  expect(Math.max(...took)).toBeLessThan(boundMs);
 });

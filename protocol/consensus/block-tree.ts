@@ -2,8 +2,19 @@
 import { isTimeCorroborated, maxBlockTime } from "./clock-skew.ts";
 import { isInSequence, withinOrderQuota } from "./governance-transaction-selection.ts";
 import { isRegionPresent } from "./region-coverage.ts";
-import { executedAt, roundOf, type State } from "./state.ts";
-import type { Anchor, BatchReference, Block, Digest, Header, Height, Proposal, Time, View } from "./types.ts";
+import { executedAt, newestExecuted, roundOf, type State } from "./state.ts";
+import type {
+  Anchor,
+  BatchReference,
+  Block,
+  CoverageChange,
+  Digest,
+  Header,
+  Height,
+  Proposal,
+  Time,
+  View,
+} from "./types.ts";
 import { view as toView } from "./types.ts";
 
 /** The fields of a parent that its child is checked against. The parent is a block or the epoch's anchor. */
@@ -185,9 +196,8 @@ export function validateProposal(state: State, proposal: Proposal, time: Time): 
   }
 
   if (body.coverage.length > 1) return invalid("more than one change of coverage");
-  for (const { kind, region } of body.coverage)
-    if (kind === "degrade-region" && isRegionPresent(state.coverage, state.config, region))
-      return invalid("it degrades a region that signs");
+  if (body.coverage.some((change) => degradesPresentRegion(state, change)))
+    return invalid("it degrades a region that signs");
 
   const repeats = header.rootHeight === parent.rootHeight && header.root === parent.root;
   const lagging = parent.height - header.rootHeight > parameters.maxExecutionLag;
@@ -215,4 +225,10 @@ export function batchHeightsOf(blocks: readonly Block[]): readonly (readonly [Di
 /** Returns the digests of all batches in these blocks. */
 export function batchesOf(blocks: readonly Block[]): Set<Digest> {
   return new Set(blocks.flatMap((block) => block.body.batches.map((batch) => batch.digest)));
+}
+
+/** A leader that has not executed a change yet may repeat it. The ledger ignores that, so it must not cost a view. */
+function degradesPresentRegion(state: State, { kind, region, certificate }: CoverageChange): boolean {
+  const isRepeated = certificate.modeSeq < (newestExecuted(state)?.coverage.modeSeq ?? 0);
+  return kind === "degrade-region" && !isRepeated && isRegionPresent(state.coverage, state.config, region);
 }

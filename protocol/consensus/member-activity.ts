@@ -70,12 +70,15 @@ function resetTimeoutOnRejoin({ state, time }: Draft, lastCurrentAt: number): vo
 }
 
 /**
- * Returns whether the current view's leader is known to be silent: it signed nothing for `silentViews` views and for a
- * timeout.
+ * Returns whether the current view's leader is known to be silent: it signed nothing for a timeout, and either for
+ * `silentViews` views or in its own last turn.
  */
 export function isLeaderSilent(state: State, now: number, timeout: number): boolean {
   const { leader } = roundOf(state, state.view);
   const last = state.activity.get(leader);
-  if (leader === state.self || last === undefined) return false;
-  return state.view - last.view > state.config.parameters.silentViews && now - last.at > timeout;
+  if (leader === state.self || last === undefined || now - last.at <= timeout) return false;
+  if (state.view - last.view > state.config.parameters.silentViews) return true;
+  for (let view = last.view + 1; view < state.view; view++)
+    if (roundOf(state, toView(view)).leader === leader) return true;
+  return false;
 }

@@ -87,10 +87,10 @@ describe("regions", () => {
 
   test("a region is suspected after its blocks and its time, not before", () => {
     const silent = (blocks: number) => settledAfter(Array.from({ length: blocks }, () => ["", [0, 1, 2]] as const));
-    expect(regionBallots(silent(7), config, healthy)).toEqual([]);
-    expect(regionBallots(silent(8), config, healthy)).toEqual([{ kind: "suspect", region: "eu-north" }]);
+    expect(regionBallots(silent(3), config, healthy)).toEqual([]);
+    expect(regionBallots(silent(4), config, healthy)).toEqual([{ kind: "suspect", region: "eu-north" }]);
     const slower = { ...config, parameters: { ...config.parameters, suspectAfter: 60_000 } };
-    expect(regionBallots(silent(8), slower, healthy)).toEqual([]);
+    expect(regionBallots(silent(4), slower, healthy)).toEqual([]);
   });
 
   test("a degraded region is sighted after as many signed finalizations, whatever becomes of other regions", () => {
@@ -100,9 +100,9 @@ describe("regions", () => {
         ["eu-north"],
       );
     const state = { modeSeq: 1, degraded: ["eu-north"] };
-    expect(regionBallots(back(7), config, state)).toEqual([]);
-    expect(regionBallots(back(8), config, state)).toEqual([{ kind: "sight", region: "eu-north" }]);
-    expect(regionBallots(back(8), config, { ...state, modeSeq: 2 })).toHaveLength(1);
+    expect(regionBallots(back(3), config, state)).toEqual([]);
+    expect(regionBallots(back(4), config, state)).toEqual([{ kind: "sight", region: "eu-north" }]);
+    expect(regionBallots(back(4), config, { ...state, modeSeq: 2 })).toHaveLength(1);
   });
 
   test("it stays degraded for twice as long when it fails again, until it was required for an hour", () => {

@@ -48,7 +48,7 @@ export function readChange(
 export const formatChange = (action: ActionDocument): string =>
   stringify(mapAmounts(action, (amount, digits = 0) => formatMinorUnits(BigInt(amount), digits))).trimEnd();
 
-const amountFields = new Set(["amount", "openingBalance", "debitCap", "perPaymentLimit", "perDayLimit"]);
+const amountFields = new Set(["amount", "openingBalance", "debitCap", "perPaymentLimit", "perDayLimit", "exemptToday"]);
 
 /** Replaces every amount, at any depth. `digits` are the decimals of the currency beside it. */
 function mapAmounts(value: JsonRecord, write: (amount: string, digits: number | undefined) => string): JsonRecord {

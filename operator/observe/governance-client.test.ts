@@ -6,7 +6,7 @@ import type { SeatIndex } from "../../protocol/consensus/types.ts";
 import { epoch, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { Genesis, GenesisDocument } from "../../protocol/ledger/genesis.ts";
 import { parseGenesis } from "../../protocol/ledger/genesis.ts";
-import { supersededReason } from "../../protocol/ledger/governance-admission.ts";
+import { executedReason, supersededReason } from "../../protocol/ledger/governance-admission.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import { buildTransaction, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
@@ -324,7 +324,13 @@ describe("a user-signed transaction", () => {
     ["all refuse", ["no", "no", "no", "no"], ["Refused", "Refused", "Refused"]],
     ["one hides the refusal", ["", "no", "no", "no"], ["Pending", "Pending", "Refused"]],
     ["one invents a refusal", ["no", "", "", ""], ["Pending", "Pending", "Pending"]],
-    ["it may have been granted", [supersededReason], ["Pending", "Pending", "Pending"]],
+    [
+      "it may have been granted",
+      [supersededReason, supersededReason, executedReason],
+      ["Pending", "Pending", "Pending"],
+    ],
+    ["none has executed it", [supersededReason], ["Superseded", "Superseded", "Superseded"]],
+    ["one invents a rival", [supersededReason, "", ""], ["Pending", "Pending", "Pending"]],
   ])("gets the answer of most validators, and a message that rests: %s", async (_, refusals, expected) => {
     const { governor, advance } = createClient(() => chain(), 0, refusals);
     const seen = [];
@@ -336,12 +342,15 @@ describe("a user-signed transaction", () => {
     expect(new Set(seen.map((status) => status?.message)).size).toBe(1);
   });
 
-  test("that missed its sequence number is overtaken after the proof timeout", async () => {
-    const { governor, advance, submitted } = createClient(() => chain({ sequence: 6 }));
+  test("that missed its sequence number is superseded at once, or if a promised proof does not come", async () => {
+    const clientOf = (...refusals: string[]) => createClient(() => chain({ sequence: 6 }), 0, refusals);
+    expect(await clientOf(supersededReason).governor.relay(signedBy(operator))).toMatchObject({
+      outcome: "Superseded",
+    });
+    const { governor, advance } = clientOf(supersededReason, supersededReason, executedReason);
     expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Pending" });
     advance(30_000);
     expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Superseded" });
-    expect(submitted).toEqual([]);
   });
 
   test("that changed the governance keys is not refused by the new keys while its outcome is pending", async () => {

@@ -33,7 +33,8 @@ export interface GovernanceRelay {
 /** Interval between submissions; validators forward the transaction to each other. */
 export const resubmitIntervalMs = 5_000;
 /**
- * How long to wait for a proven outcome after the transaction's sequence has passed, ms; without one it was overtaken.
+ * How long to wait for a proven outcome after the transaction's turn has passed, ms, if a validator claims to have one or
+ * most do not answer.
  */
 const proofTimeoutMs = 30_000;
 
@@ -66,12 +67,14 @@ export function createGovernanceRelay(
       if (!transaction) return undefined;
       const proven = evaluateTransaction(transaction, collector.lightClient());
       const now = clock.monotonic();
-      if (proven.outcome === "Pending" && now - submittedAt >= resubmitIntervalMs) {
+      const isOpen = proven.outcome === "Pending" || proven.outcome === "Superseded";
+      if (isOpen && now - submittedAt >= resubmitIntervalMs) {
         submittedAt = now;
         answers = [await collector.submitGovernance(transaction), ...answers.slice(0, 1)];
       }
       const status = proven.outcome === "Pending" ? withAnswers(proven, answers) : proven;
       if (status.outcome !== "Superseded") return status;
+      if (answers[0]?.kind === "superseded" && !answers[0].disputed) return status;
       pastSince ??= now;
       return now - pastSince < proofTimeoutMs
         ? { ...status, outcome: "Pending", message: awaitingProofMessage }

@@ -20,7 +20,7 @@ export interface InstitutionState {
   readonly delegatedAt?: number | undefined;
   /** Present if the previous key named `key`, and not the governance set. */
   readonly selfRotated?: true | undefined;
-  /** Block time before which validators hold back the institution's next request, ms. */
+  /** Earliest time of a block that grants the institution's next request, ms. */
   readonly notBefore?: number | undefined;
 }
 

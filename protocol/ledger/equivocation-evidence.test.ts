@@ -10,7 +10,7 @@ import { blsSigner, verifyBls, verifyPossession } from "../crypto/bls.ts";
 import { sha256 } from "../crypto/hash.ts";
 import { restoreLedger } from "./block-execution.ts";
 import { encodeEvidence, evidenceTransaction, parseEvidence } from "./equivocation-evidence.ts";
-import { buildTransaction } from "./governance-transaction.ts";
+import { buildSeatTransaction, buildTransaction } from "./governance-transaction.ts";
 import { createMemoryKeys } from "./in-memory-executed-keys.ts";
 import { type TestChain, testChain } from "./testing/chain.ts";
 import { slashOffenders } from "./validator-set-changes.ts";
@@ -22,7 +22,7 @@ const seats = Array.from({ length: 5 }, (_, i) => ({
 }));
 const governor = ed25519Signer(seeded("governance"));
 
-function chainOf(powers: readonly number[] = [1, 1, 1, 1]): TestChain {
+function chainOf(powers: readonly number[] = [1, 1, 1, 1], ownership = {}): TestChain {
   const changes = {
     members: seats.slice(0, powers.length).map(({ bls, peer }, i) => ({
       id: `seat-${i}`,
@@ -31,6 +31,7 @@ function chainOf(powers: readonly number[] = [1, 1, 1, 1]): TestChain {
       blsKey: bytesToHex(bls.publicKey),
       peerKey: bytesToHex(peer.publicKey),
       proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
+      ...ownership,
     })),
     governance: { threshold: 1, keys: [bytesToHex(governor.publicKey)] },
   };
@@ -211,21 +212,58 @@ describe("a convicted seat", () => {
   });
 });
 
-test("evidence against the keys that a seat has just given up still counts", () => {
-  const chain = chainOf();
+const owner = ed25519Signer(seeded("owner"));
+const ownedChain = () => chainOf(undefined, { owner: bytesToHex(owner.publicKey) });
+
+/** Gives seat 3 the keys with this name; "3" are its first. Returns why that is refused. */
+function rotateSeat3(chain: TestChain, name: string, by: "owner" | "governance") {
+  const { blsKey: currentKey } = memberOf(chain, 3);
+  const [bls, peer] = [blsSigner(seeded(`bls ${name}`)), ed25519Signer(seeded(`peer ${name}`))];
+  const keys = { blsKey: bytesToHex(bls.publicKey), peerKey: bytesToHex(peer.publicKey) };
+  const proofOfPossession = bytesToHex(bls.provePossession(peer.publicKey));
+  const { epoch } = chain.ledger.epochConfig;
+  const action = { kind: "rotate-seat", epoch, seat: "seat-3", currentKey, ...keys, proofOfPossession } as const;
+  const transaction =
+    by === "owner"
+      ? buildSeatTransaction(chain.chainId, action, { key: 0, sign: owner.sign })
+      : buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [
+          { key: 0, sign: governor.sign },
+        ]);
+  return chain.execute([], { governance: [transaction] }, { closing: true, minutes: 1 }).governance[0]?.reason;
+}
+
+test.each([
+  [63, ["new"], true],
+  [64, ["new"], false],
+  [64, ["new", "3"], true],
+])("former keys convict for a limited time: %i blocks after rotations to %j, %s", (blocks, names, convicts) => {
+  const chain = ownedChain();
+  const { ledger } = chain;
   const evidence = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
-  const rotate = (n: number) => {
-    const { blsKey: currentKey } = memberOf(chain, 3);
-    const [bls, peer] = [blsSigner(seeded(`bls new ${n}`)), ed25519Signer(seeded(`peer new ${n}`))];
-    const keys = { blsKey: bytesToHex(bls.publicKey), peerKey: bytesToHex(peer.publicKey) };
-    const proofOfPossession = bytesToHex(bls.provePossession(peer.publicKey));
-    const { epoch } = chain.ledger.epochConfig;
-    const action = { kind: "rotate-seat", epoch, seat: "seat-3", currentKey, ...keys, proofOfPossession } as const;
-    const { sequence } = chain.ledger.state.governance;
-    const signer = { key: 0, sign: (bytes: Uint8Array) => governor.sign(bytes) };
-    const transaction = buildTransaction(chain.chainId, sequence, action, [signer]);
-    expect(chain.execute([], { governance: [transaction] }, { closing: true }).governance[0]?.reason).toBe("");
-  };
+  for (const name of names) expect(rotateSeat3(chain, name, "owner")).toBe("");
+  for (let i = 1; i < blocks; i++) chain.execute([]);
+  expect(ledger.admissionStatus(evidence).kind).toBe(convicts ? "waits" : "void");
+  // A leader that pooled it in time keeps its turn, but it ends one epoch only.
+  expect(ledger.isAdmissibleInBlock(evidence)).toBe(true);
+  chain.execute([], { governance: [evidence] }, { closing: true });
+  expect(ledger.state.set.offenders).toEqual(convicts ? ["seat-3"] : []);
+  expect(ledger.isAdmissibleInBlock(evidence)).toBe(false);
+});
+
+test.each([[[]], [["interim"]]])("keys that governance revoked neither convict nor return, after %j", (earlier) => {
+  const chain = ownedChain();
+  const evidence = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
+  for (const name of earlier) expect(rotateSeat3(chain, name, "owner")).toBe("");
+  expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(true);
+  expect(rotateSeat3(chain, "new", "governance")).toBe("");
+  expect(restartLedger(chain).isAdmissibleInBlock(evidence)).toBe(false);
+  expect(rotateSeat3(chain, "3", "owner")).toBe("a key is never used again");
+});
+
+test("evidence against the keys that a seat has just given up still counts", () => {
+  const chain = ownedChain();
+  const evidence = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
+  const rotate = (n: number) => expect(rotateSeat3(chain, `new ${n}`, "owner")).toBe("");
   // A second rotation does not help either.
   for (const n of [1, 2]) rotate(n);
   expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(true);

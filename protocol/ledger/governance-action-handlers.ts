@@ -7,6 +7,7 @@ import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, parame
 import type { Action, Authority } from "./governance-transaction.ts";
 import { changeInstitutionKeys, type KeyChange } from "./institution-keys.ts";
 import { checkDeclared } from "./protocol-version.ts";
+import { dayOf } from "./transfers.ts";
 import {
   type ActionResult,
   changeLearners,
@@ -93,13 +94,13 @@ export function applyGovernanceAction(
       return grant(next);
     }
     case "relimit":
-      return relimit(state, accounts, action);
+      return relimit(state, accounts, action, dayOf(now.time));
     case "set-duplicate-window":
       return grant({ ...state, duplicateWindow: action.days * dayMs });
     case "set-members":
       return setMembers(state, action, before, possesses);
     case "rotate-seat":
-      return rotateSeat(state, action, before, possesses);
+      return rotateSeat(state, action, before, possesses, now.authority);
     case "delegate-seat":
       return delegateSeat(state, action);
     case "set-seat-owner":
@@ -139,6 +140,9 @@ function changeKeys(state: ChainState, accounts: Accounts, action: KeyChange, no
   const index = findInstitution(state, action.bic);
   const institution = state.institutions[index];
   if (!institution) return refuse(`${action.bic} is not on the chain`);
+  // Pools hold such a request back, but a leader need not.
+  if (now.authority === "institution" && now.time < (institution.notBefore ?? 0))
+    return refuse(`${action.bic} has changed its keys too often: submit it again later`);
   const changed = changeInstitutionKeys(institution, action, now.authority, now.time);
   if (typeof changed === "string") return refuse(changed);
   // What one delegate paid today does not count against the next one's limit.
@@ -180,11 +184,19 @@ function relimit(
   state: ChainState,
   accounts: Accounts,
   action: Extract<Action, { readonly kind: "relimit" }>,
+  today: number,
 ): ActionResult {
   const index = findAccount(state, accounts, action.institution, action.currency);
   if (index < 0) return refuse(`${action.institution} has no account in ${action.currency}`);
   if (action.debitCap !== undefined && (accounts.columns.balance[index] ?? 0) < -action.debitCap)
     return refuse("the balance is already below the new debit cap");
+  if (action.exemptToday) {
+    const { day, dayTotal, dayDelegated } = accounts.fields(index);
+    const counted = (day === today ? dayTotal : 0) - action.exemptToday;
+    if (counted < 0) return refuse("less than that counts against today's limit");
+    accounts.columns.dayTotal[index] = counted;
+    accounts.columns.dayDelegated[index] = Math.min(dayDelegated, counted);
+  }
   if (action.debitCap !== undefined) accounts.columns.debitCap[index] = action.debitCap;
   if (action.perPaymentLimit !== undefined) accounts.columns.perPaymentLimit[index] = action.perPaymentLimit;
   if (action.perDayLimit !== undefined) accounts.columns.perDayLimit[index] = action.perDayLimit;

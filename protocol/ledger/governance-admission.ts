@@ -18,6 +18,7 @@ import { limitsOf } from "./requester-roles.ts";
 import type { RuleBook } from "./rules-by-version.ts";
 import {
   type ActionResult,
+  checkStillAccountable,
   findAccountableMember,
   grant,
   type ProvesPossession,
@@ -136,7 +137,9 @@ function admissionStatus(options: GovernanceAdmissionOptions, transaction: Gover
   if (isObsoleteTransaction(transaction.bytes, now)) return { kind: "void", reason: supersededReason };
   const parsed = parseTransaction(transaction.bytes);
   const chargedTo = parsed.kind === "ok" ? requesterOf(now, parsed.value) : offenderOf(transaction.bytes);
-  const { time } = options.position();
+  const { height, time } = options.position();
+  const late = isEvidence(transaction.bytes) ? checkStillAccountable(chargedTo, now.set, height + 1) : "";
+  if (late !== "") return { kind: "void", reason: late };
   const notBefore = parsed.kind === "ok" ? earliestTime(now, parsed.value, time, options.crypto) : 0;
   if (typeof notBefore === "string") return { kind: "void", reason: notBefore };
   if (notBefore === Number.POSITIVE_INFINITY) return { kind: "early", chargedTo, notBefore };
@@ -179,6 +182,8 @@ function earliestTime(
 const malformedReason = "not a governance transaction";
 /** Unlike any other reason for a void transaction, this one leaves open whether it was granted. */
 export const supersededReason = "its turn has passed: it was executed, or another was";
+/** What a validator answers instead if it remembers the transaction's receipt. */
+export const executedReason = "its turn has passed: it was executed";
 
 /** Returns whether no block can grant the transaction any more, regardless of its signers. */
 function isObsoleteTransaction(

@@ -12,7 +12,7 @@ import type { GovernanceReceipt } from "./receipt-tree.ts";
 import { updateRoles } from "./requester-roles.ts";
 import type { Rules } from "./rules-by-version.ts";
 import type { ProvesPossession } from "./validator-set-changes.ts";
-import { findAccountableMember } from "./validator-set-changes.ts";
+import { checkStillAccountable, findAccountableMember } from "./validator-set-changes.ts";
 
 /** Signature checks from `crypto/`. The ledger is pure and decides only what the results mean. */
 export interface LedgerCrypto {
@@ -76,11 +76,13 @@ export function executeGovernance(
 function applyEvidence(
   state: ChainState,
   bytes: Uint8Array,
-  { chainId, crypto }: Pick<GovernanceContext, "chainId" | "crypto">,
+  { chainId, crypto, header }: GovernanceContext,
 ): ChainState | string {
   const evidence = parseEvidence(bytes);
   if (evidence.kind === "refused") return evidence.error.reason;
-  const reason = checkEvidence(evidence.value, { chainId, ...state.set }, crypto);
+  const reason =
+    checkEvidence(evidence.value, { chainId, ...state.set }, crypto) ||
+    checkStillAccountable(evidence.value.blsKey, state.set, header.height);
   if (reason !== "") return reason;
   const offender = findAccountableMember(evidence.value.blsKey, state.set);
   const { offenders } = state.set;

@@ -35,7 +35,8 @@ const hexKey = institutionSchema.shape.key;
 const seatFields = { epoch: z.int().nonnegative(), seat: memberSchema.shape.id };
 const learnerFields = { seat: seatFields.seat, learner: memberSchema.shape.id };
 const currency = accountSchema.shape.currency;
-const amount = accountSchema.shape.debitCap;
+/** Without the default of 0, which would also fill in the optional limits that an action leaves alone. */
+const amount = accountSchema.shape.debitCap.unwrap();
 const account = { institution: bic, currency };
 const governed = parameterTable.map((row) => row.name);
 const maxOverlapSeconds = 30 * 86_400;
@@ -87,6 +88,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
     debitCap: amount.optional(),
     perPaymentLimit: amount.optional(),
     perDayLimit: amount.optional(),
+    /** This much of what was paid today no longer counts against `perDayLimit`: a thief's payments. */
+    exemptToday: amount.optional(),
   }),
   /** Sets how long payments' keys are kept. A longer window does not bring back what is forgotten. */
   z.strictObject({

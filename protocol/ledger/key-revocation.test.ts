@@ -95,7 +95,8 @@ describe("a bank's key", () => {
   test("cannot prevent its revocation by any number of rotations, nor hold up its successor", () => {
     const { run, govern, byBank, now, ledger, chain } = setUp();
     const last = bank + maxRetiredKeys + 1;
-    for (let key = bank; key < last; key++) expect(run(byBank(key, rotation(key, key + 1, 86_400)), 0)).toBe("");
+    for (let key = bank; key < last; key++)
+      expect(run(byBank(key, rotation(key, key + 1, 86_400)), key < last - 14 ? 1 : 0)).toBe("");
     const valid = () => ledger.state.institutions[0]?.retired?.filter(({ until }) => until > now());
     expect(valid()).toHaveLength(2);
     expect(run(byBank(last, delegation(thief, now() + 60_000)), 0)).toBe("");
@@ -105,6 +106,14 @@ describe("a bank's key", () => {
     expect(valid()).toEqual([]);
     expect(ledger.admissionStatus(byBank(next, delegation(deputy, now() + 1))).kind).toBe("waits");
     expect(govern(rotation(next, next))).toBe("a key is never used again");
+  });
+
+  test("is held to its rate although a leader carries its requests", () => {
+    const { run, byBank } = setUp();
+    const request = (n: number) => byBank(bank + n, rotation(bank + n, bank + n + 1));
+    for (let n = 0; n < 16; n++) expect(run(request(n), 0)).toBe("");
+    expect(run(request(16), 0)).toContain("too often");
+    expect(run(request(16))).toBe("");
   });
 
   test("cannot name a certificate, which would outlast it", () => {
@@ -132,6 +141,25 @@ test("a bank's delegate does not use up the day's limit of the next one", () => 
   expect([pays(thief, 1), pays(thief, 2)]).toEqual([1, 0]);
   run(byBank(bank, delegation(next, now())));
   expect([pays(thief, 3), pays(next, 4), pays(next, 5)]).toEqual([0, 1, 0]);
+});
+
+test("governance exempts a thief's payments from the account's limit, for that day only", () => {
+  const { govern, now, chain } = setUp();
+  const pays = (who: number, id: number) =>
+    chain.execute([batchOf(bundle(chain, [{ id, message: `m${id}` }], { delegate: hex(who), signedAt: now() }))])
+      .messages[0]?.settled;
+  const relimit = (fields: object) => govern({ kind: "relimit", institution: bic, currency: "EUR", ...fields });
+  const tooMuch = "less than that counts against today's limit";
+  expect([relimit({ perDayLimit: 100 }), govern(delegation(thief, now())), pays(thief, 1)]).toEqual(["", "", 1]);
+  expect([govern(delegation(next, now())), pays(next, 2)]).toEqual(["", 0]);
+  expect([relimit({ exemptToday: 101, perDayLimit: 500 }), pays(next, 3)]).toEqual([tooMuch, 0]);
+  expect([relimit({ exemptToday: 100 }), pays(next, 4)]).toEqual(["", 1]);
+  expect(chain.ledger.accounts.fields(0)).toMatchObject({
+    perDayLimit: 100,
+    perPaymentLimit: Number.POSITIVE_INFINITY,
+  });
+  chain.execute([], {}, { minutes: 24 * 60 });
+  expect(relimit({ exemptToday: 100 })).toBe(tooMuch);
 });
 
 describe("a seat's owner", () => {
@@ -176,6 +204,18 @@ describe("a seat's owner", () => {
     const [request, copy] = [ownerKey, delegateKey].map((key) => bySeat(alice, admission("a", "once", 700), key));
     expect([run(request!), govern({ kind: "set-learners", learners: [] })]).toEqual(["", ""]);
     expect(run(copy!)).toContain("it is for epoch 1");
+  });
+
+  test.each([
+    ["a learner", admission("a", "squatter", 700), 700],
+    ["its seat", newKeys("a", 1, 700), 701],
+  ])("that registers another's next peer key for %s is named, and stopped by its revocation", (_, action, key) => {
+    const { run, govern, bySeat } = setUp();
+    expect(run(bySeat(alice, action))).toBe("");
+    expect(run(bySeat(bob, admission("b", "b-g2", 700)))).toBe("b-g2: a has registered its peer key");
+    expect(govern({ kind: "set-seat-owner", seat: "a", owner: hex(next) })).toBe("");
+    expect(run(bySeat(alice, admission("a", "again", key)))).toBe("not a good signature for a");
+    expect([run(bySeat(bob, admission("b", "b-g2", key))), run(bySeat(bob, newKeys("b", 2, key)))]).toEqual(["", ""]);
   });
 
   test("takes neither the name, the key nor the room of another seat's learner", () => {

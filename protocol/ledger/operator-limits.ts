@@ -1,22 +1,29 @@
 /** What an operator's key may not ask for. It is online and signs alone, so it must leave the chain governable. */
 import { operatorRanges } from "../consensus/parameters.ts";
 import type { Member, Parameters } from "../consensus/types.ts";
+import { computeThresholds } from "../consensus/voting-power.ts";
 import { memberOf, type ValidatorSet } from "./chain-state.ts";
 import { canonicalJson } from "./genesis.ts";
 import type { Action } from "./governance-transaction.ts";
 import { seatsOf } from "./requester-roles.ts";
 
-export type OwnedSet = Pick<ValidatorSet, "members" | "owners"> & Partial<Pick<ValidatorSet, "learners">>;
+export type OwnedSet = Pick<ValidatorSet, "members" | "owners"> &
+  Partial<Pick<ValidatorSet, "learners" | "faultModel">>;
 
 /** Returns why the operator with this public key may not ask for the action; "" if it may. */
 export function checkOperatorLimits(set: OwnedSet, operator: string | undefined, action: Action): string {
-  const foreign = changedSeats(set, action).find((id) => {
+  const isForeign = (id: string) => {
     const seat = set.owners[id];
     return seat && seat.owner !== operator && seat.delegate !== operator;
-  });
+  };
+  const foreign = changedSeats(set, action).find(isForeign);
   if (foreign !== undefined) return `${foreign} is another's seat`;
   if (action.kind === "set-parameters") return checkParameters(action.parameters);
   if (action.kind !== "set-members") return "";
+  // Otherwise it could add seats or power of its own, F at a time, until the others are no quorum.
+  const others = set.members.reduce((sum, { id, power }) => (isForeign(id) ? sum + power : sum), 0);
+  if (others >= computeThresholds(set.members, set.faultModel ?? "Byzantine").quorum)
+    return "others own a quorum, so only the governance set changes the members";
   // An owner of the operator's choice would outlast the operator's revocation.
   if (action.members.some(({ owner, delegate }) => owner ?? delegate)) return "only the governance set names owners";
   const zonesOf = (members: readonly Member[]) => members.flatMap(({ zones, power }) => (power > 0 ? zones : []));

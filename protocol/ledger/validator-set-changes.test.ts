@@ -141,10 +141,10 @@ describe("a rotation", () => {
     const first = chain.ledger.state.set.members[0];
     const other = chain.ledger.state.set.members[1];
     if (!first || !other) throw new Error("no members");
-    expect(executeActions(chain, rotate(chain, 0))).toEqual([""]);
+    expect(executeActions(chain, { ...rotate(chain, 0), keepAs: "blue" })).toEqual([""]);
     const keys = (of: typeof first) => ({ blsKey: of.blsKey, peerKey: of.peerKey });
     expect(executeActions(chain, { ...rotate(chain, 0), ...keys(other) })).toEqual(["a key is never used again"]);
-    expect(executeActions(chain, { ...rotate(chain, 0), ...keys(first) })).toEqual([""]);
+    expect(executeActions(chain, { ...rotate(chain, 0), ...keys(first), keepAs: "green" })).toEqual([""]);
     expect(chain.ledger.state.set.members[0]?.blsKey).toBe(first.blsKey);
     // The seat's recorded predecessor is now the key from which it was rolled back.
     expect(executeActions(chain, rotate(chain, 0))).toEqual([""]);

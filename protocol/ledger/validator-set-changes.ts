@@ -2,9 +2,16 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type Member, power } from "../consensus/types.ts";
 import { computeThresholds, isRotatable } from "../consensus/voting-power.ts";
-import { type ChainState, type Learner, memberOf, ownersOf, type ValidatorSet } from "./chain-state.ts";
+import {
+  type ChainState,
+  type Learner,
+  memberOf,
+  ownersOf,
+  type RotatedKeys,
+  type ValidatorSet,
+} from "./chain-state.ts";
 import { canonicalJson, maxLearnersOfSeat } from "./genesis.ts";
-import type { Action } from "./governance-transaction.ts";
+import type { Action, Authority } from "./governance-transaction.ts";
 
 export type ActionResult =
   | { readonly kind: "granted"; readonly state: ChainState }
@@ -70,12 +77,16 @@ export function setMembers(
   });
 }
 
-/** Gives a seat new keys. Returning to the recorded predecessor's keys is a permitted rollback. */
+/**
+ * Gives a seat new keys. Returning to the recorded predecessor's keys is a permitted rollback. If the governance set asks
+ * and keeps no former holder, it revokes all former keys: the seat neither answers for them nor may return to them.
+ */
 export function rotateSeat(
   state: ChainState,
   action: Extract<Action, { kind: "rotate-seat" }>,
   before: ValidatorSet,
   possesses: ProvesPossession,
+  authority: Authority,
 ): ActionResult {
   const { set } = state;
   const index = set.members.findIndex((member) => member.id === action.seat);
@@ -94,13 +105,18 @@ export function rotateSeat(
   const learners = [...set.learners.filter(({ peerKey }) => peerKey !== action.peerKey), ...kept];
   const fault = checkLearners(set.members.with(index, rotated), learners, kept);
   if (fault !== "") return refuse(fault);
+  const { [action.seat]: _, ...others } = set.predecessors;
+  const isRevocation = authority === "governance" && action.keepAs === undefined;
+  const former = isRevocation
+    ? { predecessors: others, rotated: set.rotated?.filter(({ id }) => id !== action.seat) }
+    : { predecessors: { ...others, [action.seat]: { blsKey: seat.blsKey, peerKey: seat.peerKey } } };
   return changeSet(state, before, {
     ...set,
     learners,
     members: set.members.with(index, rotated),
     possession: set.possession.with(index, action.proofOfPossession),
     usedKeys: reused ? set.usedKeys : [...set.usedKeys, action.blsKey, action.peerKey],
-    predecessors: { ...set.predecessors, [action.seat]: { blsKey: seat.blsKey, peerKey: seat.peerKey } },
+    ...former,
   });
 }
 
@@ -155,6 +171,12 @@ function checkLearners(members: readonly Member[], learners: readonly Learner[],
     const siblings = learners.filter((other) => other.seat === seat);
     if (seat !== undefined && siblings.length > maxLearnersOfSeat)
       return `${seat} would have more than ${maxLearnersOfSeat} learners`;
+    // Nothing proves who holds a peer key, so the refusal names the seat whose owner may have taken another's.
+    const holder =
+      members.find((member) => member.peerKey === peerKey)?.id ??
+      learners.find((other) => other.peerKey === peerKey && !admitted.includes(other))?.seat;
+    if (seat !== undefined && holder !== undefined && holder !== seat)
+      return `${id}: ${holder} has registered its peer key`;
     if (members.some((member) => member.id === id || member.peerKey === peerKey)) return sharedReason;
   }
   const names = [learners.map(({ seat = "", id }) => `${seat} ${id}`), learners.map(({ peerKey }) => peerKey)];
@@ -184,11 +206,19 @@ export function slashOffenders(set: ValidatorSet, before: ValidatorSet): Validat
   return { ...set, members, offenders: waiting.filter((id) => members.some((member) => member.id === id)) };
 }
 
-/**
- * Number of blocks after which the next epoch's end frees a seat from accountability for its former keys. Every honest
- * member leads in that time.
- */
+/** Number of blocks for which a seat answers for its former keys. Honest members lead many of them. */
 const accountabilityBlocks = 64;
+
+const isRecent = (keys: RotatedKeys, height: number) => keys.height > height - accountabilityBlocks;
+
+/**
+ * Returns why evidence against a key of `accountableKeys` comes too late for the block of this height; "" if it does
+ * not. That block may still carry it, since its leader may have executed less. It ends the epoch, which drops the key.
+ */
+export function checkStillAccountable(key: string, { members, rotated = [] }: ValidatorSet, height: number): string {
+  const counting = [...members, ...rotated.filter((keys) => isRecent(keys, height))];
+  return counting.some(({ blsKey }) => blsKey === key) ? "" : "its seat no longer answers for the key";
+}
 
 /**
  * Like `slashOffenders`. Seats answer for the keys that they gave up lately, `height` being the epoch's last:
@@ -198,7 +228,7 @@ export function slashAndTrackRotations(set: ValidatorSet, before: ValidatorSet, 
   const { rotated: known = [], ...next } = slashOffenders(set, before);
   const given = before.members.filter(({ id, blsKey }) => set.predecessors[id]?.blsKey === blsKey);
   const rotated = [...known, ...given.map(({ id, blsKey, peerKey }) => ({ id, blsKey, peerKey, height }))].filter(
-    (keys) => keys.height > height - accountabilityBlocks && next.members.some(({ id }) => id === keys.id),
+    (keys) => isRecent(keys, height) && next.members.some(({ id }) => id === keys.id),
   );
   return rotated.length > 0 ? { ...next, rotated } : next;
 }

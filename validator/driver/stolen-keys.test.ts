@@ -1,6 +1,12 @@
 import { expect, test } from "vitest";
 import { operatorRanges } from "../../protocol/consensus/parameters.ts";
-import { epochEndingOwner, stolenBankKey, stolenOperatorKey } from "../simulator/mutants/scenarios/stolen-keys.ts";
+import { executedReason, supersededReason } from "../../protocol/ledger/governance-admission.ts";
+import {
+  epochEndingOwner,
+  operatorAmongOwners,
+  stolenBankKey,
+  stolenOperatorKey,
+} from "../simulator/mutants/scenarios/stolen-keys.ts";
 import { seatRotation } from "./testing/governance-transactions.ts";
 import { asInstitution, asOwner, delegationToThief, keyNamed, separateOwners } from "./testing/named-keys.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
@@ -12,6 +18,8 @@ const submit = (swarm: Swarm, { bytes }: { readonly bytes: Uint8Array }) =>
 test("after the runbook neither a stolen bank key nor its delegate pays", () => stolenBankKey.run(1));
 test("an operator's key ends the chain neither by a version, nor by parameters, nor by dead keys", () =>
   stolenOperatorKey.run(1));
+test("where others own a quorum, not even a leader with the operator's key ends the chain", () =>
+  operatorAmongOwners.run(1));
 test("a leader that owns its seat ends one epoch in 10 s, and voids no other owner's request", () =>
   epochEndingOwner.run(1));
 
@@ -24,8 +32,9 @@ test("a bank's requests are rate-limited, and those that wait end with its key",
     expect((await submit(swarm, request(n))).kind).toBe("accepted");
     await swarm.world.runFor(n < 17 ? 100 : 2_000);
   }
-  // One that was executed is refused.
-  expect((await submit(swarm, request(16))).kind).toBe("refused");
+  // One that was executed is refused, and told from one that never was.
+  expect(await submit(swarm, request(16))).toEqual({ kind: "refused", reason: executedReason });
+  expect(await submit(swarm, request(0))).toEqual({ kind: "refused", reason: supersededReason });
   expect((await submit(swarm, request(17))).kind).toBe("accepted");
   await submit(
     swarm,

@@ -5,6 +5,7 @@ import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Block, Height } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { buildGovernanceReceipt } from "../../../protocol/ledger/chain-report-verification.ts";
+import { executedReason, supersededReason } from "../../../protocol/ledger/governance-admission.ts";
 import type { GovernanceReceipt } from "../../../protocol/ledger/receipt-tree.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
@@ -12,7 +13,7 @@ import type { DivergenceDetector } from "../execution/divergence-detector.ts";
 import type { Rehearsal } from "../execution/protocol-upgrade-rehearsal.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { DriverContext } from "../options.ts";
-import type { ChainReport, GovernanceOutcome } from "../service-interfaces.ts";
+import type { ChainReport, GovernanceOutcome, GovernanceResult } from "../service-interfaces.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 
 /** Number of governance transactions whose outcome is remembered. */
@@ -41,6 +42,16 @@ export function createGovernanceOutcomes(): GovernanceOutcomes {
     },
     find: (hash) => found.peek(bytesToHex(hash)),
   };
+}
+
+/** Tells the client of a transaction whose turn has passed whether there is a receipt to wait for. */
+export function withKnownOutcome(
+  answer: GovernanceResult,
+  transaction: Uint8Array,
+  outcomes: GovernanceOutcomes,
+): GovernanceResult {
+  const isPast = answer.kind === "refused" && answer.reason === supersededReason;
+  return isPast && outcomes.find(sha256(transaction)) ? { kind: "refused", reason: executedReason } : answer;
 }
 
 export interface ChainReportOptions extends Pick<DriverContext, "membership" | "ledger"> {

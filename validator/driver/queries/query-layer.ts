@@ -10,7 +10,7 @@ import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
 import type { ValidatorServices } from "../service-interfaces.ts";
 import type { Signing } from "../signing/consensus-messaging.ts";
-import { createChainReports } from "./chain-report.ts";
+import { createChainReports, withKnownOutcome } from "./chain-report.ts";
 import { createBackups } from "./checkpoint-export.ts";
 import { createFinalityProver } from "./finality-proofs.ts";
 import { createReceivedPaymentLookup } from "./payment-lookup-by-receiver.ts";
@@ -59,7 +59,8 @@ export function createQueryLayer(options: QueryLayerOptions) {
     accounts: view.accounts,
     status: status.current,
     watchStatus: status.watch,
-    submitGovernance: (transaction) => Promise.resolve(governance.submit(transaction)),
+    submitGovernance: (transaction) =>
+      Promise.resolve(withKnownOutcome(governance.submit(transaction), transaction, options.governanceOutcomes)),
     backup: createBackups({ ...options, proofs, status }),
     finality: createFinalityProver(store, proofs),
     chainReport: createChainReports({ ...options, proofs }),

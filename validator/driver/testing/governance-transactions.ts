@@ -35,6 +35,12 @@ export function equivocationOf(bls: BlsSigner, chainId: Digest, at = 0): Governa
   return evidence;
 }
 
+export const publicKeysOf = ({ bls, peer }: Pick<Signers, "bls" | "peer">) => ({
+  blsKey: bytesToHex(bls.publicKey),
+  peerKey: bytesToHex(peer.publicKey),
+  proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
+});
+
 /** Returns the action that replaces a seat's genesis keys in this epoch. */
 export function seatRotation(swarm: Swarm, seat: number, next: Pick<Signers, "bls" | "peer">, at = 0): ActionDocument {
   return {
@@ -42,9 +48,7 @@ export function seatRotation(swarm: Swarm, seat: number, next: Pick<Signers, "bl
     epoch: at,
     seat: `seat-${seat}`,
     currentKey: swarm.genesisConfig.members[seat]?.blsKey ?? "",
-    blsKey: bytesToHex(next.bls.publicKey),
-    peerKey: bytesToHex(next.peer.publicKey),
-    proofOfPossession: bytesToHex(next.bls.provePossession(next.peer.publicKey)),
+    ...publicKeysOf(next),
   };
 }
 

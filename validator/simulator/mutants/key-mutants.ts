@@ -131,4 +131,56 @@ export const keyMutants: readonly Mutant[] = [
     test: { file: "protocol/ledger/protocol-version.test.ts", title: "a version needs the declarations of a quorum" },
     failsWith: "are not known to this release",
   },
+  {
+    name: "operator outgrows the owners",
+    breaks: "an operator adds seats until the others are no quorum",
+    edits: [{ file: "protocol/ledger/operator-limits.ts", search: "if (others >=", replace: "if (0 >=" }],
+    scenario: "operator-among-owners",
+    seeds: 1,
+    violates: ["no key ends the chain"],
+  },
+  {
+    name: "bank's rate only in pools",
+    breaks: "a leader with a bank's key changes it without pause",
+    edits: [
+      {
+        file: "protocol/ledger/governance-action-handlers.ts",
+        search: "now.time < (institution.notBefore ?? 0)",
+        replace: "false",
+      },
+    ],
+    test: { file: "protocol/ledger/key-revocation.test.ts", title: "is held to its rate" },
+  },
+  {
+    name: "thief's payments always count",
+    breaks: "a revoked key has used up the account's day limit",
+    edits: [
+      {
+        file: "protocol/ledger/governance-action-handlers.ts",
+        search: "accounts.columns.dayTotal[index] = counted;",
+        replace: "",
+      },
+    ],
+    test: { file: "protocol/ledger/key-revocation.test.ts", title: "governance exempts" },
+  },
+  {
+    name: "revoked validator keys convict",
+    breaks: "a thief convicts the seat after governance replaced its keys",
+    edits: [
+      { file: "protocol/ledger/validator-set-changes.ts", search: 'authority === "governance"', replace: "false" },
+    ],
+    test: { file: "protocol/ledger/equivocation-evidence.test.ts", title: "keys that governance revoked" },
+  },
+  {
+    name: "former keys convict all epoch",
+    breaks: "a discarded volume convicts its seat a day later",
+    edits: [
+      {
+        file: "protocol/ledger/validator-set-changes.ts",
+        search: "rotated.filter((keys) => isRecent(keys, height))",
+        replace: "rotated",
+      },
+    ],
+    test: { file: "protocol/ledger/equivocation-evidence.test.ts", title: "former keys convict for a limited time" },
+  },
 ];

@@ -27,7 +27,7 @@ import { slowLinks } from "./slow-links.ts";
 import { splitEquivocation } from "./split-equivocation.ts";
 import { staleVolume } from "./stale-volume.ts";
 import { stalledExecution } from "./stalled-execution.ts";
-import { epochEndingOwner, stolenBankKey, stolenOperatorKey } from "./stolen-keys.ts";
+import { epochEndingOwner, operatorAmongOwners, stolenBankKey, stolenOperatorKey } from "./stolen-keys.ts";
 import { wrongRoot } from "./wrong-root.ts";
 
 export const scenarios: readonly Scenario[] = [
@@ -51,6 +51,7 @@ export const scenarios: readonly Scenario[] = [
   staleVolume,
   stolenBankKey,
   stolenOperatorKey,
+  operatorAmongOwners,
   epochEndingOwner,
   randomKeyTheft,
   returnByCheckpoint,

@@ -4,7 +4,7 @@ import { blsSigner } from "../../../../protocol/crypto/bls.ts";
 import { sha256 } from "../../../../protocol/crypto/hash.ts";
 import type { ActionDocument } from "../../../../protocol/ledger/governance-transaction.ts";
 import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
-import { seatRotation } from "../../../driver/testing/governance-transactions.ts";
+import { publicKeysOf, seatRotation } from "../../../driver/testing/governance-transactions.ts";
 import {
   asInstitution,
   asOperator,
@@ -96,6 +96,59 @@ export const stolenOperatorKey: Scenario = {
     const keys = [keyNamed("governance")];
     await expectGranted(harness, swarm.governance(0, { kind: "set-governance", threshold: 1, keys, operators: [] }));
     await expectRefused({ kind: "set-parameters", parameters: { epochBlocks: 5_000 } }, "not a good signature");
+    harness.pay("after");
+    await harness.until(() => swarm.settled(0) === 2, 10_000, "liveness", "a payment is made");
+  },
+};
+
+/**
+ * Others own three seats of four. The thief has the operator's key and runs the fourth. It asks for their seats and for
+ * more of its own, at a pool and in its own blocks, and then stops its validator.
+ */
+export const operatorAmongOwners: Scenario = {
+  name: "operator-among-owners",
+  async run(seed) {
+    let attempts = 0;
+    const strategy: Strategy = {
+      name: "operator-among-owners",
+      misbehave: (member) => ({
+        onSend: substituteProposals(member, (proposal) => {
+          const governance = requests.slice(attempts, ++attempts);
+          return governance.length > 0 ? alterProposal(member, proposal, { closing: true }, { governance }) : undefined;
+        }),
+      }),
+    };
+    const harness: Harness = createHarness({
+      seed,
+      parameters: { idleInterval: 50 },
+      faulty: [3],
+      port: createByzantinePort(() => harness.swarm, 3, strategy),
+      signingGuard: (node, guard) => (node === 3 ? { ...guard, lacks: () => false } : guard),
+      operators: [keyNamed("operator")],
+      owners: (seat) => ({ ...separateOwners(seat), ...(seat === 3 && { delegate: keyNamed("operator") }) }),
+    });
+    const { swarm } = harness;
+    const { chainId, genesis } = swarm.chain;
+    const thief = { bls: blsSigner(seeded("thief")), peer: signerNamed("thief") };
+    const members = genesis.members.map(({ owner: _, delegate: __, ...member }) => member);
+    const added = { id: "seat-4", power: 1, region: "nowhere", ...publicKeysOf(thief) };
+    const actions: readonly ActionDocument[] = [
+      seatRotation(swarm, 2, thief),
+      { kind: "set-members", members: [...members.toSpliced(2, 1), added], requiredRegions: {} },
+      { kind: "set-members", members: [...members, added] },
+    ];
+    const requests = actions.map((action) => asOperator(chainId, 0, action));
+    await swarm.startAll();
+    await harness.until(() => attempts > requests.length, 20_000, "liveness", "the thief proposes each request");
+    if (swarm.status(0).epoch > 0) throw new Violation("no key ends the chain", "the thief changed the set");
+    for (const request of requests) {
+      const reason = await outcomeOf(harness, request);
+      if (!/another's seat|others own a quorum/.test(reason))
+        throw new Violation("no key ends the chain", reason || "granted");
+    }
+    swarm.crash(3);
+    const keys = [keyNamed("governance")];
+    await expectGranted(harness, swarm.governance(0, { kind: "set-governance", threshold: 1, keys, operators: [] }));
     harness.pay("after");
     await harness.until(() => swarm.settled(0) === 2, 10_000, "liveness", "a payment is made");
   },

@@ -6,6 +6,7 @@ import { buildInstitutionTransaction, buildSeatTransaction } from "../../../prot
 import { epochEnding } from "../../simulator/strategies/epoch-change-replay.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
 import { buildKeyRotation, evidenceAgainst, seatRotation } from "../testing/governance-transactions.ts";
+import { asOwner, separateOwners } from "../testing/named-keys.ts";
 import { seeded } from "../testing/payment-messages.ts";
 import { type Swarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, submitUntilAccepted, submitUntilSettled } from "../testing/swarm-helpers.ts";
@@ -45,10 +46,14 @@ test("a pending transaction of a replaced governance set is void, and blocks no 
   expect(await submit(swarm, fund)).toMatchObject({ kind: "refused" });
 });
 
-test("pending evidence against a seat's replaced keys convicts the seat, and blocks no leader", async () => {
-  const swarm = await startSwarm({ seed: 42, parameters, learners: 1 });
+test.each([
+  ["convicts after the owner's rotation", true],
+  ["is void after governance's revocation", false],
+])("pending evidence against a seat's replaced keys %s, and blocks no leader", async (_, byOwner) => {
+  const swarm = await startSwarm({ seed: 42, parameters, learners: 1, owners: separateOwners });
   const evidence = evidenceAgainst(swarm, 3);
-  const rotate = swarm.governance(0, seatRotation(swarm, 3, swarm.signersOf(4)));
+  const action = seatRotation(swarm, 3, swarm.signersOf(4));
+  const rotate = byOwner ? asOwner(swarm.chain.chainId, 3, action) : swarm.governance(0, action);
   expect((await submit(swarm, rotate)).kind).toBe("accepted");
   const { events, port } = swarm.nodes[0]!;
   // The block that ends the epoch is already proposed, so it cannot carry the evidence any more.
@@ -56,11 +61,12 @@ test("pending evidence against a seat's replaced keys convicts the seat, and blo
   port.send(swarm.nodes[1]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
   port.send(swarm.nodes[2]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
   const nodes = [0, 1, 2, 4];
-  await swarm.until(() => nodes.every((node) => swarm.status(node).epoch === 2), 5_000);
+  const lastEpoch = byOwner ? 2 : 1;
+  await swarm.until(() => nodes.every((node) => swarm.status(node).epoch === lastEpoch), 5_000);
   await submitUntilAccepted(swarm, 1, "after");
   await swarm.until(allSettled(swarm, 10, nodes), 1_000);
   await untilEachHasLed(swarm, [0, 1, 2]);
-  expect(refusals(swarm, nodes)).toEqual([]);
+  expect([refusals(swarm, nodes), swarm.status(0).epoch]).toEqual([[], lastEpoch]);
   expect(await submit(swarm, evidence)).toMatchObject({ kind: "refused" });
 });
 

@@ -2,7 +2,7 @@
 import { enumerateBlocks, type ModelInstance } from "./tla-model-instances.ts";
 
 export interface Check {
-  readonly model: "Simplex" | "Progress" | "Coverage" | "BlockTime" | "Zones";
+  readonly model: "Simplex" | "Progress" | "Coverage" | "BlockTime" | "Zones" | "Convictions";
   readonly what: string;
   /** The rule that correct members break in this check. */
   readonly mutant?: string;
@@ -85,6 +85,15 @@ export const checks: readonly Check[] = [
     "no-lower-bound",
     "one-leader-widens-the-bounds",
     "bounds-never-widen",
+  ]),
+  { model: "Convictions", what: "evidence ends a member's turns, and its power where the set can bear it" },
+  ...mutantsOf("Convictions", undefined, [
+    "evidence-closes-no-epoch",
+    "convicted-members-lead",
+    "power-is-never-taken",
+    "power-is-always-taken",
+    "any-power-moves",
+    "evidence-counts-again",
   ]),
   { model: "Progress", what: "a payment becomes final" },
   ...mutantsOf("Progress", undefined, [

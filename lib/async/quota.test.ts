@@ -48,3 +48,9 @@ test("a party alone gets as much in a group as outside, and leaves room in it", 
   expect(quota.used).toBe(60);
   expect(quota.tryAcquire("second", 10, "EU")).toBe(true);
 });
+
+test("groups that are stuck together still leave room", () => {
+  const quota = createGroupedQuota(640, 480);
+  for (const group of ["EU", "DE"]) for (let i = 0; i < 640; i++) quota.tryAcquire(`${group} ${i}`, 1, group);
+  expect(quota.used).toBe(560 + 70);
+});

@@ -45,7 +45,7 @@ export interface GroupedQuota {
   release(party: string, amount: number, group?: string): void;
 }
 
-/** Maximum share of one group, however many parties it has. */
+/** Maximum share of one group, however many parties it has, in what the other groups leave. */
 const maxGroupShare = 7 / 8;
 
 /** Like `createQuota`, for parties that may all get stuck together: each group leaves capacity for those outside it. */
@@ -61,7 +61,9 @@ export function createGroupedQuota(capacity: number, maxPerParty: number): Group
       if (group === "") return true;
       // Like a party, a group that holds nothing may acquire all that is left.
       const share = groups.get(group) ?? createQuota(Math.max(amount, capacity * maxGroupShare), maxPerParty);
-      const fits = share.tryAcquire(party, amount);
+      const ofOthers = groups.values().reduce((sum, { used }) => sum + used, -share.used);
+      const leavesRoom = share.used === 0 || share.used + amount <= (capacity - ofOthers) * maxGroupShare;
+      const fits = leavesRoom && share.tryAcquire(party, amount);
       if (fits) groups.set(group, share);
       else all.release(party, amount);
       return fits;

@@ -199,3 +199,12 @@ test("the tolerated age doubles after a quorum of leaders failed, until payments
   one.feed(certified("notarize", at, paying(at, wall - 1_000)));
   expect(acceptsAge(one, others[0]!, 1_000)).toBe(false);
 });
+
+test("a member's own slow writes widen the bound for as long as they last", () => {
+  const one = startMember();
+  const accepted = [1_000, 0].map((milliseconds) => {
+    one.feed({ kind: "write-delay", milliseconds });
+    return acceptsAge(one, others[0]!, 2_000);
+  });
+  expect(accepted).toEqual([true, false]);
+});

@@ -12,9 +12,11 @@ import { highestCorroborated, powerOf } from "./voting-power.ts";
 
 /**
  * Records a sample of the leader's clock. A block with the minimum time above its parent's only shows that the leader's
- * clock is not ahead of that time. A block of a past view may predate an outage, since members resend after a restart,
- * so it never marks a clock as behind. A member that was offline does not know which views are past, so a clock counts
- * only as far behind as two consecutive blocks show.
+ * clock is not ahead of that time, so it counts only if that time has passed: a slow clock yields no other blocks.
+ *
+ * A block of a past view may predate an outage, since members resend after a restart, so it never marks a clock as
+ * behind. A member that was offline does not know which views are past, so a clock counts only as far behind as two
+ * consecutive blocks show.
  */
 export function recordClockSample(
   { state, time }: Draft,
@@ -25,10 +27,9 @@ export function recordClockSample(
   const known = state.clocks.get(proposer);
   const last = reported - time.wall;
   const offset = time.wall - time.monotonic;
-  const isReading = parentTime !== undefined && reported > parentTime + 1;
+  const isReading = parentTime !== undefined && (reported > parentTime + 1 || last < 0);
   // If all clocks were set back, each member considers the others further ahead, but only until their next blocks:
-  // otherwise one Byzantine member could keep chain time ahead forever. After a pause such a block has an old time,
-  // although its leader's clock is not behind.
+  // otherwise one Byzantine member could keep chain time ahead forever.
   const maxAhead = Math.max(last, 0);
   const reading: ClockSample | undefined = isReading
     ? { ahead: Math.max(last, Math.min(known?.last ?? 0, 0)), last, offset, at: time.monotonic }
@@ -128,17 +129,18 @@ export function isBackdated(state: State, { leader, proposalAt }: Round, block: 
 
 /**
  * Returns how old a correct leader's block may be on arrival. Round trips show slow links and busy machines within
- * seconds in a set of any size; only blocks show slow disks and a fast local clock. Delays that are out of bounds
- * anyway count twice, because they vary.
+ * seconds in a set of any size; this member's own writes show how long a leader may take to make its block durable;
+ * only blocks show other members' slow disks and a fast local clock. Delays that are out of bounds anyway
+ * count twice, because they vary.
  */
 function correctDelayMs(state: State, time: Time): number {
   const { maxClockDrift, maxTimeout } = state.config.parameters;
   const oneWay = memberSkews(state, time).map(({ power }, seat) => {
     return { value: (state.pacemaker.roundTrips.get(seat as SeatIndex)?.sustained ?? 0) / 2, power };
   });
-  const link = highestCorroborated(oneWay, state.totals.fault) ?? 0;
-  const delay = Math.max(link, peersBehindMs(state, time));
-  return link > maxClockDrift / 2 || delay > maxClockDrift ? delay + Math.min(delay, maxTimeout) : delay;
+  const transit = (highestCorroborated(oneWay, state.totals.fault) ?? 0) + state.pacemaker.writeDelay;
+  const delay = Math.max(transit, peersBehindMs(state, time));
+  return transit > maxClockDrift / 2 || delay > maxClockDrift ? delay + Math.min(delay, maxTimeout) : delay;
 }
 
 export const noStall: State["stall"] = { leaders: new Set(), doublings: 0 };

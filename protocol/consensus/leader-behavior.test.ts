@@ -18,6 +18,8 @@ import {
   propose,
   self,
   startMember,
+  vote,
+  voteInput,
 } from "./testing/single-member-harness.ts";
 import { type Block, type Effect, height, seatIndex, view } from "./types.ts";
 import { currentTimeout } from "./view-timers.ts";
@@ -110,11 +112,10 @@ describe("a leader's block", () => {
 });
 
 test.each([
-  ["takes payments", 1_000, 0, 1],
-  ["leaves those that may have expired to the next one after a long pause", 3_000, 0, 0],
-  ["does so again if that one is refused, too", 3_000, 1, 0],
-  ["does so however often a faulty leader's blocks are refused in between", 3_000, 3, 0],
-])("a block that follows a refused one has its leader's time, and %s", (_, pause, empty, payments) => {
+  ["takes payments", 1_000, 0],
+  ["does so after a long pause", 3_000, 0],
+  ["does so after backdated empty blocks", 3_000, 3],
+])("a block that follows a refused one has its leader's time, and %s", (_, pause, empty) => {
   const one = startMember();
   let last = block(1, { time: 100_000 });
   const finalize = (of: Block) => {
@@ -139,7 +140,7 @@ test.each([
   const effects = one.feed({ kind: "batch-held", batch, creator: others[0] });
   const proposed = effects.find((effect) => effect.kind === "propose");
   expect(proposed?.header.time).toBe(100_000 + pause);
-  expect(proposed?.body.batches).toHaveLength(payments);
+  expect(proposed?.body.batches).toHaveLength(1);
 });
 
 test("a leader's block has a large batch once a quorum holds it, and payments without it before", () => {
@@ -176,5 +177,31 @@ describe("leaders", () => {
     }
     for (const [seat, share] of [0.4, 0.3, 0.2, 0.1].entries())
       expect((turns[seat] ?? 0) / 20_000).toBeCloseTo(share, 1);
+  });
+});
+
+describe("the leader after a view that went wrong", () => {
+  const leads = electLeader(config, view(2));
+
+  test.each([
+    ["its payments", [], 1],
+    ["governance alone, if any waits", [{ bytes: new Uint8Array(100), closesEpoch: false }], 0],
+  ])("proposes %s", (_, governance, batches) => {
+    const one = startMember(config, leads);
+    one.feed(propose(block(1)));
+    one.feed({ kind: "batch-held", batch, creator: seatIndex((leads + 1) % 4) });
+    for (const transaction of governance) one.feed({ kind: "governance", transaction, chargedTo: "" });
+    const proposed = one.feed(certified("nullify", 1, undefined)).find((effect) => effect.kind === "propose");
+    expect(proposed?.body).toMatchObject({ governance, batches: { length: batches } });
+  });
+
+  test("does not wait by its own timeout for a parent that cannot become final", () => {
+    const one = startMember(config, leads);
+    one.feed(propose(block(1)));
+    one.feed(certified("notarize", 1, block(1)));
+    one.wait(config.parameters.minTimeout / 3);
+    const givingUp = [1, 2].map((n) => seatIndex((leads + n) % 4));
+    const proposed = givingUp.map((seat) => proposals(one.feed(voteInput(seat, vote("nullify", 1, seat, undefined)))));
+    expect(proposed).toEqual([0, 1]);
   });
 });

@@ -23,13 +23,20 @@ interface RoundTrip extends Smoothed {
 
 export interface Pacemaker {
   readonly roundTrips: ReadonlyMap<SeatIndex, RoundTrip>;
+  /** How long this member's votes wait for its disk; 0 while that is negligible. */
+  readonly writeDelay: number;
   /** Time from entering a view with something to propose to its notarization. */
   readonly viewDuration: Smoothed | undefined;
   /** Weights of the quantile regression over `features`. */
   readonly weights: readonly number[];
 }
 
-export const initialPacemaker: Pacemaker = { roundTrips: new Map(), viewDuration: undefined, weights: [50, 2, 2, 0] };
+export const initialPacemaker: Pacemaker = {
+  roundTrips: new Map(),
+  writeDelay: 0,
+  viewDuration: undefined,
+  weights: [50, 2, 2, 0],
+};
 
 export function smooth(previous: Smoothed | undefined, sample: number): Smoothed {
   if (previous === undefined) return { mean: sample, deviation: sample / 2 };

@@ -3,12 +3,14 @@
 import { selectBatches, unorderedBatches } from "./batch-index.ts";
 import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
 import { fetchBlock, fetchViews } from "./certificate-handling.ts";
+import { isOrder } from "./governance-transaction-header.ts";
 import { selectGovernance } from "./governance-transaction-selection.ts";
 import { isRegionPresent, requiredRegion } from "./region-coverage.ts";
 import { type Draft, maySign, newestExecuted, roundOf, type State, updateRound } from "./state.ts";
 import type { Block, Body, CoverageChange, Header } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";
 import { currentTimeout, isOverdue } from "./view-timers.ts";
+import { powerOf } from "./voting-power.ts";
 
 /** Proposes in the current view if this member leads it and has reason to. Otherwise sets the idle timer. */
 export function proposeCurrent(draft: Draft): void {
@@ -30,9 +32,9 @@ export function proposeCurrent(draft: Draft): void {
 
   const pair = selectStateRoot(state, parent);
   const lagging = parent.height - pair.rootHeight > state.config.parameters.maxExecutionLag;
-  // Members may disagree about the time. A block without payments may be old, and gives them another sample.
+  const full = parent.closing ? emptyBody : fillBody(state, parent, chain.blocks, lagging, time.monotonic);
   const isStalled = wasRefused(state) && time.wall - parent.time > stalledAfterMs;
-  const body = parent.closing ? emptyBody : fillBody(state, parent, chain.blocks, lagging || isStalled, time.monotonic);
+  const body = isStalled ? governanceFirst(full) : full;
   const wanted = body.batches.length > 0 || body.governance.length > 0 || body.coverage.length > 0;
   if (!wanted) {
     const wait = payloadWaitMs(state, parent, lagging, time.monotonic);
@@ -77,8 +79,17 @@ function wasRefused(state: State): boolean {
   return last?.proposal !== undefined && last.nullification !== undefined && last.notarization === undefined;
 }
 
-/** Age of the parent from which a refused block is followed by one without payments. */
+/** Age of the parent from which a refused block is followed by one with governance alone. */
 const stalledAfterMs = 2_000;
+
+/**
+ * Leaves out what has a deadline, so that governance goes on although members disagree about the time. Without
+ * governance the payments stay: an empty block would waste the turn, and reset the timeouts that they may need.
+ */
+function governanceFirst(body: Body): Body {
+  const governance = body.governance.filter(({ bytes }) => !isOrder(bytes));
+  return governance.length + body.coverage.length > 0 ? { ...body, batches: [], governance } : body;
+}
 
 const emptyBody: Body = { batches: [], governance: [], coverage: [] };
 
@@ -96,9 +107,9 @@ function selectStateRoot(state: State, parent: Parent): Pick<Header, "rootHeight
   return next ? { rootHeight: next.height, root: next.root } : { rootHeight: parent.rootHeight, root: parent.root };
 }
 
-function fillBody(state: State, parent: Parent, chain: readonly Block[], withoutPayments: boolean, now: number): Body {
+function fillBody(state: State, parent: Parent, chain: readonly Block[], lagging: boolean, now: number): Body {
   const { parameters } = state.config;
-  const batches = withoutPayments
+  const batches = lagging
     ? []
     : selectBatches(
         unorderedBatches(state, parent.hash).filter((entry) => entry.readyAt <= now),
@@ -137,9 +148,18 @@ function payloadWaitMs(state: State, parent: Parent, lagging: boolean, now: numb
   const pushing = parent.hash !== state.finalized.hash;
   const payments = state.coverage.unsettled.some((entry) => entry.payments);
   const idle = payments ? Math.min(settleInterval, idleInterval) : idleInterval;
-  const isSteady = lagging || isOverdue(state, parent);
+  const isSteady = lagging || isOverdue(state, parent) || (pushing && isStuck(state, parent));
   const maxWaitMs = isSteady ? minTimeout / 3 : pushing ? currentTimeout(state) / 3 : idle;
   return Math.max(0, Math.min(state.enteredAt + maxWaitMs, Math.max(ready, now)) - now);
+}
+
+/**
+ * Returns whether only a later block will make the parent final. A leader must not wait for it then: its own timeout
+ * may be many times that of the others.
+ */
+function isStuck(state: State, parent: Parent): boolean {
+  const gaveUp = powerOf(state.config, roundOf(state, parent.view).votes.nullify.keys());
+  return state.view > parent.view + 1 || gaveUp > state.totals.fault;
 }
 
 /**

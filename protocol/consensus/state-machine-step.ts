@@ -152,7 +152,6 @@ function applyRules(draft: Draft): void {
 }
 
 function handleInput(draft: Draft, input: Input): void {
-  const { state } = draft;
   switch (input.kind) {
     case "start":
       return start(draft);
@@ -202,6 +201,24 @@ function handleInput(draft: Draft, input: Input): void {
       return onExecuted(draft, input);
     case "timer":
       return onTimer(draft, input);
+    case "round-trip":
+    case "write-delay":
+    case "presence":
+    case "disk":
+      return recordMeasurement(draft, input);
+    default:
+      input satisfies never;
+  }
+}
+
+type Measurement = Extract<Input, { kind: "round-trip" | "write-delay" | "presence" | "disk" }>;
+
+function recordMeasurement(draft: Draft, input: Measurement): void {
+  const { state } = draft;
+  switch (input.kind) {
+    case "write-delay":
+      state.pacemaker = { ...state.pacemaker, writeDelay: input.milliseconds };
+      return;
     case "round-trip":
       if (!state.config.members[input.seat]) return ignoreInput(draft, "not-a-member");
       state.pacemaker = observeRoundTrip(state.pacemaker, input.seat, input.milliseconds);

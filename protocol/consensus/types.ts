@@ -370,6 +370,8 @@ export type Input =
   | { readonly kind: "presence"; readonly seat: SeatIndex; readonly gone: boolean }
   /** A round trip to a member took this many milliseconds. */
   | { readonly kind: "round-trip"; readonly seat: SeatIndex; readonly milliseconds: number }
+  /** How long this member's votes lately wait for its disk. */
+  | { readonly kind: "write-delay"; readonly milliseconds: number }
   /** The disk failed or recovered. Nothing is signed in between. */
   | { readonly kind: "disk"; readonly healthy: boolean };
 

@@ -13,12 +13,13 @@ import { abandonView } from "./voting-rules.ts";
 
 /**
  * Returns the current view's timeout in milliseconds. It doubles with each view since the last finalization, nullified
- * or not, and begins anew when a member comes back. Once members with more than F power have given up on the view, one
- * of them is correct, and the timeout is only that of a first view.
+ * or not, and begins anew when a member comes back. Once members with more than F power have given up on the view or
+ * are gone, it cannot become final, and the timeout is only that of a first view.
  */
 export function currentTimeout(state: State): number {
   const { pacemaker, config, self, totals, view, finalized, pacedFrom } = state;
-  const isLost = powerOf(config, roundOf(state, view).votes.nullify.keys()) > totals.fault;
+  const { nullify } = roundOf(state, view).votes;
+  const isLost = nullify.size > 0 && powerOf(config, state.gone.union(nullify)) > totals.fault;
   const timeout = viewTimeout(pacemaker, config, self, isLost ? 0 : view - Math.max(finalized.view, pacedFrom));
   // A distant leader hears of the view later, and its block comes later. It could feign that, so this has a limit.
   const distance = pacemaker.roundTrips.get(roundOf(state, view).leader)?.mean ?? 0;

@@ -70,17 +70,25 @@ function delay({ network, nodes }: Swarm, links: readonly string[], ms: number):
 }
 
 test.each<[string, number, (swarm: Swarm) => void]>([
-  ["every link takes two seconds", 180_000, (swarm) => delay(swarm, ["01", "02", "10", "12", "20", "21"], 2_000)],
+  ["every link takes two seconds", 60_000, (swarm) => delay(swarm, ["01", "02", "10", "12", "20", "21"], 2_000)],
   ["each leader has one slow link", 120_000, (swarm) => delay(swarm, ["01", "12", "20"], 800)],
   [
     "every disk takes a second",
-    180_000,
+    25_000,
     ({ nodes }) => {
       for (const node of nodes) node.syncDelay = 1_000;
     },
   ],
-  ["a clock is 30 s fast", 40_000, ({ nodes }) => nodes[2]!.clock.stepWall(30_000)],
-  ["a clock is an hour slow", 40_000, ({ nodes }) => nodes[2]!.clock.stepWall(-3_600_000)],
+  ["a clock is 30 s fast", 5_000, ({ nodes }) => nodes[2]!.clock.stepWall(30_000)],
+  ["a clock is an hour slow", 5_000, ({ nodes }) => nodes[2]!.clock.stepWall(-3_600_000)],
+  [
+    "one clock is fast and another slow",
+    5_000,
+    ({ nodes }) => {
+      nodes[1]!.clock.stepWall(20_000);
+      nodes[2]!.clock.stepWall(-3_600_000);
+    },
+  ],
 ])("payments settle while a member is down and %s", async (_, limitMs, impair) => {
   const swarm = await startSwarm({ seed: 1, regions: ["one", "one", "one", "one"] });
   await submitUntilSettled(swarm, 0, "before", 1);

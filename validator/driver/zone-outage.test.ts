@@ -4,6 +4,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
 import { messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
 import { abandonAfterMs } from "./mempool/zone-certifier.ts";
+import { seatRotation } from "./testing/governance-transactions.ts";
 import type { MessageOptions } from "./testing/payment-messages.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allSettled, awaitResult, refuseRequests, submitUntilSettled } from "./testing/swarm-helpers.ts";
@@ -200,4 +201,32 @@ test("members outside a zone keep its waiting batch only for as long as somebody
   expect(await stateOf(swarm, 1, eu.id)).toBe("pending");
   await swarm.world.runFor(2_000);
   expect([await stateOf(swarm, 0, eu.id), await stateOf(swarm, 1, eu.id)]).toEqual(["pending", "unknown"]);
+});
+
+test.each([
+  ["one", [["EU"], [], [], []]],
+  ["two", zones],
+])("rotating a seat of a zone of %s under load is no outage, and resent payments settle once", async (size, layout) => {
+  const swarm = await startSwarm({ seed: 1, zones: layout, learners: 1 });
+  for (const from of swarm.nodes)
+    for (const to of swarm.nodes) swarm.network.link(from.name, to.name, { delay: [10, 40] });
+  await swarm.until(() => swarm.status(4).executedHeight > 1, 10_000);
+  const rotation = { ...seatRotation(swarm, 0, swarm.signersOf(4)), keepAs: "blue" };
+  void swarm.driver(1).services.submitGovernance(swarm.governance(0, rotation).bytes);
+  const sent = [];
+  for (let i = 0; i < 15; i++) {
+    const of = { ...eu, id: `eu ${i}` };
+    const parts = [swarm.message(of), swarm.privateOf(of)] as const;
+    sent.push({ parts, answer: swarm.submit(0, ...parts) });
+    await swarm.world.runFor(20);
+  }
+  await swarm.world.runFor(6_000);
+  expect(swarm.status(0).queuedPayments).toBeGreaterThan(0);
+  expect(swarm.status(0)).toMatchObject({ epoch: 1, zones: [{ outage: "" }] });
+  // A zone's only member takes the private payloads with it, so the gateway has to resend what it accepted last.
+  const accepted = sent.filter(({ answer }) => answer.result?.kind === "accepted");
+  if (size === "two") expect(swarm.settled(1)).toBeGreaterThanOrEqual(accepted.length);
+  for (const { parts } of sent) swarm.submit(4, ...parts);
+  await swarm.world.runFor(3_000);
+  expect(swarm.settled(1)).toBe(sent.length);
 });

@@ -145,7 +145,8 @@ function createDistribution(
   /** Returns why the zone's payments cannot be ordered now; "" if they can, and for no zone. */
   function zoneOutage(zone: string): string {
     if (zone === "") return "";
-    const overdue = dissemination.overdueIn(zone);
+    // Nobody takes the last batches of a member that has lost its seat, which says nothing about the zone.
+    const overdue = options.membership().self === undefined ? undefined : dissemination.overdueIn(zone);
     return describeZoneOutage(options.state(), zone, overdue && ((seat) => zoneCertifier.hasAttested(seat, overdue)));
   }
   return { dissemination, zoneCertifier, zoneOutage };

@@ -134,8 +134,6 @@ test("a message that came by another member is accepted once a block has it, wha
   for (let attempt = 0; attempt < 20 && !isFinal(); attempt++) {
     const late = await resultOf(swarm, swarm.submit(0, message), 2_000);
     expect(late).toMatchObject({ kind: isFinal() ? "accepted" : "not-ready" });
-    // A validator that has noticed the delay answers at once.
-    await swarm.world.runFor(250);
   }
   expect(isFinal()).toBe(true);
 });

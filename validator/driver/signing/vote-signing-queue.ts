@@ -37,14 +37,15 @@ export interface Outbox {
 }
 
 export function createOutbox(options: OutboxOptions): Outbox {
-  const { clock, network, guard, signingGuard, auditLogger, observe, keys, membership, state, feed } = options;
+  const { clock, network, signingGuard, auditLogger, observe, keys, membership, state, feed } = options;
+  const persist = createTimedPersist(options);
   let tail: Promise<void> = Promise.resolve();
   /** Block written with the newest ballots, so that it is not written twice. */
   let written: Digest | undefined;
 
   /** Starts the commit now, which keeps the ballots in order. Calls `then` after this commit and all before it. */
   function persistThen(entries: readonly Entry[], then: () => void): void {
-    const durable = guard.persist(entries);
+    const durable = persist(entries);
     tail = tail
       .then(() => durable)
       .then(then)
@@ -110,6 +111,33 @@ export function createOutbox(options: OutboxOptions): Outbox {
   }
 
   return { cast, castRegion, propose, send, idle: () => tail };
+}
+
+/** Writes that take less than this, in ms, are not reported to the core. */
+const slowWriteMs = 50;
+
+/**
+ * Returns `guard.persist`, and tells the core how long it takes. One write is timed at a time, and the shorter of the
+ * last two counts: a single stall, however many writes it holds up, must not let a leader backdate its block.
+ */
+function createTimedPersist({ clock, guard, feed, onFatal }: OutboxOptions) {
+  let isTiming = false;
+  let [last, reported] = [0, 0];
+  function record(elapsed: number): void {
+    const sustained = Math.min(last, elapsed);
+    const milliseconds = sustained < slowWriteMs ? 0 : sustained;
+    const isNew = milliseconds !== reported;
+    [isTiming, last, reported] = [false, elapsed, milliseconds];
+    if (isNew) feed({ kind: "write-delay", milliseconds });
+  }
+  return (entries: readonly Entry[]) => {
+    const durable = guard.persist(entries);
+    if (isTiming) return durable;
+    isTiming = true;
+    const began = clock.now().monotonic;
+    durable.then(() => record(clock.now().monotonic - began)).catch(onFatal);
+    return durable;
+  };
 }
 
 /** Adds what a proposer says about itself: the head of its audit trail, and the protocol version that it knows. */

@@ -47,6 +47,34 @@ export const singleMemberMutants: readonly Mutant[] = [
     test: { file: "protocol/consensus/clock-skew.test.ts", title: "tolerated age doubles" },
   },
   {
+    name: "slow clock never sampled",
+    breaks: "Block time: a fast and a slow clock stop payments",
+    edits: [{ file: "protocol/consensus/clock-skew.ts", search: " || last < 0", replace: "" }],
+    test: { file: "validator/driver/block-time.test.ts", title: "fast and another slow" },
+  },
+  {
+    name: "slow writes ignored",
+    breaks: "Block time: slow disks cost leaders their turns",
+    edits: [
+      { file: "validator/driver/signing/vote-signing-queue.ts", search: "if (isNew) feed", replace: "if (false) feed" },
+    ],
+    test: { file: "validator/driver/block-time.test.ts", title: "every disk takes" },
+  },
+  {
+    name: "stuck parent awaited",
+    breaks: "a leader outwaits the others' timeouts",
+    edits: [{ file: "protocol/consensus/propose.ts", search: "pushing && isStuck(state, parent)", replace: "false" }],
+    test: { file: "protocol/consensus/leader-behavior.test.ts", title: "cannot become final" },
+  },
+  {
+    name: "lost view awaited",
+    breaks: "Block time: with a member down, each refused block costs a doubled timeout",
+    edits: [
+      { file: "protocol/consensus/view-timers.ts", search: "state.gone.union(nullify)", replace: "nullify.keys()" },
+    ],
+    test: { file: "validator/driver/block-time.test.ts", title: "30 s fast" },
+  },
+  {
     name: "unsigned orders carried",
     breaks: "Governance in blocks: a bank's signature is not checked",
     edits: [

@@ -8,25 +8,29 @@ import {
 
 export type FetchedProof =
   | { readonly kind: "proof"; readonly bytes: Uint8Array }
-  /** No settled payment has this UETR, or validators no longer find it; `reason` is a sentence. */
+  /** Not exactly one settled payment has this UETR, or validators no longer find it; `reason` is a sentence. */
   | { readonly kind: "none"; readonly reason: string }
   | { readonly kind: "unreachable" };
 
 const callTimeoutMs = 5_000;
 
-/** Asks one validator after another. Payments are found by institution and UETR, so every institution is tried. */
+/**
+ * Asks one validator after another. A UETR is unique only for one sender, so every institution is tried, unless `from`
+ * names one by its eleven-letter BIC.
+ */
 export async function fetchProof(
   validators: readonly Client<typeof SettlementService>[],
   uetr: string,
+  from?: string,
 ): Promise<FetchedProof> {
   const bytes = uuidToBytes(uetr);
   let answer: FetchedProof = { kind: "unreachable" };
   for (const validator of validators) {
     try {
-      answer = await fetchProofFrom(validator, bytes);
+      answer = await fetchProofFrom(validator, bytes, from);
     } catch (error) {
       const { code, rawMessage } = ConnectError.from(error);
-      if (code === Code.NotFound) answer = { kind: "none", reason: rawMessage };
+      if (code === Code.NotFound || code === Code.PermissionDenied) answer = { kind: "none", reason: rawMessage };
       continue;
     }
     if (answer.kind === "proof") return answer;
@@ -34,18 +38,29 @@ export async function fetchProof(
   return answer;
 }
 
-async function fetchProofFrom(validator: Client<typeof SettlementService>, uetr: Uint8Array): Promise<FetchedProof> {
-  const { institutions } = await validator.getDirectory({}, { timeoutMs: callTimeoutMs });
+async function fetchProofFrom(
+  validator: Client<typeof SettlementService>,
+  uetr: Uint8Array,
+  from: string | undefined,
+): Promise<FetchedProof> {
+  const directory = await validator.getDirectory({}, { timeoutMs: callTimeoutMs });
+  const institutions = directory.institutions.filter(({ bic }) => bic === (from ?? bic));
+  if (institutions.length === 0) return { kind: "none", reason: `${from} is not a participant.` };
   const payments = await Promise.all(
     institutions.map(({ index: institution }) =>
       validator.getPayment({ institution, uetr }, { timeoutMs: callTimeoutMs }).catch((error: unknown) => {
-        if (ConnectError.from(error).code === Code.NotFound) return undefined;
+        // A bank's certificate reads only the payments that it sent or received.
+        if (ConnectError.from(error).code === Code.PermissionDenied) return undefined;
         throw error;
       }),
     ),
   );
-  const settled = payments.findIndex((payment) => payment?.state === State.SETTLED && payment.reason === 0);
-  const institution = institutions[settled]?.index;
+  const senders = institutions.filter((_, at) => payments[at]?.state === State.SETTLED && payments[at].reason === 0);
+  if (senders.length > 1) {
+    const bics = senders.map(({ bic }) => bic).join(" and ");
+    return { kind: "none", reason: `${bics} each paid with this UETR. Choose one with: swarm proof --from BIC` };
+  }
+  const institution = senders[0]?.index;
   if (institution !== undefined) {
     const { proof } = await validator.getProof({ institution, uetr }, { timeoutMs: callTimeoutMs });
     return { kind: "proof", bytes: proof };
@@ -54,6 +69,8 @@ async function fetchProofFrom(validator: Client<typeof SettlementService>, uetr:
     return { kind: "none", reason: "the ledger rejected this payment, and what is rejected is not settled." };
   if (payments.some((payment) => payment?.state === State.PENDING || payment?.state === State.ORDERED))
     return { kind: "none", reason: "this payment is not settled yet." };
+  if (payments.includes(undefined))
+    return { kind: "none", reason: "validators keep no payment with this UETR that your certificate may read." };
   const forgottenUntil = Math.max(0, ...payments.map((payment) => Number(payment?.horizon?.forgottenUntil ?? 0)));
   if (forgottenUntil === 0) return { kind: "none", reason: "no payment has this UETR." };
   const since = new Date(forgottenUntil).toISOString();

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { expect, test, vi } from "vitest";
 import { sampleFiles } from "../../devnet/view/send-sample-payments.ts";
-import { isFinal, readCreditTransfer, submitFile, withTodaysDate } from "./gateway-client.ts";
+import { isFinal, readCreditTransfer, submitFile, withAllPayments, withTodaysDate } from "./gateway-client.ts";
 import { groupThousands, paymentTable } from "./terminal-formatting.ts";
 
 test("every sample file is read with its parties, and each payment has a UETR", () => {
@@ -98,6 +98,16 @@ test("a file is final when each of its payments is", () => {
   });
   expect(isFinal(status("ACSC", "RJCT"))).toBe(true);
   expect(isFinal(status("ACSC", "ACSP"))).toBe(false);
+  expect(isFinal({ ...status(), status: "ACTC" })).toBe(false);
+});
+
+test("a refused payment does not get the status of the next one from a gateway that omits it", () => {
+  const [refused, paid] = [
+    { uetr: "a", status: "RJCT" },
+    { uetr: "b", status: "ACSC" },
+  ];
+  const file = { status: "PART", reasons: [], heights: [], payments: [refused, { ...paid, status: "ACTC" }] };
+  expect(withAllPayments(file, { ...file, payments: [paid] }).payments).toEqual([refused, paid]);
 });
 
 test("a table shows each payment's status", () => {

@@ -3,8 +3,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
 import { parseCreditTransfer } from "../../gateway/iso20022/pacs008-parser.ts";
-import type { Transaction } from "../../gateway/iso20022/pacs008-types.ts";
-import { deriveUetr } from "../../gateway/iso20022/uetr.ts";
+import { substituteUetr } from "../../gateway/iso20022/payment-keys.ts";
+import { UNROUTABLE } from "../../gateway/iso20022/private-fields.ts";
 import { type GatewayAddress, type GatewayResponse, requestGateway } from "./gateway-http.ts";
 
 /** One payment of a file, as written by its sender. */
@@ -39,17 +39,15 @@ export function readCreditTransfer(content: Uint8Array): ParsedFile {
     return { kind: "unreadable", institution: undefined, reason: `The file is a ${parsed.name}, not a pacs.008.` };
   const { group, transactions } = parsed.transfer;
   const institution = group.instructingAgent ?? transactions[0]?.instructingAgent ?? transactions[0]?.debtorAgent;
-  if (institution === undefined)
-    return { kind: "unreadable", institution, reason: "The file names no instructing agent." };
+  if (institution === undefined || institution.startsWith(UNROUTABLE))
+    return { kind: "unreadable", institution: undefined, reason: "The file names no instructing agent." };
   const messageId = group.messageId ?? "";
-  const derived = ({ transactionId = "", debtorAgent }: Transaction): string =>
-    deriveUetr(agentName(institution), transactionId, debtorAgent);
   return {
     kind: "file",
     institution,
     messageId,
     payments: transactions.map((each) => ({
-      uetr: each.uetr ?? derived(each),
+      uetr: each.uetr ?? substituteUetr(agentName(institution), each),
       from: each.instructingAgent ?? institution,
       to: each.instructedAgent ?? group.instructedAgent ?? each.creditorAgent ?? "",
       amount: each.amount ?? "",
@@ -218,7 +216,17 @@ async function fetchStatus(
 
 /** True when every payment is settled or rejected. */
 export function isFinal(status: FileStatus): boolean {
+  // A gateway that did not receive the file lists no payment that is still pending.
+  if (status.status === "ACTC" || status.status === "ACSP") return false;
   return status.payments.every((payment) => payment.status === "ACSC" || payment.status === "RJCT");
+}
+
+/** Returns `later` with a status at each payment's position: another gateway lists only those that reached the ledger. */
+export function withAllPayments(accepted: FileStatus, later: FileStatus): FileStatus {
+  if (later.payments.length === accepted.payments.length) return later;
+  const listed = Map.groupBy(later.payments, ({ uetr }) => uetr);
+  const payments = accepted.payments.map((one) => (one.status !== "RJCT" && listed.get(one.uetr)?.shift()) || one);
+  return { ...later, payments };
 }
 
 export function problemOf(body: unknown): string | undefined {

@@ -104,6 +104,7 @@ export function addAnchorCommands(program: Command, { command, onSwarm, withLazy
 export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster }: CommandBuilder): void {
   onValidators(onSwarm(command("proof", "Fetch the proof that a payment settled.")))
     .argument("<uetr>", "UETR of the payment")
+    .option("--from <bic>", "the sender, if several banks paid with this UETR")
     .option("-o, --out <file>", "file for the proof, - for standard output; default: UETR.proof")
     .action((uetr: string, options: ClusterCommandOptions<ProofOptions>) =>
       withLazyCluster(options, async (open, output) =>

@@ -1,5 +1,6 @@
 /** `swarm proof UETR` */
 import { writeFileSync } from "node:fs";
+import { agentName } from "../../gateway/iso20022/field-validation.ts";
 import { normalizeUuid } from "../../gateway/iso20022/uetr.ts";
 import { fetchProof } from "../client/fetch-payment-proof.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
@@ -10,6 +11,8 @@ import type { ProofResult } from "./json-output-schemas.ts";
 
 export interface ProofOptions extends ValidatorOptions {
   readonly out?: string;
+  /** BIC of the sender. */
+  readonly from?: string;
 }
 
 /** Fetches the proof from any validator and writes it to a file, or to standard output for `-`. */
@@ -29,6 +32,7 @@ export async function showProof(
   const proof = await fetchProof(
     found.validators.map(({ settlement }) => settlement),
     uetr,
+    options.from && agentName(options.from),
   );
   switch (proof.kind) {
     case "unreachable":

@@ -6,6 +6,7 @@ import {
   type ParsedFile,
   readCreditTransfer,
   submitFile,
+  withAllPayments,
   withTodaysDate,
 } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
@@ -74,7 +75,7 @@ async function sendFile(
         return exitCodes.ok;
       }
       const settled = await awaitSettlement(gateway, institution, submission.messageId, options.timeout * 1_000);
-      const status = settled.status ?? submission.status;
+      const status = withAllPayments(submission.status, settled.status ?? submission.status);
       const isTimed = settled.kind === "final" && !submission.repeated;
       show(status, isTimed ? performance.now() - started : undefined);
       if (submission.repeated && !output.json)
@@ -90,7 +91,7 @@ async function sendFile(
 
 function printStatus(read: ParsedFile, status: FileStatus, milliseconds: number | undefined, output: Output): void {
   const written = read.kind === "file" ? read.payments : [];
-  // Only the gateway knows from which element this bank's missing UETRs are derived.
+  // Only the gateway knows the sender's BIC, from which missing UETRs are derived.
   const payments = written.map((payment, i) => ({ ...payment, uetr: status.payments[i]?.uetr ?? payment.uetr }));
   if (output.json) {
     writeJson(output, {

@@ -77,8 +77,8 @@ export async function readMessageOutcome(
     const { state, height, outcome } = await getMessage({ institution, messageKey }, { timeoutMs });
     return state === State.SETTLED && outcome !== undefined ? { height, outcome } : undefined;
   };
-  const identityOf = ({ height, outcome: { message, reasons } }: SettledOutcome) =>
-    [height, toHex(message), toHex(reasons)].join("/");
+  const identityOf = ({ height, outcome: { message, reasons, settled, rejected } }: SettledOutcome) =>
+    [height, toHex(message), toHex(reasons), settled, rejected].join("/");
   return quorumRead(validators, directory, query, identityOf);
 }
 
@@ -87,9 +87,13 @@ export async function isMessageKnown(
   { validators, directory, institution, timeoutMs }: LookupScope,
   messageKey: Uint8Array,
 ): Promise<boolean | undefined> {
+  const ask = ({ getMessage }: Validator["client"]) => getMessage({ institution, messageKey }, { timeoutMs });
+  const answers = new Map<Validator["client"], ReturnType<typeof ask>>();
   const agreeThat = (isHeld: boolean): Promise<true | undefined> => {
-    const query = async ({ getMessage }: Validator["client"]): Promise<true | undefined> => {
-      const { state } = await getMessage({ institution, messageKey }, { timeoutMs });
+    const query = async (client: Validator["client"]): Promise<true | undefined> => {
+      const answer = answers.get(client) ?? ask(client);
+      answers.set(client, answer);
+      const { state } = await answer;
       return (state !== State.UNKNOWN) === isHeld ? true : undefined;
     };
     return quorumRead(validators, directory, query, String);

@@ -20,23 +20,28 @@ export interface LedgerHorizon {
 /**
  * Looks up the block in which each of the institution's payments settled (0: none), and returns what `judge` makes of
  * it. Validators' horizons differ, so the quorum is on the judgements; a validator for which one is undefined abstains.
- * Returns undefined without a quorum.
+ * Returns undefined without a quorum. `withPending`: the height is infinite for a payment that waits for a block.
  */
 export async function readExecutedHeights<Payment extends PaymentKeys, Judgement extends string | number>(
   { validators, directory, institution, timeoutMs }: LookupScope,
   payments: readonly Payment[],
   judge: (payment: Payment, height: number, horizon: LedgerHorizon) => Judgement | undefined,
+  withPending = false,
 ): Promise<readonly Judgement[] | undefined> {
   const all: Judgement[] = [];
   for (let from = 0; from < payments.length; from += maxMessagePayments) {
     const some = payments.slice(from, from + maxMessagePayments);
     const keys = await runCooperatively(encodeKeys(some));
     const query = async ({ findPayments }: Validator["client"]) => {
-      const { heights, settledHeight, horizon } = await findPayments({ institution, keys }, { timeoutMs });
+      const { heights, pending, settledHeight, horizon } = await findPayments(
+        { institution, keys, withPending },
+        { timeoutMs },
+      );
       if (horizon === undefined || heights.length !== some.length) return undefined;
       const [forgottenUntil, time] = [Number(horizon.forgottenUntil), Number(horizon.time)];
       const covered = { forgottenUntil, time, settledHeight: Number(settledHeight) };
-      const judged = some.map((payment, at) => judge(payment, Number(heights[at]), covered));
+      const heightAt = (at: number) => Number(heights[at]) || (pending[at] ? Number.POSITIVE_INFINITY : 0);
+      const judged = some.map((payment, at) => judge(payment, heightAt(at), covered));
       return judged.every((one) => one !== undefined) ? judged : undefined;
     };
     const agreed = await quorumRead(validators, directory, query, String);
@@ -68,23 +73,35 @@ export interface AgreedPayment {
 
 /**
  * Quorum read of an executed payment that the institution sent or received: by its UETR, or without one by its second
- * reference. Returns `no-quorum` if validators fail.
+ * reference. Returns undefined only if validators that have executed block `minHeight` agree that none has settled.
  */
-export function readPayment(
+export async function readPayment(
   { validators, directory, institution, timeoutMs }: LookupScope,
   side: "sent" | "received",
   { uetr, reference = "" }: PaymentKeys,
+  minHeight: number,
 ): Promise<AgreedPayment | "no-quorum" | undefined> {
   const key = uetr === undefined ? { reference: uuidToBytes(reference) } : { uetr: uuidToBytes(uetr) };
-  const query = async (client: Validator["client"]): Promise<AgreedPayment | "no-quorum" | undefined> => {
-    const ask = side === "sent" ? client.getPayment : client.getReceivedPayment;
-    const answer = await ask({ institution, ...key }, { timeoutMs }).catch(() => undefined);
-    if (answer === undefined) return "no-quorum";
-    const { state, sender, height, reason, messageKey } = answer;
-    if (state !== State.SETTLED) return undefined;
+  const method = side === "sent" ? "getPayment" : "getReceivedPayment";
+  const answers = new Map(
+    validators.map(({ client }) => [
+      client,
+      client[method]({ institution, ...key }, { timeoutMs }).catch(() => undefined),
+    ]),
+  );
+  const executed = async (client: Validator["client"]): Promise<AgreedPayment | undefined> => {
+    const answer = await answers.get(client);
+    if (answer?.state !== State.SETTLED) return undefined;
+    const { sender, height, reason, messageKey } = answer;
     return { sender: side === "sent" ? institution : sender, height: Number(height), reason, messageKey };
   };
-  return quorumRead(validators, directory, query, (one) =>
-    one === "no-quorum" ? one : [one.sender, one.height, one.reason].join("/"),
+  const denies = async (client: Validator["client"]) => {
+    const { state, reason, horizon } = (await answers.get(client)) ?? {};
+    const mayBePaid = state === State.ORDERED || (state === State.SETTLED && reason === 0);
+    return !mayBePaid && horizon !== undefined && horizon.height >= minHeight ? true : undefined;
+  };
+  const agreed = await quorumRead(validators, directory, executed, (one) =>
+    [one.sender, one.height, one.reason].join("/"),
   );
+  return agreed ?? ((await quorumRead(validators, directory, denies, String)) ? undefined : "no-quorum");
 }

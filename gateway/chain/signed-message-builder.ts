@@ -77,7 +77,7 @@ export function fitsPrivateContent(
   // Shortcut: a UTF-16 unit takes at most three bytes, or two as an escaped quote, and the references are short.
   if (paymentType.length + groupPaymentType.length + terms.length + parties.length < maxPrivateContentBytes / 4)
     return true;
-  const content = writePrivateFields(version, messageId, groupPaymentType, transaction);
+  const content = writePrivateFields(version, messageId, groupPaymentType, transaction, Number.MAX_SAFE_INTEGER);
   return utf8.encode(content).length <= maxPrivateContentBytes;
 }
 
@@ -92,15 +92,21 @@ export function* buildMessages(
   let chunk: Payment[] = [];
   let contents: Uint8Array[] = [];
   let bytes = 0;
+  const { version, group, transactions } = transfer;
+  const contentOf = ({ transaction }: Payment, filePayments?: number) =>
+    utf8.encode(writePrivateFields(version, messageId, group.paymentType, transaction, filePayments));
+  function* endPart() {
+    // Other gateways know the file only from the chain, and must not take a part for the whole.
+    if (chunk.length < transactions.length) contents[0] = contentOf(chunk[0]!, transactions.length);
+    messages.push(yield* buildPart(messageId, messages.length + 1, chunk, contents, options));
+  }
   for (const payment of payments) {
-    const content = utf8.encode(
-      writePrivateFields(transfer.version, messageId, transfer.group.paymentType, payment.transaction),
-    );
+    const content = contentOf(payment);
     // A message expires as a whole, so payments with different deadlines go into different messages.
     const hasOtherExpiry = !options.atomic && payment.expiry !== chunk[0]?.expiry;
     const isFull = chunk.length === maxMessagePayments || bytes + content.length > maxPrivateBytes;
     if (chunk.length > 0 && (isFull || hasOtherExpiry)) {
-      messages.push(yield* buildPart(messageId, messages.length + 1, chunk, contents, options));
+      yield* endPart();
       chunk = [];
       contents = [];
       bytes = 0;
@@ -110,7 +116,7 @@ export function* buildMessages(
     bytes += content.length + 20;
     yield;
   }
-  if (chunk.length > 0) messages.push(yield* buildPart(messageId, messages.length + 1, chunk, contents, options));
+  if (chunk.length > 0) yield* endPart();
   return messages;
 }
 

@@ -181,7 +181,8 @@ export async function submitWithFailover(
   });
   if (fresh !== undefined) return fresh;
   if (executed !== undefined) return executed;
-  const [first] = refusals;
+  // A bank reads DU03 as "paid", so one validator's word is not enough for it.
+  const first = refusals.find(({ code }) => code !== "DU03") ?? refusals[0];
   if (first !== undefined && refusals.length === validators.length) return first;
   // Validators say this of a settled message whose block is gone, which the caller can verify like any used id.
   const duplicate = refusals.find(({ code }) => code === "DU03");

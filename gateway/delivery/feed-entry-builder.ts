@@ -82,6 +82,9 @@ function verifiedAgent(directory: Directory, institution: number, named: string 
     : bicOf(directory, institution);
 }
 
+/** True for the MsgId of a delivery. */
+export const isDeliveryId = (messageId: string): boolean => /^D[0-9a-f]{34}$/.test(messageId);
+
 /** Derives the delivery's MsgId: always the same for one message and institution. */
 function deliveryId(message: Uint8Array, creditor: number): string {
   const id = createHash("sha256").update("delivery").update(message).update(String(creditor)).digest("hex");

@@ -10,10 +10,12 @@ const by = (name: string, value: string) => `<Orgnl${name}>${value}</Orgnl${name
 const inFile = (id: string) => by("GrpInf", by("MsgId", id) + by("MsgNmId", "pacs.008.001.08"));
 const ofAgent = (bic: string) => by("TxRef", `<DbtrAgt><FinInstnId><BICFI>${bic}</BICFI></FinInstnId></DbtrAgt>`);
 
-async function ask(references: string, bic = "QSWADEFFXXX"): Promise<string> {
+function send(references: string, bic = "QSWADEFFXXX"): Promise<Response> {
   const request = `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03"><FIToFIPmtStsReq><GrpHdr><MsgId>ASK</MsgId><CreDtTm>2026-11-23T09:00:00Z</CreDtTm></GrpHdr><TxInf>${references}</TxInf></FIToFIPmtStsReq></Document>`;
-  return statusesIn(await it.post(request, { "x-institution": bic }));
+  return it.post(request, { "x-institution": bic });
 }
+
+const ask = async (references: string, bic?: string) => statusesIn(await send(references, bic));
 
 const startOther = (volume = "other") => it.restart({ dataDir: join(it.folder, volume) });
 
@@ -97,4 +99,29 @@ test("a copy that was refused for its message id does not make a settled payment
   expect(await ask(by("UETR", uetrAt(9)))).toBe("DU03");
   it.swarm.forget();
   expect(await ask(by("UETR", uetrAt(9)))).toBe("NARR");
+});
+
+test("a received payment does not answer for the one that passes it on under the same UETR", async () => {
+  const [bank, uetr] = ["QSWDSESSXXX", by("UETR", uetrAt(1))];
+  await it.post(writeFile());
+  await it.settle();
+  const onward = { messageId: "ONWARD", instructingAgent: bank, payments: [{ creditorAgent: "FARBMXMMXXX" }] };
+  await it.post(writeFile(onward), { "x-institution": bank });
+  expect(await ask(uetr, bank)).toBe("AGNT");
+  const [, delivery = ""] = /<MsgId>(\w+)/.exec((await it.feedOf(bank))[0]?.xml ?? "") ?? [];
+  await startOther();
+  for (const references of [uetr, by("TxId", "TX-1") + ofAgent("QSWADEFFXXX")]) {
+    expect(await ask(inFile("ONWARD") + references, bank)).toBe("NOTSUPPORTED");
+    expect(await ask(inFile(delivery) + references, bank)).toBe("ACSC");
+  }
+  expect(await (await send(uetr, bank)).text()).toContain("received this payment from QSWADEFFXXX");
+});
+
+test("without the block, a report confirms only the reference that the ledger has", async () => {
+  await it.post(writeFile());
+  await it.settle();
+  it.swarm.keptFrom = 2;
+  await startOther();
+  for (const key of [by("TxId", "TX-1"), by("UETR", uetrAt(1))])
+    expect(await (await send(by("EndToEndId", "NEVER SENT") + key)).text()).toContain(`<TxInfAndSts>${key}<TxSts>ACSC`);
 });

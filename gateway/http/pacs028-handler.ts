@@ -1,5 +1,6 @@
 /** Answers status requests (pacs.028) with the current pacs.002. */
 import type { IncomingMessage } from "node:http";
+import { isDeliveryId } from "../delivery/feed-entry-builder.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import { keysOf, withoutPlaceholder } from "../iso20022/payment-keys.ts";
@@ -41,13 +42,17 @@ export async function handleStatusRequest(
   return rejectResponse(answer.status, reject, request);
 }
 
+/** A receiver never sees the sender's MsgId, only that of the delivery. */
+const isOwnFile = (messageId: string | undefined): boolean => messageId !== undefined && !isDeliveryId(messageId);
+
 async function findStatus(query: StatusQuery, references: ReadonlyMap<string, string>): Promise<HttpResponse> {
   const names = ["OrgnlMsgId", "OrgnlUETR", "OrgnlTxId", "OrgnlEndToEndId", "OrgnlInstrId", "DbtrAgt"];
   const values = names.map((name) => withoutPlaceholder(references.get(name)));
   const [messageId, uetr, transactionId, endToEndId, instructionId, debtorAgent] = values;
   const payment = { uetr, transactionId, endToEndId, instructionId, debtorAgent };
   const isSingle = references.get("TxInf") !== "";
-  if (isSingle && uetr) return getPaymentStatus(query, { ...payment, ...keysOf(query.bank, payment) });
+  if (isSingle && uetr)
+    return getPaymentStatus(query, { ...payment, ...keysOf(query.bank, payment) }, isOwnFile(messageId));
   if (isSingle && (transactionId || endToEndId || instructionId)) return search(query, { ...payment, messageId });
   // A request for several payments of one file gets the file's report.
   if (messageId) return getFileStatus(query, messageId);
@@ -74,7 +79,11 @@ async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpRes
   const questions = [...keyed.map(({ uetr }) => ({ uetr })), ...byReference].map((key) => ({ ...key, since: 0 }));
   const verdicts = await wasSettled(query, questions);
   if (verdicts === undefined) return TRY_AGAIN;
-  return getPaymentStatus(query, keyed[Math.max(0, verdicts.indexOf("settled"))] ?? { ...wanted, ...byReference[0] });
+  return getPaymentStatus(
+    query,
+    keyed[Math.max(0, verdicts.indexOf("settled"))] ?? { ...wanted, ...byReference[0] },
+    true,
+  );
 }
 
 async function searchFile(query: StatusQuery, { messageId, ...wanted }: PaymentQuery) {
@@ -84,12 +93,13 @@ async function searchFile(query: StatusQuery, { messageId, ...wanted }: PaymentQ
 }
 
 /** Never answers "not found": the key depends on the debtor's agent, and other references are no keys at all. */
-async function searchLedger(query: StatusQuery, { messageId: _, ...wanted }: PaymentQuery): Promise<HttpResponse> {
+async function searchLedger(query: StatusQuery, { messageId, ...wanted }: PaymentQuery): Promise<HttpResponse> {
   const { directory, institution, bank } = query;
   // The receiver of a payment names its sender by the debtor's agent.
   const { bic } = directory.institutions.get(directory.agent(wanted.debtorAgent ?? "") ?? institution) ?? bank;
   const { reference } = keysOf({ ...bank, bic }, wanted);
-  const answer = reference === undefined ? undefined : await getPaymentStatus(query, { ...wanted, reference });
+  const answer =
+    reference === undefined ? undefined : await getPaymentStatus(query, { ...wanted, reference }, isOwnFile(messageId));
   if (answer !== undefined && answer.status !== 404) return answer;
   return problem(410, "the payment was never sent, or is no longer known by these references: ask by its OrgnlUETR");
 }

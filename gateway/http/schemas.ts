@@ -35,6 +35,7 @@ const statusReport = z
     status,
     time,
     reasons: z.array(reason).describe("Why the whole file was rejected"),
+    note: text("What the status does not cover").optional(),
     payments: z.array(paymentStatus),
     uetr: text("Present in a report on one payment").optional(),
     heights: heights.optional(),

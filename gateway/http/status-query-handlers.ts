@@ -97,8 +97,13 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   return getRefusalStatus(query, refused.slice(0, refused[0].position + 1).reverse());
 }
 
-/** Returns the status of a payment that the institution sent or received. It must have at least one key. */
-export async function getPaymentStatus(query: StatusQuery, asked: FilePayment): Promise<HttpResponse> {
+/**
+ * Returns the status of a payment that the institution sent, or else received. It must have at least one key. A bank
+ * passes a payment on under the UETR that it came with, so the incoming one must not answer for the outgoing one.
+ * `isOwn`: the request is about a payment that the institution sent.
+ */
+export async function getPaymentStatus(scope: StatusQuery, asked: FilePayment, isOwn = false): Promise<HttpResponse> {
+  const query = { ...scope, awaitsPending: true };
   const { store, institution } = query;
   const uetr = asked.uetr && normalizeUuid(asked.uetr);
   if (asked.uetr !== undefined && !uetr) return problem(400, "this is not a UETR");
@@ -110,7 +115,7 @@ export async function getPaymentStatus(query: StatusQuery, asked: FilePayment): 
   if (own && own.report.status !== "RJCT") return respond(query, own, { uetr });
 
   // Another file may have made the payment: before this one, or since then and through any gateway.
-  const sent = await readPayment(query, "sent", wanted);
+  const sent = await readPayment(query, "sent", wanted, store.appliedHeight);
   if (sent === "no-quorum") return TRY_AGAIN;
   if (own && sent?.reason !== 0) return respondAboutPayment(query, own, uetr);
   const onChain = sent && (await findOnChain(query, wanted, sent));
@@ -119,13 +124,30 @@ export async function getPaymentStatus(query: StatusQuery, asked: FilePayment): 
   const isOther = onChain && uetr === undefined && !matchesQuery(wanted, onChain.record.payments[0]!);
   if (isOther) return notFound(query, wanted, PAYMENT);
   if (onChain) return respondAboutPayment(query, onChain, uetr);
-  const agreed = sent?.reason === 0 ? sent : await readPayment(query, "received", wanted);
-  if (agreed === "no-quorum") return TRY_AGAIN;
-  if (agreed?.reason === 0) return ledgerStatus(query, wanted, { status: "ACSC", reason: undefined }, agreed);
+  if (sent?.reason === 0) return settledStatus(query, wanted, sent);
 
   if (place && store.isOpen(institution, place.messageId)) return NOT_ACCEPTED_YET;
   const refused = uetr === undefined ? [] : await store.search("refused", institution, { uetr }, 1);
-  return refused.length > 0 ? getRefusalStatus(query, refused) : notFound(query, wanted, PAYMENT);
+  if (refused.length > 0) return getRefusalStatus(query, refused);
+  return getReceivedStatus(query, wanted, isOwn || sent !== undefined);
+}
+
+async function getReceivedStatus(query: StatusQuery, wanted: FilePayment, isOwn: boolean): Promise<HttpResponse> {
+  const received = await readPayment(query, "received", wanted, query.store.appliedHeight);
+  if (received === "no-quorum") return TRY_AGAIN;
+  if (received?.reason !== 0) return notFound(query, wanted, PAYMENT);
+  const [own] = (await wasSettled(query, [{ uetr: wanted.uetr, since: 0 }])) ?? [];
+  if (own === undefined || own === "settled") return TRY_AGAIN;
+  if (isOwn)
+    return problem(422, "you received a payment with this reference; none that you sent is known to have settled");
+  return settledStatus(query, wanted, received);
+}
+
+/** Repeats only the reference that the ledger matched: the others may be those of a different payment. */
+function settledStatus(query: StatusQuery, wanted: FilePayment, agreed: AgreedPayment): Promise<HttpResponse> {
+  const { uetr, reference, transactionId, endToEndId } = wanted;
+  const second = query.bank.secondReference === "TxId" ? { transactionId } : { endToEndId };
+  return ledgerStatus(query, uetr ? { uetr } : { reference, ...second }, { status: "ACSC", reason: undefined }, agreed);
 }
 
 /** DU01 rejects a message id without judging the payment, which may have settled at any earlier time. */
@@ -212,11 +234,18 @@ async function findOnChain(
   return at < 0 ? undefined : narrow(found, at);
 }
 
-async function withReport({ record, parts, unlisted }: RebuiltFile): Promise<Found> {
+async function withReport({ record, parts, unlisted, total }: RebuiltFile): Promise<Found> {
   const report = await runCooperatively(buildStatusReport(record, { parts }, "now"));
-  const status = groupStatus([...report.transactions, ...unlisted.map((each) => ({ status: each }))]);
+  const isComplete = record.payments.length === total;
+  const others = isComplete || unlisted.length > 0 ? unlisted : (["RJCT"] as const);
+  const status = groupStatus([...report.transactions, ...others.map((each) => ({ status: each }))]);
+  const note = isComplete ? undefined : "payments that are not listed may not have reached the ledger: ask for each";
   // The chain does not say when the file came; it was shortly before its expiry.
-  return { record: { ...record, received: record.expiry }, parts, report: { ...report, time: Date.now(), status } };
+  return {
+    record: { ...record, received: record.expiry },
+    parts,
+    report: { ...report, time: Date.now(), status, note },
+  };
 }
 
 /** Narrows a file to one payment. The report gets its own id, or banks would discard such reports as duplicates. */
@@ -226,7 +255,13 @@ function narrow({ record, parts, report }: Found, at: number): Found {
   return {
     record: { ...record, payments: record.payments.slice(at, at + 1) },
     parts,
-    report: { ...report, messageId: `P${id.slice(0, 34)}`, status: groupStatus(transactions), transactions },
+    report: {
+      ...report,
+      messageId: `P${id.slice(0, 34)}`,
+      status: groupStatus(transactions),
+      note: undefined,
+      transactions,
+    },
   };
 }
 
@@ -267,6 +302,7 @@ async function ledgerStatus(
     original: { messageId: undefined, creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined },
     status: outcome.status,
     reasons: [],
+    note: agreed && agreed.sender !== institution ? `you received this payment from ${from}` : undefined,
     transactions: [{ instructionId, endToEndId, transactionId, uetr, ...outcome }],
   });
 }

@@ -19,6 +19,7 @@ import {
   type Version,
 } from "./pacs008-types.ts";
 import { withoutPlaceholder } from "./payment-keys.ts";
+import { debtorAgentIn } from "./private-fields.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
 import { collapse } from "./schema/simple-type-validation.ts";
 import { type Element, type Part, treeOf, UNKNOWN } from "./schema-element-tree.ts";
@@ -406,6 +407,7 @@ export class Reader {
     if (this.transaction !== undefined) {
       this.transaction.instructingAgent ??= this.group.instructingAgent;
       this.transaction.instructedAgent ??= this.group.instructedAgent;
+      this.transaction.debtorAgent ??= debtorAgentIn(this.transaction);
       this.identities += identityOf(this.transaction);
     }
     if (this.identities.length > HASH_BATCH_LENGTH) {

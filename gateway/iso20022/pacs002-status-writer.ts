@@ -42,6 +42,8 @@ export interface StatusReport {
   readonly status: Status;
   /** Why the whole file is rejected. */
   readonly reasons: readonly StatusReason[];
+  /** What the status does not cover, in at most 105 characters. */
+  readonly note?: string | undefined;
   readonly transactions: readonly TransactionStatus[];
 }
 
@@ -65,6 +67,7 @@ export function* writeStatusReport(report: StatusReport): Generator<string> {
     optionalXml("OrgnlCtrlSum", original.controlSum),
     `<GrpSts>${report.status}</GrpSts>`,
     ...report.reasons.map(reasonXml),
+    report.note === undefined ? "" : `<StsRsnInf><AddtlInf>${xmlText(report.note, 105)}</AddtlInf></StsRsnInf>`,
     "</OrgnlGrpInfAndSts>",
   ];
   yield head.join("");

@@ -191,14 +191,14 @@ test.each([
 });
 
 test("without a UETR the reference of a bank's own payment is derived from sender and transaction alone", () => {
-  const uetrs = (file: TestFile): string[] => {
+  const references = (file: TestFile): string[] => {
     const checked = check(writeFile({ version: 2, ...file }));
-    return checked.kind === "checked" ? checked.payments.map(({ uetr }) => uetr) : [];
+    return checked.kind === "checked" ? checked.payments.map(({ reference = "" }) => reference) : [];
   };
-  const [first, second] = uetrs({ payments: [{}, {}] });
+  const [first, second] = references({ payments: [{}, {}] });
   expect(first).not.toBe(second);
-  expect(uetrs({ payments: [{ amount: "5.00", endToEndId: "OTHER" }] })).toEqual([first]);
-  expect(uetrs({ messageId: "FILE-2", version: 3 })).toEqual([first]);
+  expect(references({ payments: [{ amount: "5.00", endToEndId: "OTHER" }] })).toEqual([first]);
+  expect(references({ messageId: "FILE-2", version: 3 })).toEqual([first]);
   expect(first).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-5[0-9a-f]{3}-[89ab]/);
 });
 

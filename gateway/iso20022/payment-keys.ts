@@ -35,10 +35,18 @@ const PLACEHOLDER = /^\s*(?:NOTPROVIDED|NONREF)?\s*$/;
 export const withoutPlaceholder = (text: string | undefined): string | undefined =>
   text === undefined || PLACEHOLDER.test(text) ? undefined : text;
 
-/** Returns a payment's keys. Without a UETR its second reference serves as one; without either it has no keys. */
+/** Returns a payment's keys; none if it has neither a UETR nor a second reference. */
 export function keysOf({ bic, secondReference }: KeyProfile, payment: PaymentReferences): PaymentKeys {
   const { uetr, transactionId, endToEndId, debtorAgent } = payment;
   const text = withoutPlaceholder({ TxId: transactionId, EndToEndId: endToEndId, none: undefined }[secondReference]);
-  const reference = text === undefined ? undefined : deriveUetr(bic, text, debtorAgent);
-  return { uetr: uetr ?? reference, reference };
+  if (text === undefined) return { uetr, reference: undefined };
+  return { uetr: uetr ?? substituteUetr(bic, payment), reference: deriveUetr(bic, text, debtorAgent) };
+}
+
+/**
+ * Returns the UETR of a payment that has none. It does not depend on `secondReference`, so an unchanged payment is a
+ * duplicate also after that setting has changed, or at a gateway with another one.
+ */
+export function substituteUetr(bic: string, { transactionId, endToEndId, debtorAgent }: PaymentReferences): string {
+  return deriveUetr(bic, [transactionId, endToEndId].filter(withoutPlaceholder).join("\0"), debtorAgent);
 }

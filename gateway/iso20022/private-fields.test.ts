@@ -10,7 +10,8 @@ test.each([
   ["a BIC", "<BICFI>KLNBDE33</BICFI><ClrSysMmbId><MmbId>1</MmbId></ClrSysMmbId>", "KLNBDE33"],
   ["a BIC in an old version", "<BIC>KLNBDE33</BIC>", "KLNBDE33"],
   ["a number", "<ClrSysMmbId><ClrSysId><Cd>USABA</Cd></ClrSysId><MmbId>0110</MmbId></ClrSysMmbId>", "USABA/0110"],
-  ["a name", "<Nm>Klein</Nm>", undefined],
+  ["a number without its system", "<ClrSysMmbId><MmbId>0110</MmbId></ClrSysMmbId>", "/0110"],
+  ["nothing but a placeholder", "<Othr><Id>NOTPROVIDED</Id></Othr>", undefined],
 ] as const)("the debtor's agent is found in a payment's XML by %s", (_, institution, expected) => {
   const parties = `<Dbtr/><DbtrAgt><FinInstnId>${institution}</FinInstnId></DbtrAgt><CdtrAgt/>`;
   const fields = { version: 8, messageId: "M", endToEndId: "E", paymentType: "", terms: "", parties };

@@ -3,8 +3,10 @@
  * these keys in this order; parties, accounts and remittance are the original's XML, so that nothing is lost. Later
  * releases may add keys, which are ignored.
  */
+import { hash } from "node:crypto";
 import { z } from "zod";
 import type { Transaction, Version } from "./pacs008-types.ts";
+import { withoutPlaceholder } from "./payment-keys.ts";
 
 const schema = z.object({
   /** Version of pacs.008 that the XML belongs to. */
@@ -21,6 +23,8 @@ const schema = z.object({
   paymentType: z.string(),
   terms: z.string(),
   parties: z.string(),
+  /** Number of payments in the file. Only in the first item of a message that does not have them all. */
+  filePayments: z.int().optional(),
 });
 
 export type PrivateFields = z.infer<typeof schema>;
@@ -31,6 +35,7 @@ export function writePrivateFields(
   messageId: string,
   groupPaymentType: string,
   transaction: Transaction,
+  filePayments?: number,
 ): string {
   return JSON.stringify({
     version,
@@ -44,6 +49,7 @@ export function writePrivateFields(
     paymentType: transaction.paymentType === "" ? groupPaymentType : transaction.paymentType,
     terms: transaction.terms,
     parties: transaction.parties,
+    filePayments,
   });
 }
 
@@ -58,11 +64,22 @@ export function readPrivateFields(content: Uint8Array): PrivateFields | undefine
   }
 }
 
-const DEBTOR_AGENT =
-  /<DbtrAgt><FinInstnId>(?:<BIC(?:FI)?>([^<]*)|<ClrSysMmbId><ClrSysId><Cd>([^<]*)<\/Cd><\/ClrSysId><MmbId>([^<]*))/;
+const DEBTOR_AGENT = /<DbtrAgt><FinInstnId>(.*?)<\/FinInstnId>/s;
+const ROUTABLE = /^<BIC(?:FI)?>([^<]*)|^<ClrSysMmbId>(?:<ClrSysId><Cd>([^<]*))?.*?<MmbId>([^<]*)/s;
+const OTHER_IDENTIFIER = /(?:^<LEI>|^<Nm>|<Othr><Id>)([^<]*)/;
 
-/** Returns the debtor's agent, named as in `Transaction`, from the XML of the parties. */
-export function debtorAgentIn({ parties }: PrivateFields): string | undefined {
-  const [, bic, system, member] = DEBTOR_AGENT.exec(parties) ?? [];
-  return bic ?? (member === undefined ? undefined : `${system}/${member}`);
+/** Begins the name of an agent that has neither a BIC nor a number in a clearing system. */
+export const UNROUTABLE = "#";
+
+/**
+ * Returns the debtor's agent, named as in `Transaction`, from the XML of the parties. Each agent has TxIds of its own,
+ * so one that gives only an LEI, a name or another identifier is named by a digest of that.
+ */
+export function debtorAgentIn({ parties }: Pick<PrivateFields, "parties">): string | undefined {
+  const agent = DEBTOR_AGENT.exec(parties)?.[1] ?? "";
+  const [, bic, system = "", member] = ROUTABLE.exec(agent) ?? [];
+  if (bic !== undefined) return bic;
+  if (member !== undefined) return `${system}/${member}`;
+  const other = withoutPlaceholder(OTHER_IDENTIFIER.exec(agent)?.[1]);
+  return other && UNROUTABLE + hash("sha256", other).slice(0, 32);
 }

@@ -115,6 +115,7 @@ export async function jsonReport(
     status: report.status,
     time: new Date(time).toISOString(),
     reasons,
+    note: report.note,
     payments: transactions,
     ...more,
   };

@@ -38,6 +38,8 @@ const fileSchema = z.object({
   version: z.int(),
   /** ms since the Unix epoch. */
   received: z.number(),
+  /** The newest block that the gateway had applied by then; absent if the file was rebuilt from the chain. */
+  receivedAfter: z.int().optional(),
   expiry: z.number(),
   original: z.object({ creationTime: reference, numberOfTransactions: reference, controlSum: reference }),
   payments: z.array(paymentSchema),

@@ -224,3 +224,69 @@ test.each<[string, TestPayment, TestPayment]>([
   // What is still wrong was not corrected.
   expect(await send(other)).toBe(first);
 });
+
+test("an unchanged payment without a UETR is made once, whichever second reference each gateway has", async () => {
+  const payments = [{ uetr: undefined, endToEndId: "E-1" }];
+  expect(await pay("FILE-1", payments)).toBe("ACSC");
+  const bank = { bic: "QSWADEFFXXX", keyFile: join(it.folder, "QSWADEFFXXX"), secondReference: "EndToEndId" };
+  await it.restart({ institutions: [bank] });
+  expect(await pay("AGAIN", payments)).toBe("DU03");
+});
+
+test("debtor agents without a BIC use up neither each other's TxIds nor the sender's", async () => {
+  const other = (id: string) => `<Othr><Id>${id}</Id></Othr>`;
+  const agents = ["<Nm>One</Nm>", "<Nm>Two</Nm>", other("7"), "<Nm>One</Nm>", other("NOTPROVIDED")];
+  const payments = ["QSWADEFFXXX", ...agents.keys()].map((at) => ({ transactionId: "4711", debtorAgent: String(at) }));
+  await it.post(writeFile({ payments }).replace(/<BICFI>(\d)<\/BICFI>/g, (_, at) => agents[at] ?? ""));
+  await it.settle();
+  expect(await statusAt("/messages/FILE-1")).toBe("ACSC ACSC ACSC ACSC DU03 DU03");
+});
+
+test("a payment is neither refused nor denied while an attempt through another gateway may settle", async () => {
+  await pay("REJECTED", [{}], unfunded);
+  await travel(Date.now(), "other");
+  await answerTo({ payments: [{}, {}] });
+  await travel(Date.now());
+  const copy = writeFile({ messageId: "COPY", payments: [{ uetr: uetrAt(2), creditorAgent: "DEUTDEFFXXX" }] });
+  const ask = () => Promise.all([it.post(copy), ...[1, 2].map((at) => it.get(`/payments/${uetrAt(at)}`))]);
+  expect((await ask()).map(({ status }) => status)).toEqual([503, 503, 503]);
+  await it.settle();
+  expect(await statusesIn(await it.post(copy))).toBe("DU03");
+});
+
+test("another amount under a settled file's ids is not reported as settled once the block is gone", async () => {
+  await pay("FILE-1");
+  it.swarm.keptFrom = 2;
+  await travel(Date.now(), "other");
+  // As for a bundle, validators accept the message without looking at its id.
+  it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.ACCEPTED }) });
+  expect(await answerTo({ payments: [{ amount: "999.00" }, {}] })).toBe("ACTC ACTC");
+  await it.settle(undefined, Date.now() + 2 * HOUR);
+  expect(await statusAt("/messages/FILE-1")).toBe("DU03 DU01");
+});
+
+test("a file of which only a part reached the ledger is neither settled nor unknown at another gateway", async () => {
+  expect(await pay("REFUSED", [{}, { currency: "SEK" }])).toBe("ACSC AM03");
+  const deadline = Date.now() + 60_000;
+  const [date, time] = new Date(deadline).toISOString().split("T");
+  const file = writeFile({ messageId: "LATE", payments: [{ uetr: uetrAt(3), date }, { uetr: uetrAt(4) }] });
+  await it.post(file.replace("<ChrgBr>", `<SttlmTmReq><RjctTm>${time}</RjctTm></SttlmTmReq><ChrgBr>`));
+  await it.settle(undefined, deadline + 1);
+  expect(await statusAt("/messages/LATE")).toBe("AB03 ACSC");
+  await travel(deadline + 2, "other");
+  for (const id of ["REFUSED", "LATE"])
+    expect(await it.statusOf(id)).toMatchObject({ status: "PART", payments: [{ status: "ACSC" }] });
+});
+
+test("one validator cannot turn a refusal into a duplicate", async () => {
+  const reasonCode = () => (it.swarm.submissions.length === 1 ? "DU03" : "DS17");
+  it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.REFUSED, reasonCode: reasonCode() }) });
+  expect(await answerTo({})).toBe("DS17");
+});
+
+test("validators that lie or lag cannot deny a payment to its receiver", async () => {
+  await pay("MADE");
+  for (const [seat, height] of Object.entries({ a: 1n, b: 0n, c: 0n }))
+    it.swarm.scripts.set(seat, { received: () => ({ horizon: { height } }) });
+  expect((await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).status).toBe(503);
+});

@@ -48,6 +48,8 @@ export const NO_VERDICT = "whether it has settled is not known yet; try again";
 export interface IdempotencyScope extends LookupScope {
   /** A validator that is behind this store is not heard: it may lack a payment that the gateway has reported. */
   readonly store: { readonly appliedHeight: number };
+  /** Gives no verdict while an attempt with one of the keys waits for a block. It costs validators a scan. */
+  readonly awaitsPending?: boolean;
 }
 
 /** Delays between rounds, ms: validators may be a block apart, and an idle chain passes a deadline a second late. */
@@ -64,7 +66,7 @@ export async function wasSettled(
     return verdict === "wait" || ledger.settledHeight < appliedHeight ? undefined : verdict;
   };
   for (let round = 0; ; round++) {
-    const verdicts = await readExecutedHeights(scope, questions, judge);
+    const verdicts = await readExecutedHeights(scope, questions, judge, scope.awaitsPending);
     if (verdicts !== undefined || round === RETRY_DELAYS_MS.length) return verdicts;
     await delay(RETRY_DELAYS_MS[round]);
   }

@@ -162,7 +162,9 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   // Dates are validated as of the first attempt.
   const checked = await validateFile(attempt, record?.received ?? options.now());
   const refusals = await runCooperatively(refusalsOf(attempt, checked));
-  const verdicts = await wasSettled(lookupScopeOf(attempt), refusals);
+  // Earlier attempts of a late payment end with its deadline.
+  const awaitsPending = refusals.some(({ deadline }) => deadline === undefined);
+  const verdicts = await wasSettled({ ...lookupScopeOf(attempt), awaitsPending }, refusals);
   if (verdicts === undefined) return UNDECIDED;
   // A file that another gateway settled in time gets its first response, although its dates have passed.
   const replayed = verdicts.includes("settled") && (await replayFromChain(attempt, await validateFile(attempt)));

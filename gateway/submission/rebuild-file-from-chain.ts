@@ -65,6 +65,8 @@ export interface RebuiltFile {
   readonly parts: readonly MessageState[];
   /** The statuses that occur among its other payments. */
   readonly unlisted: readonly TransactionStatus["status"][];
+  /** Number of the file's payments, also those in no message; undefined if validators serve none of its messages. */
+  readonly total?: number | undefined;
 }
 
 /** Returns a settled message as a file; undefined if it has not settled, `full` without capacity for its payments. */
@@ -82,9 +84,30 @@ export async function rebuildSettledMessage(
   const opened = agreed && (await fetchMessage(scope.validators, agreed.outcome, agreed.height, scope.timeoutMs));
   const record = opened && (await runCooperatively(rebuildRecord(opened, toHex(agreed.outcome.message))));
   const parts = [{ kind: "settled", height: Number(known.height), time: 0, reasons }] as const;
-  if (record !== undefined) return { record, parts, unlisted: [] };
+  const first = opened?.items?.[0];
+  if (record && first)
+    return {
+      record,
+      parts,
+      unlisted: [],
+      total: readPrivateFields(first.content)?.filePayments ?? record.payments.length,
+    };
   const unlisted = (["ACSC", "RJCT"] as const).filter((status) => (status === "ACSC" ? settled : rejected) > 0);
   return { record: { ...EMPTY_RECORD, digest: toHex(key) }, parts, unlisted };
+}
+
+/** Consecutive unknown messages that end the search. One that expired or was rejected leaves no id on the chain. */
+const MAX_GAP = 8;
+
+/** Returns the number of the file's next message that validators know; `missing` without a quorum. */
+async function findNextPart(scope: LookupScope, messageId: string, after: number) {
+  const isKnown = (offset: number) => isMessageKnown(scope, messageKey(messageId, after + 1 + offset));
+  const known = [await isKnown(0)];
+  if (known[0] === false)
+    known.push(...(await Promise.all(Array.from({ length: MAX_GAP - 1 }, (_, i) => isKnown(i + 1)))));
+  const offset = known.findIndex((one) => one !== false);
+  if (offset < 0) return undefined;
+  return known[offset] ? after + 1 + offset : "missing";
 }
 
 /** Returns undefined if validators know no such file, `missing` without a quorum, otherwise as for one message. */
@@ -94,14 +117,17 @@ export async function rebuildFile(
   reserveCapacity: ReserveCapacity,
 ): Promise<RebuiltFile | "missing" | "full" | undefined> {
   const found: RebuiltFile[] = [];
-  for (;;) {
-    const key = messageKey(messageId, found.length + 1);
-    const exists = await isMessageKnown(scope, key);
-    if (exists === undefined) return "missing";
-    if (!exists) break;
-    const settled = await rebuildSettledMessage(scope, key, reserveCapacity);
+  let total: number | undefined;
+  for (let part = 0, listed = 0; listed !== total; ) {
+    const next = await findNextPart(scope, messageId, part);
+    if (next === "missing") return next;
+    if (next === undefined) break;
+    part = next;
+    const settled = await rebuildSettledMessage(scope, messageKey(messageId, part), reserveCapacity);
     if (settled === "full") return settled;
     found.push(settled ?? { record: EMPTY_RECORD, parts: [{ kind: "pending" }], unlisted: ["ACTC"] });
+    total ??= settled?.total;
+    listed += settled?.record.payments.length ?? 0;
   }
   const [first] = found;
   if (first === undefined) return undefined;
@@ -109,7 +135,12 @@ export async function rebuildFile(
   const [payments, messages] = [records.flatMap((one) => one.payments), records.flatMap((one) => one.messages)];
   const expiry = records.reduce((last, one) => Math.max(last, one.expiry), 0);
   const record = { ...first.record, institution: scope.institution, messageId, expiry, payments, messages };
-  return { record, parts: found.flatMap(({ parts }) => parts), unlisted: found.flatMap(({ unlisted }) => unlisted) };
+  return {
+    record,
+    total,
+    parts: found.flatMap(({ parts }) => parts),
+    unlisted: found.flatMap(({ unlisted }) => unlisted),
+  };
 }
 
 /** Placeholder for a message whose payments are not known. */

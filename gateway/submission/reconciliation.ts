@@ -2,6 +2,7 @@
 import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import {
   type SettledBlock,
   GetMessageResponse_State as State,
@@ -182,8 +183,8 @@ function readSettlementUpTo(
   };
   return quorumRead(validators, directory, query, (found) => {
     if (found === "unsettled") return found;
-    const { message = [], reasons = [] } = found.outcome ?? {};
-    return [found.height, ...[message, reasons].map((bytes) => Buffer.from(bytes).toString("hex"))].join("/");
+    const { message = [], reasons = [], settled } = found.outcome ?? {};
+    return [found.height, settled, ...[message, reasons].map((bytes) => Buffer.from(bytes).toString("hex"))].join("/");
   });
 }
 
@@ -218,12 +219,16 @@ async function readReasonsPerPayment(
   const record = await store.loadRecord(file);
   if (record === undefined) return "no-quorum";
   const { payments } = await runCooperatively(sliceRecord(record, part));
+  // Another file used the id before this one came. Equal UETRs do not show that it had these amounts and creditors.
+  const isOtherFile = height <= (record.receivedAfter ?? 0);
   const heights = await readExecutedHeights(
     { validators, directory, institution, timeoutMs },
-    payments.map(({ uetr }) => ({ uetr })),
+    payments.map(({ uetr, reference }) => (isOtherFile ? { uetr, reference } : { uetr })),
     (_, executed, { settledHeight }) => (settledHeight < height ? undefined : executed),
   );
   if (heights === undefined) return "no-quorum";
+  if (isOtherFile)
+    return Uint8Array.from(heights, (paid) => receiptCode(paid > 0 ? "duplicate-payment" : "repeated-message"));
   // A UETR that the message has twice settled once.
   const paid = new Set(payments.flatMap(({ uetr }, at) => (heights[at] === Number(height) ? [uetr] : [])));
   if (paid.size === 0) return "unsettled";

@@ -165,7 +165,8 @@ async function acceptFile(
   if (!messages) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
   if (file.atomic && messages.length > 1) return rejectAtomicFile(options.now(), transfer);
   if (record === undefined) {
-    await options.store.add(await runCooperatively(buildFileRecord(attempt, prepared, messages)));
+    const built = await runCooperatively(buildFileRecord(attempt, prepared, messages));
+    await options.store.add({ ...built, receivedAfter: options.store.appliedHeight });
   } else if (!matchesRecord(record, messages)) {
     return {
       kind: "unavailable",

@@ -107,9 +107,9 @@ export class FakeLedger {
 /** Of a block below `keptFrom`, validators know only which payments settled. */
 export function toPaymentResponse(
   found: Execution | undefined,
-  keptFrom: number,
+  { keptFrom, blocks }: { readonly keptFrom: number; readonly blocks: readonly unknown[] },
 ): MessageInitShape<typeof GetPaymentResponseSchema> {
   if (found !== undefined && found.height >= keptFrom) return { state: State.SETTLED, ...found };
   if (found?.reason === 0) return { state: State.SETTLED, ...found, messageKey: new Uint8Array(32) };
-  return { state: State.UNKNOWN };
+  return { state: State.UNKNOWN, horizon: { height: BigInt(blocks.length) } };
 }

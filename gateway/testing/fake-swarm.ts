@@ -52,6 +52,7 @@ interface Script {
   accounts?: () => MessageInitShape<typeof GetAccountsResponseSchema>;
   message?: () => MessageInitShape<typeof GetMessageResponseSchema>;
   payments?: () => MessageInitShape<typeof FindPaymentsResponseSchema>;
+  received?: () => ReturnType<typeof toPaymentResponse>;
   /** True if the validator fails to find payments by their receiver, or by their keys. */
   failsLookups?: boolean;
   /** Called when the validator is asked for a payment, which it never answers; aborted when the caller gives up. */
@@ -127,16 +128,22 @@ function refuseUsedId(ledger: FakeLedger, bytes: Uint8Array, keptFrom: number) {
 /** Answers `FindPayments`. A chain without blocks counts as being up to date. */
 function findPayments(
   ledger: FakeLedger,
-  { institution, keys }: FindPaymentsRequest,
+  held: ReadonlyMap<string, StoredMessage>,
+  { institution, keys, withPending }: FindPaymentsRequest,
   newest?: SettledBlock,
   forgotten?: SettledBlock,
 ) {
-  const heights = Array.from({ length: keys.length / 32 }, (_, at) => {
+  const payments = Array.from({ length: keys.length / 32 }, (_, at) => {
     const [uetr, reference] = [0, 16].map((offset) => keys.subarray(32 * at + offset, 32 * at + offset + 16));
-    return ledger.find("sent", institution, { uetr, reference })?.height ?? 0n;
+    return { uetr, reference };
   });
   const { height = 0n, time = BigInt(Date.now()) } = newest ?? {};
-  return { heights, settledHeight: height, horizon: { height, time, forgottenUntil: forgotten?.time ?? 0n } };
+  const waiting = new FakeLedger();
+  for (const { message, settled } of withPending ? held.values() : [])
+    if (!settled) waiting.execute(parseStoredMessage(message), height + 1n, Number(time), () => 0);
+  const heights = payments.map((one) => ledger.find("sent", institution, one)?.height ?? 0n);
+  const pending = payments.map((one) => waiting.find("sent", institution, one) !== undefined);
+  return { heights, pending, settledHeight: height, horizon: { height, time, forgottenUntil: forgotten?.time ?? 0n } };
 }
 
 /** Checks a submission as validators do. */
@@ -243,15 +250,15 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
           return new Promise<never>(() => {});
         }
         const found = ledger.find("sent", institution, keys) ?? ledger.find("rejected", institution, keys);
-        return toPaymentResponse(found, swarm.keptFrom);
+        return toPaymentResponse(found, swarm);
       },
       getReceivedPayment({ institution, ...keys }) {
         if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
-        return toPaymentResponse(ledger.find("received", institution, keys), swarm.keptFrom);
+        return scripts.get(seat)?.received?.() ?? toPaymentResponse(ledger.find("received", institution, keys), swarm);
       },
       findPayments(request) {
         if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
-        return scripts.get(seat)?.payments?.() ?? findPayments(ledger, request, blocks.at(-1), forgotten);
+        return scripts.get(seat)?.payments?.() ?? findPayments(ledger, held, request, blocks.at(-1), forgotten);
       },
       getPrivate({ messages }) {
         const found = messages.flatMap((message) => held.get(toHex(message)) ?? []).filter(({ settled }) => settled);

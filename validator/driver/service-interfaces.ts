@@ -334,6 +334,8 @@ export interface ValidatorServices {
   received(institution: number, query: ReceivedQuery, signal: AbortSignal): Promise<ReceivedPayment | undefined>;
   /** Returns for each payment the height of the block that paid one with either key; 0 if none within the horizon did. */
   paidAt(institution: number, payments: readonly PaymentKeys[]): Promise<readonly number[]>;
+  /** Returns for each payment whether a held message that may still execute has either key. Partial once `signal` aborts. */
+  pending(institution: number, payments: readonly PaymentKeys[], signal: AbortSignal): Promise<readonly boolean[]>;
   horizon(): Horizon;
   /** `fromEpoch`: the epoch whose validator set the reader trusts; genesis by default. */
   proof(institution: number, uetr: Uint8Array, fromEpoch?: number): Promise<ProofResult>;

@@ -162,6 +162,8 @@ test("lookups take either key, state their horizon, and refuse malformed keys", 
     8_000,
     horizon,
   ]);
+  const { pending } = await settlement.findPayments({ keys: keys.subarray(0, 64), withPending: true });
+  expect([found.pending, pending]).toEqual([[], [true, false]]);
   for (const length of [31, 32 * 8_001])
     expect((await errorOf(settlement.findPayments({ keys: new Uint8Array(length) }))).code).toBe(Code.InvalidArgument);
   for (const length of [0, 15])

@@ -234,12 +234,16 @@ function routeLookups(router: ConnectRouter, options: SettlementOptions): void {
 
   router.rpc(
     SettlementService.method.findPayments,
-    calls.unary(({ institution, keys }, context) =>
+    calls.unary(({ institution, keys, withPending }, context) =>
       withHorizon(host, async () => {
         if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
         const services = requireServices(host);
-        const heights = await services.paidAt(institution, parseKeyPairs(keys));
-        return { heights: heights.map(BigInt), settledHeight: BigInt(services.status().settledHeight) };
+        const payments = parseKeyPairs(keys);
+        // In this order, a payment that is executed meanwhile is found by one of the two searches.
+        const pending = withPending ? [...(await services.pending(institution, payments, context.signal))] : [];
+        if (context.signal.aborted) throw callerGone();
+        const heights = await services.paidAt(institution, payments);
+        return { heights: heights.map(BigInt), pending, settledHeight: BigInt(services.status().settledHeight) };
       }),
     ),
   );

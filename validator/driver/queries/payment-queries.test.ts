@@ -73,3 +73,19 @@ test("a rejected payment does not get the outcome of the message that took its i
   await swarm.until(allSettled(swarm, 1), 10_000);
   expect([await ask("unfunded"), await ask("a")]).toMatchObject([{ kind: "unknown" }, { kind: "settled", code: 0 }]);
 });
+
+test("a payment is pending by either key, for its own institution, until it is executed", async () => {
+  const swarm = await startSwarm({ seed: 2 });
+  const { services } = swarm.driver(0);
+  const keys = [{ uetr: swarm.uetr("a", 0) }, { reference: swarm.reference("a", 1) }, { uetr: swarm.uetr("b", 0) }];
+  const ask = (institution: number) => services.pending(institution, keys, new AbortController().signal);
+  const accepted = services.submit(swarm.message({ id: "a", payments: 2 }), undefined, "");
+  const [own, other] = await awaitResult(
+    swarm,
+    accepted.then(() => Promise.all([ask(0), ask(1)])),
+  );
+  expect(own).toEqual([true, true, false]);
+  expect(other).not.toContain(true);
+  await swarm.until(allSettled(swarm, 2), 10_000);
+  expect(await awaitResult(swarm, ask(0))).not.toContain(true);
+});

@@ -16,6 +16,7 @@ import { createFinalityProver } from "./finality-proofs.ts";
 import { createReceivedPaymentLookup } from "./payment-lookup-by-receiver.ts";
 import { createQueries } from "./payment-queries.ts";
 import { createPeerRequestHandler } from "./peer-requests.ts";
+import { createPendingLookup } from "./pending-payment-lookup.ts";
 import { createProofs } from "./settlement-proofs.ts";
 import { createStatus } from "./validator-status.ts";
 
@@ -48,6 +49,7 @@ export function createQueryLayer(options: QueryLayerOptions) {
   const queries = createQueries({ ...options, chain: view });
   const services: ValidatorServices = {
     ...queries,
+    pending: createPendingLookup({ ...options, chain: view }),
     received: createReceivedPaymentLookup({ ...options, chain: view }, queries),
     proof: (institution, uetr, from = 0) => proofs.proof(institution, uetr, from),
     refreshProof: proofs.refresh,

@@ -206,6 +206,11 @@ const settledPayment = (uetr: Uint8Array): PaymentState => ({
   record: new Uint8Array(64).fill(uetr[0] ?? 0),
 });
 
+const keyLookups: Pick<Script["services"], "paidAt" | "pending"> = {
+  paidAt: async (_, payments) => payments.map(({ uetr, reference }) => (uetr ?? reference)?.[0] ?? 0),
+  pending: async (_, payments) => payments.map(({ uetr }) => uetr !== undefined),
+};
+
 /** Returns services that accept everything by default. */
 export function scriptedServices(): Script {
   const listeners = new Set<() => void>();
@@ -249,7 +254,7 @@ export function scriptedServices(): Script {
         institution === 0 ? settledPayment(uetr) : { kind: "unknown" },
       received: async (institution, { reference = new Uint8Array(16), uetr = reference }) =>
         institution === 1 ? { sender: 0, state: settledPayment(uetr) } : undefined,
-      paidAt: async (_, payments) => payments.map(({ uetr, reference }) => (uetr ?? reference)?.[0] ?? 0),
+      ...keyLookups,
       horizon: () => ({ forgottenUntil: 1_000, height: 2 ** 32 + 7, time: 9_000 }),
       proof: async (institution) =>
         institution === 0

@@ -48,4 +48,76 @@ export const gatewayMutants: readonly Mutant[] = [
     ],
     test: { file, title: "a payment that was refused for its date" },
   },
+  {
+    name: "gateway derives a UETR from its own setting",
+    breaks: "a derived UETR is the same at every gateway",
+    edits: [
+      {
+        file: "gateway/iso20022/payment-keys.ts",
+        search: "uetr ?? substituteUetr(bic, payment)",
+        replace: "uetr ?? deriveUetr(bic, text, debtorAgent)",
+      },
+    ],
+    test: { file, title: "an unchanged payment without a UETR" },
+  },
+  {
+    name: "gateway confuses agents without a BIC",
+    breaks: "references count per debtor agent",
+    edits: [
+      {
+        file: "gateway/iso20022/message-from-xml-events.ts",
+        search: "debtorAgentIn(this.transaction)",
+        replace: "undefined",
+      },
+    ],
+    test: { file, title: "debtor agents without a BIC" },
+  },
+  {
+    name: "gateway overlooks a pending attempt",
+    breaks: "a payment that may still settle is not refused",
+    edits: [{ file: "gateway/submission/idempotency.ts", search: "scope.awaitsPending", replace: "false" }],
+    test: { file, title: "a payment is neither refused nor denied" },
+  },
+  {
+    name: "gateway adopts the outcome of a file that it cannot compare",
+    breaks: "an earlier file's outcome is reported only for the same payments",
+    edits: [
+      {
+        file: "gateway/submission/reconciliation.ts",
+        search: "height <= (record.receivedAfter ?? 0)",
+        replace: "false",
+      },
+    ],
+    test: { file, title: "another amount under a settled file" },
+  },
+  {
+    name: "gateway takes a part for the whole file",
+    breaks: "a file is settled only if all its payments are",
+    edits: [
+      {
+        file: "gateway/chain/signed-message-builder.ts",
+        search: "chunk.length < transactions.length",
+        replace: "false",
+      },
+    ],
+    test: { file, title: "a file of which only a part" },
+  },
+  {
+    name: "gateway believes one validator's duplicate",
+    breaks: "one validator cannot claim that a payment has settled",
+    edits: [{ file: "gateway/chain/validator-client.ts", search: 'code !== "DU03"', replace: "true" }],
+    test: { file, title: "one validator cannot turn" },
+  },
+  {
+    name: "gateway denies a received payment on stale answers",
+    breaks: "a denial covers all blocks that the gateway has applied",
+    edits: [{ file: "gateway/chain/payment-lookup.ts", search: "horizon.height >= minHeight", replace: "true" }],
+    test: { file, title: "validators that lie or lag cannot deny" },
+  },
+  {
+    name: "gateway reports an incoming payment as the outgoing one",
+    breaks: "a received payment does not answer for a sent one",
+    edits: [{ file: "gateway/http/status-query-handlers.ts", search: "isOwn || sent !== undefined", replace: "false" }],
+    test: { file: "gateway/http/pacs028-handler.test.ts", title: "a received payment does not answer" },
+  },
 ];

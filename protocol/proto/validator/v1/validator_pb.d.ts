@@ -380,6 +380,13 @@ export declare type FindPaymentsRequest = Message<"validator.v1.FindPaymentsRequ
    * @generated from field: bytes keys = 2;
    */
   keys: Uint8Array;
+
+  /**
+   * Also search the batches that wait for execution.
+   *
+   * @generated from field: bool with_pending = 3;
+   */
+  withPending: boolean;
 };
 
 /**
@@ -410,6 +417,13 @@ export declare type FindPaymentsResponse = Message<"validator.v1.FindPaymentsRes
    * @generated from field: validator.v1.Horizon horizon = 3;
    */
   horizon?: Horizon | undefined;
+
+  /**
+   * For each payment, whether a message that may still execute has either of its keys. Empty without `with_pending`.
+   *
+   * @generated from field: repeated bool pending = 4;
+   */
+  pending: boolean[];
 };
 
 /**

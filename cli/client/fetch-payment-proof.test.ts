@@ -1,0 +1,47 @@
+import "reflect-metadata";
+import { expect, onTestFinished, test } from "vitest";
+import { uetrAt } from "../../gateway/testing/pacs008-fixtures.ts";
+import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import type { ValidatorServices } from "../../validator/driver/service-interfaces.ts";
+import {
+  configFrom,
+  createClients,
+  scriptedHost,
+  scriptedServices,
+  startTestServer,
+} from "../../validator/rpc/testing/servers.ts";
+import { fetchProof } from "./fetch-payment-proof.ts";
+
+const { services } = scriptedServices();
+
+/** Serves a validator's API with mutual TLS, and returns a function that fetches a proof as a certificate's subject. */
+async function serve(changed: Partial<ValidatorServices> = {}) {
+  const authority = await makeAuthority("CN=authority");
+  const tls = { cert: "c", key: "k", clientCa: "a", operators: ["CN=operator"] };
+  const server = await startTestServer(scriptedHost({ ...services, ...changed }), {
+    config: configFrom({ rpc: { host: "127.0.0.1", port: 0, tls } }).rpc,
+    tls: { ...(await issueCertificate(authority, "CN=validator")), clientCa: authority.cert },
+  });
+  onTestFinished(() => server.rpc.close());
+  return async (subject: string, from?: string) => {
+    const issued = await issueCertificate(authority, subject);
+    return fetchProof([createClients(server.url, { ca: authority.cert, ...issued }).settlement], uetrAt(1), from);
+  };
+}
+
+test("both banks of a payment fetch its proof with their own certificates, and nobody else does", async () => {
+  const fetchAs = await serve();
+  for (const bank of ["C=DE, O=Bank A, CN=gateway", "C=FR, O=Bank B, CN=gateway"])
+    expect(await fetchAs(bank)).toMatchObject({ kind: "proof" });
+  expect(await fetchAs("CN=outsider")).toMatchObject({ reason: expect.stringContaining("its subject is unknown") });
+});
+
+test("another bank's payment with the same UETR does not hide a proof", async () => {
+  const fetchAs = await serve({
+    payment: (_, keys) => services.payment(0, keys),
+    proof: async (institution) => ({ kind: "proof", bytes: Uint8Array.of(institution) }),
+  });
+  expect(await fetchAs("CN=operator")).toMatchObject({ reason: expect.stringContaining("--from") });
+  const second = await fetchAs("CN=operator", services.directory().institutions[1]?.bic);
+  expect(second.kind === "proof" && [...second.bytes]).toEqual([1]);
+});

@@ -1,0 +1,52 @@
+/** Finds payments that wait for a block, so that a gateway does not reject a copy of one that settles a moment later. */
+import { createMutex } from "../../../lib/async/mutex.ts";
+import { toHex, viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
+import { entryOffset } from "../../../protocol/codec/payment-bundle.ts";
+import { creditBundle, type PaymentMessage, recordOffset, strideOf } from "../../../protocol/codec/payment-message.ts";
+import { isExecutedOrExpired } from "../catch-up/crash-recovery.ts";
+import type { ValidatorServices } from "../service-interfaces.ts";
+import type { QueriesOptions } from "./payment-queries.ts";
+
+const kinds = ["uetr", "reference"] as const;
+
+export function createPendingLookup({
+  clock,
+  store,
+  batches,
+  index,
+  chain,
+}: QueriesOptions): ValidatorServices["pending"] {
+  // Callers take turns by the batch, so that many of them do not delay consensus.
+  const turns = createMutex();
+  return async (institution, payments, signal) => {
+    const keys = payments.map((payment) => kinds.flatMap((kind) => payment[kind] ?? []));
+    const endings = new Set(keys.flat().map((key) => viewOf(key).getInt32(12)));
+    const held = new Set<string>();
+    for (const digest of [...index.batches()]) {
+      await turns(() => clock.yield());
+      if (signal.aborted) break;
+      for (const message of (await batches.load(digest))?.batch.messages ?? []) {
+        const found = keysIn(message, institution, endings);
+        if (found.length > 0 && !isExecutedOrExpired(store, message, chain.time))
+          for (const key of found) held.add(key);
+      }
+    }
+    return keys.map((own) => held.size > 0 && own.some((key) => held.has(toHex(key))));
+  };
+}
+
+/** Returns the institution's keys, hexadecimal, whose last word is among `endings`. Allocates nothing for others. */
+function keysIn({ header, records }: PaymentMessage, institution: number, endings: ReadonlySet<number>): string[] {
+  const isBundle = header.kind === creditBundle;
+  if (!isBundle && header.institution !== institution) return [];
+  const view = viewOf(records);
+  const found: string[] = [];
+  for (let start = 0; start < records.length; start += strideOf(header.kind)) {
+    if (isBundle && view.getUint32(start + entryOffset.institution, true) !== institution) continue;
+    for (const kind of kinds) {
+      const at = start + recordOffset[kind];
+      if (endings.has(view.getInt32(at + 12))) found.push(toHex(records.subarray(at, at + 16)));
+    }
+  }
+  return found;
+}

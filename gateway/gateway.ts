@@ -10,7 +10,7 @@ import { type Keys, watchKeyFile } from "./chain/institution-keys.ts";
 import { watchDirectory } from "./chain/participant-directory-poller.ts";
 import { type Connections, connectValidators } from "./chain/validator-client.ts";
 import { findNewInstitutions, startBackfill } from "./delivery/feed-backfill.ts";
-import { createDispatcher, type DispatcherOptions } from "./delivery/feed-dispatcher.ts";
+import { completeDelayedMessages, createDispatcher, type DispatcherOptions } from "./delivery/feed-dispatcher.ts";
 import { openFeeds, pushFeeds } from "./delivery/institution-feeds.ts";
 import type { GatewayContext, Institution } from "./http/handler-context.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
@@ -159,10 +159,10 @@ function assembleGateway(
     });
     await retention;
   };
-  const webhooks = [...institutions.values()]
-    .filter(({ webhook }) => webhook !== undefined)
-    .map((each) => runAsInstitution(each.bic, () => pushFeeds({ ...dispatchOptions, records }, each)));
-  const running = [watch.running, followChain(), caughtUp, ...webhooks];
+  const pushed = [...institutions.values()].filter(({ webhook }) => webhook !== undefined);
+  const webhooks = pushed.map((each) => runAsInstitution(each.bic, () => pushFeeds({ ...common, log, records }, each)));
+  const delayed = completeDelayedMessages({ ...backfill, ...dispatchOptions });
+  const running = [watch.running, followChain(), caughtUp, ...webhooks, ...delayed];
 
   return {
     config,

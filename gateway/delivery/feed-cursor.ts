@@ -2,11 +2,12 @@
 
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
 import type { RecordedChain } from "../store/chain-folders.ts";
-import { END_OF_FEED, type Feed, lastCursorOfBlock } from "./feed.ts";
+import type { DelayableFeed } from "./delayed-messages.ts";
+import { END_OF_FEED, lastCursorOfBlock } from "./feed.ts";
 
 /** A feed with the chain that its entries are from. */
 export interface ChainFeed {
-  readonly feed: Feed;
+  readonly feed: DelayableFeed;
   readonly chain: RecordedChain | undefined;
   /** Returns whether a cursor is of an earlier chain; absent if there was none. */
   readonly isEarlier?: (cursor: bigint) => Promise<boolean>;

@@ -25,9 +25,16 @@ import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chai
 import { reconcileExpired, reconcileMessage } from "../submission/reconciliation.ts";
 import { buildStatusReport } from "../submission/status-report-builder.ts";
 import type { FileSubmitter } from "../submission/submit.ts";
+import type { DelayableFeed } from "./delayed-messages.ts";
 import type { Feed } from "./feed.ts";
 import { buildDeliveryEntry, type ChainPosition } from "./feed-entry-builder.ts";
-import { createMessageFetcher, groupMessages, type MessageFetcher, StoppedError } from "./message-fetcher.ts";
+import {
+  createMessageFetcher,
+  type FetchedMessage,
+  groupMessages,
+  type MessageFetcher,
+  StoppedError,
+} from "./message-fetcher.ts";
 import type { PendingReports, UnsettledMessage } from "./pending-reports.ts";
 
 /** Maximum backlog of a feed, in blocks plus their messages, before block processing pauses. */
@@ -37,9 +44,9 @@ const RETRY_MS = 250;
 
 export interface Feeds {
   /** Settled payments to the institution. */
-  readonly feed: Feed;
+  readonly feed: DelayableFeed;
   /** Final status reports on the messages that the institution sent. */
-  readonly reports: Feed;
+  readonly reports: DelayableFeed;
 }
 
 export interface DispatcherOptions {
@@ -84,7 +91,7 @@ interface DispatchContext extends DispatcherOptions {
 }
 
 export function createDispatcher(options: DispatcherOptions): Dispatcher {
-  const { institutions, pendingReports, store, metrics, log, signal } = options;
+  const { institutions, pendingReports, store, metrics, signal } = options;
   /** Blocks being processed, oldest first. */
   const backlog: Promise<void>[] = [];
   /** Number of these blocks and of their messages. */
@@ -94,16 +101,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
   const failed = Promise.withResolvers<never>();
   // The caller awaits `failed`; without one, its rejection must not crash the process.
   failed.promise.catch(() => {});
-  const fetcher = createMessageFetcher({
-    ...options,
-    retryMs: RETRY_MS,
-    onLost(message) {
-      metrics.deliveries.inc({ kind: "undeliverable" });
-      log.error({ message }, "no validator has the settled message any more: it was not delivered");
-    },
-    onWaiting: (messages, height) =>
-      log.warn({ messages, height: Number(height) }, "no validator serves settled messages: feeds wait for them"),
-  });
+  const fetcher = createFetcher(options, false);
   const context: DispatchContext = { ...options, fetcher, feedTails: new Map(options.held) };
 
   /** Queues a block's deliveries, followed by `commit`. Resolves when another block may follow. */
@@ -148,6 +146,53 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
   };
 }
 
+function createFetcher(options: DispatcherOptions, awaitsZones: boolean): MessageFetcher {
+  const { metrics, log } = options;
+  return createMessageFetcher({
+    ...options,
+    awaitsZones,
+    retryMs: RETRY_MS,
+    onLost(message) {
+      metrics.deliveries.inc({ kind: "undeliverable" });
+      log.error({ message }, "no validator has the settled message any more: it was not delivered");
+    },
+    onWaiting: (messages, height) =>
+      log.warn({ messages, height: Number(height) }, "no validator serves settled messages: feeds wait for them"),
+  });
+}
+
+/** Starts writing the entries of delayed messages as their zones return. Returns tasks that end with the signal. */
+export function completeDelayedMessages(options: DispatcherOptions): readonly Promise<void>[] {
+  const { institutions, directory, signal } = options;
+  const context: DispatchContext = { ...options, fetcher: createFetcher(options, true), feedTails: new Map() };
+  async function indexOf(bic: string): Promise<number> {
+    for (; !signal.aborted; await sleep(RETRY_MS, signal)) {
+      const index = directory()?.institution(bic);
+      if (index !== undefined) return index;
+    }
+    throw new StoppedError();
+  }
+  const complete = (bic: string, feeds: Feeds, name: keyof Feeds) =>
+    feeds[name].delayed.complete(async (to, block, position) => {
+      const index = await indexOf(bic);
+      const outcomes = block.messages.map((outcome) => ({ outcome, position }));
+      if (name === "feed") await deliver(context, to, index, block, outcomes);
+      else await runAsSettlement(context, index, () => reportSettled(context, to, block, outcomes));
+    }, signal);
+  return [...institutions].flatMap(([bic, feeds]) => [complete(bic, feeds, "feed"), complete(bic, feeds, "reports")]);
+}
+
+async function delay(
+  context: DispatchContext,
+  feed: Feed | DelayableFeed,
+  block: SettledBlock,
+  { outcome, position }: PositionedOutcome,
+) {
+  if (!("delayed" in feed)) throw new Error("a delayed message was delayed again");
+  if (await feed.delayed.add(block, position, bicOf(context, outcome.institution)))
+    context.metrics.deliveries.inc({ kind: "delayed" });
+}
+
 const bicOf = ({ directory }: DispatchContext, institution: number): string =>
   directory()?.institutions.get(institution)?.bic ?? "";
 
@@ -188,7 +233,8 @@ function* enqueueDeliveries(context: DispatchContext, block: SettledBlock, unset
 
 async function deliver(context: DispatchContext, feed: Feed, creditor: number, block: SettledBlock, paid: Outcomes) {
   const { fetcher, metrics } = context;
-  async function append({ outcome, position }: PositionedOutcome, opened: MessageWithPayload | undefined) {
+  async function append({ outcome, position }: PositionedOutcome, opened: FetchedMessage) {
+    if (opened === "delayed") return delay(context, feed, block, { outcome, position });
     const directory = context.directory();
     if (directory === undefined || opened === undefined) return;
     const entry = await runCooperatively(buildDeliveryEntry(outcome, opened, creditor, { block, position }, directory));
@@ -245,7 +291,8 @@ async function reportSettled(context: DispatchContext, feed: Feed, block: Settle
     const files = await loadFileRecords(group.map(outcomeOf), block, context, context.fetcher);
     for (const [index, { outcome, position }] of group.entries()) {
       const [file, state] = [files[index], { kind: "settled", height, time, reasons: outcome.reasons } as const];
-      if (file !== undefined) await report(context, feed, { block, position }, file, state);
+      if (file === "delayed") await delay(context, feed, block, { outcome, position });
+      else if (file !== undefined) await report(context, feed, { block, position }, file, state);
     }
   }
 }
@@ -320,7 +367,7 @@ async function loadFileRecords(
   block: SettledBlock,
   options: DispatcherOptions,
   fetcher: MessageFetcher,
-): Promise<readonly (FileRecord | undefined)[]> {
+): Promise<readonly (FileRecord | "delayed" | undefined)[]> {
   const { store } = options;
   const own = await Promise.all(outcomes.map((outcome) => resolveOwnPart(outcome, block, options)));
   const alreadyReported = own.map((part) => part !== undefined && stateOf(part).kind === "expired");
@@ -329,7 +376,8 @@ async function loadFileRecords(
   );
   const others = outcomes.filter((_, at) => files[at] === undefined && !alreadyReported[at]);
   if (others.length === 0) return files;
-  const opened = await fetcher.acquire(others, block.height);
+  const fetched = await fetcher.acquire(others, block.height);
+  const opened = fetched.map((message) => (message === "delayed" ? undefined : message));
   fetcher.release(others);
   const foreign = await Promise.all(
     others.map(({ message }, at) => opened[at] && runCooperatively(rebuildRecord(opened[at], toHex(message)))),
@@ -340,7 +388,7 @@ async function loadFileRecords(
       return file && message ? [{ ...file, outcome: outcomeToKeep(outcome, message, block, store) }] : [];
     }),
   );
-  const next = foreign.values();
+  const next = fetched.map((message, at) => (message === "delayed" ? message : foreign[at])).values();
   return files.map((file, at) => file ?? (alreadyReported[at] ? undefined : next.next().value));
 }
 

@@ -8,7 +8,8 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { serveFeed } from "../http/feed-handler.ts";
 import type { Journal } from "../store/journal.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
-import { type Feed, lastCursorOfBlock, openFeed } from "./feed.ts";
+import { openDelayableFeed } from "./delayed-messages.ts";
+import { type Feed, lastCursorOfBlock } from "./feed.ts";
 import { resolveCursor } from "./feed-cursor.ts";
 import { runWebhook } from "./webhook.ts";
 
@@ -30,7 +31,7 @@ const webhookDefaults = { cursorText: String, onResult() {}, onStuck() {}, onLos
 test("a long feed opens without a full scan, appends after its last entry, and finds every entry", async () => {
   const add = (feed: Feed, height: number) =>
     feed.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(2 ** 14)] });
-  const first = await openFeed(folder, 2 ** 20);
+  const first = await openDelayableFeed(folder, 2 ** 20);
   for (let height = 1; height <= 60; height++) {
     await add(first, height);
     await first.flush();
@@ -41,7 +42,7 @@ test("a long feed opens without a full scan, appends after its last entry, and f
   const bytes = readFileSync(path);
   // Only a read of this entry can detect it.
   writeFileSync(path, bytes.fill("X", bytes.length - 100, bytes.length - 50));
-  const feed = await openFeed(folder, 2 ** 20);
+  const feed = await openDelayableFeed(folder, 2 ** 20);
   expect(await add(feed, 60)).toBe(false);
   expect(await add(feed, 61)).toBe(true);
   await feed.flush();
@@ -55,7 +56,7 @@ test("a long feed opens without a full scan, appends after its last entry, and f
 });
 
 test("entries of one block keep their own cursors at any height", async () => {
-  const feed = await openFeed(folder, 2 ** 20);
+  const feed = await openDelayableFeed(folder, 2 ** 20);
   for (const position of [0, 1, 2])
     expect(await feed.add({ ...head, height: 2 ** 40, position, uetrs: [], xml: ["x"] })).toBe(true);
   await feed.flush();
@@ -66,13 +67,13 @@ test("entries of one block keep their own cursors at any height", async () => {
 });
 
 test("a reader that is far behind needs few disk reads, also after a restart", async () => {
-  const first = await openFeed(folder, 2 ** 20);
+  const first = await openDelayableFeed(folder, 2 ** 20);
   for (let height = 1; height <= 800; height++) {
     await first.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(900)] });
     if (height % 20 === 0) await first.flush();
   }
   await first.close();
-  const feed = await openFeed(folder, 2 ** 20);
+  const feed = await openDelayableFeed(folder, 2 ** 20);
   const read = vi.spyOn((feed as unknown as { journal: Journal }).journal, "read");
   // The last entries of the first segment, which has 256 KiB.
   const offset = await feed.offsetAfter(lastCursorOfBlock(200));
@@ -83,7 +84,7 @@ test("a reader that is far behind needs few disk reads, also after a restart", a
 
 test("a feed exceeds its retention size by at most a quarter, however small that is", async () => {
   const [kept, entry] = [2 ** 20, 2 ** 16];
-  const feed = await openFeed(folder, kept);
+  const feed = await openDelayableFeed(folder, kept);
   for (let height = 1; height <= (4 * kept) / entry; height++) await append(feed, height, "x".repeat(entry));
   await feed.close();
   const bytes = readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
@@ -92,7 +93,7 @@ test("a feed exceeds its retention size by at most a quarter, however small that
 });
 
 test("a client that disconnects before its feed is opened leaks no stream", async () => {
-  const feed = await openFeed(folder, 2 ** 20);
+  const feed = await openDelayableFeed(folder, 2 ** 20);
   const served = Promise.withResolvers<void>();
   const server = createServer(async (_, response) => {
     await once(response, "close");
@@ -111,7 +112,7 @@ test("a client that disconnects before its feed is opened leaks no stream", asyn
 });
 
 test("a webhook that times out on an entry gets a longer timeout, and then the next entry", async () => {
-  const feed = await openFeed(join(folder, "feed"), 2 ** 20);
+  const feed = await openDelayableFeed(join(folder, "feed"), 2 ** 20);
   for (const height of [1, 2]) await append(feed, height, "<a/>");
   const server = createServer((entry, response) => {
     entry.resume();
@@ -137,7 +138,7 @@ test("a webhook that times out on an entry gets a longer timeout, and then the n
 });
 
 test("entries deleted before the webhook acknowledged them are reported", async () => {
-  const feed = await openFeed(join(folder, "feed"), 2 ** 20);
+  const feed = await openDelayableFeed(join(folder, "feed"), 2 ** 20);
   for (let height = 1; feed.start === 0; height++) await append(feed, height, "x".repeat(2 ** 16));
   writeFileSync(join(folder, "offset"), "1");
   const lost: number[] = [];
@@ -161,7 +162,7 @@ test("entries deleted before the webhook acknowledged them are reported", async 
 
 /** Pushes an entry to a webhook at this address; returns the reason if delivery fails. */
 async function push(url: string): Promise<unknown> {
-  const feed = await openFeed(join(folder, "feed"), 2 ** 20);
+  const feed = await openDelayableFeed(join(folder, "feed"), 2 ** 20);
   await append(feed, 1, "<a/>");
   const stop = new AbortController();
   let reason: unknown;

@@ -11,8 +11,11 @@ import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts
 import { type Journal, linesFrom, openJournal, SEGMENT_BYTES } from "../store/journal.ts";
 
 const headSchema = z.object({
-  /** `pacs.008`: payments to this institution settled. `pacs.002`: the final status of a file it sent. */
-  kind: z.enum(["pacs.008", "pacs.002"]),
+  /**
+   * `pacs.008`: payments to this institution settled. `pacs.002`: the final status of a file it sent. `delayed`: a
+   * notice in the place of either (`delayed-messages.ts`).
+   */
+  kind: z.enum(["pacs.008", "pacs.002", "delayed"]),
   /** Height of the block, and the message's position in it: they identify the entry, so that it is added once. */
   height: z.int(),
   position: z.int(),
@@ -50,6 +53,8 @@ export interface Feed {
   /** Offset of the oldest entry kept, and the offset after the newest. */
   readonly start: number;
   readonly end: number;
+  /** Cursor of the newest entry, written or not; 0 if there is none. */
+  readonly newest: bigint;
   /** First and last heights of blocks that this feed lacks, though others here may have them. */
   readonly gaps: Gaps;
   /** Records such a gap. */
@@ -122,6 +127,8 @@ function headOf(json: Buffer): FeedHead {
   return headSchema.parse(JSON.parse(`${json.toString("utf8", 0, json.indexOf(UETRS))}}`));
 }
 
+export const isDelayNotice = ({ json }: FeedItem): boolean => headOf(json).kind === "delayed";
+
 function* serializeEntry({ uetrs, xml, ...head }: FeedEntry): Generator<string> {
   yield `${JSON.stringify(head).slice(0, -1)}${UETRS}`;
   let comma = "";
@@ -161,8 +168,7 @@ class JournalledFeed implements Feed {
   private readonly keepBytes: number;
   private readonly gapsFile: string;
   gaps: Gaps;
-  /** Cursor of the newest entry, written or not. */
-  private newest = 0n;
+  newest = 0n;
   private buffered: { readonly cursor: bigint; readonly json: readonly Buffer[] }[] = [];
   private bufferedBytes = 0;
   /** Oldest first. */

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import type { Logger } from "pino";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { ChainFolders, RecordedChain } from "../store/chain-folders.ts";
-import { type Feed, lastCursorOfBlock, openFeed } from "./feed.ts";
+import { openDelayableFeed } from "./delayed-messages.ts";
+import { type Feed, lastCursorOfBlock } from "./feed.ts";
 import { type ChainFeed, formatCursor } from "./feed-cursor.ts";
 import type { Feeds } from "./feed-dispatcher.ts";
 import { runWebhook } from "./webhook.ts";
@@ -19,8 +20,8 @@ const WEBHOOK_BACKOFF_MS = { first: 500, last: 60_000 } as const;
 /** Opens the institution's feeds. Those from before a restore are opened lazily. */
 export async function openFeeds(records: ChainFolders, bic: string, keepBytes: number): Promise<InstitutionFeeds> {
   const open = async (folder: string): Promise<Feeds> => ({
-    feed: await openFeed(join(folder, "feeds", bic), keepBytes),
-    reports: await openFeed(join(folder, "reports", bic), keepBytes),
+    feed: await openDelayableFeed(join(folder, "feeds", bic), keepBytes),
+    reports: await openDelayableFeed(join(folder, "reports", bic), keepBytes),
   });
   const feeds = await open(records.folder);
   const { former: chain } = records;
@@ -34,8 +35,7 @@ export async function openFeeds(records: ChainFolders, bic: string, keepBytes: n
     },
     async close() {
       for (const { feed, reports } of [feeds, ...(before ? [await before] : [])]) {
-        await feed.close();
-        await reports.close();
+        for (const each of [feed, feed.delayed, reports, reports.delayed]) await each.close();
       }
     },
   };
@@ -55,8 +55,8 @@ export async function pushFeeds(
   feeds: InstitutionFeeds & { readonly bic: string; readonly webhook: string | undefined },
 ): Promise<void> {
   const { bic, webhook: url = "" } = feeds;
-  const lags = { feed: 0, reports: 0 };
-  const push = (name: keyof Feeds, folder: string, feed: Feed, chain: () => RecordedChain | undefined, last?: bigint) =>
+  const lags = new Map<string, number>();
+  const push = (name: string, folder: string, feed: Feed, chain: () => RecordedChain | undefined, last?: bigint) =>
     runWebhook({
       url,
       feed,
@@ -67,9 +67,12 @@ export async function pushFeeds(
       retry: WEBHOOK_BACKOFF_MS,
       timeout: submitTimeoutMs,
       onResult: (result, lag) => {
-        metrics.webhooks.inc({ result });
-        lags[name] = lag;
-        metrics.webhookLag.set({ bic }, lags.feed + lags.reports);
+        if (result !== "skipped") metrics.webhooks.inc({ result });
+        lags.set(name, lag);
+        metrics.webhookLag.set(
+          { bic },
+          lags.values().reduce((sum, bytes) => sum + bytes),
+        );
       },
       onStuck: (err) =>
         log.warn({ institution: bic, feed: name, err }, "webhook delivery keeps failing: later entries are blocked"),
@@ -79,9 +82,18 @@ export async function pushFeeds(
   const pushAll = async (name: keyof Feeds) => {
     const { former, chain } = records;
     const before = await feeds.former(name);
-    if (former && before && chain?.restored)
-      await push(name, former.folder, before.feed, () => former, lastCursorOfBlock(chain.restored.height));
-    await push(name, records.folder, feeds[name], () => records.chain);
+    if (former && before && chain?.restored) {
+      const last = lastCursorOfBlock(chain.restored.height);
+      await push(name, former.folder, before.feed, () => former, last);
+      const late = await before.feed.delayed.entries(AbortSignal.abort());
+      if (late) await push(`${name}.delayed`, former.folder, late, () => former, last);
+    }
+    const pushCurrent = (as: string, feed: Feed | undefined) =>
+      feed && push(as, records.folder, feed, () => records.chain);
+    await Promise.all([
+      pushCurrent(name, feeds[name]),
+      feeds[name].delayed.entries(signal).then((late) => pushCurrent(`${name}.delayed`, late)),
+    ]);
   };
   await Promise.all([pushAll("feed"), pushAll("reports")]);
 }

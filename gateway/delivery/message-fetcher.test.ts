@@ -14,7 +14,7 @@ const outcome = { message: hashEntry(entry), settled: 1, rejected: 0 } as Messag
 const directory = readDirectory(testDirectory());
 
 /** Fetches the message from validators that each fail their n-th request with the given error, or else serve it. */
-async function search(answer: (seat: string, request: number) => Code | undefined) {
+async function search(answer: (seat: string, request: number) => Code | undefined, awaitsZones = false) {
   const lost: string[] = [];
   const waiting: number[] = [];
   const validators = ["a", "b", "c", "d"].map((seat) => {
@@ -30,8 +30,8 @@ async function search(answer: (seat: string, request: number) => Code | undefine
   const options = { validators, directory: () => directory, submitTimeoutMs: 1_000, retryMs: 0, signal };
   const onLost = (message: string) => void lost.push(message);
   const onWaiting = (messages: number) => void waiting.push(messages);
-  const [opened] = await createMessageFetcher({ ...options, onLost, onWaiting }).acquire([outcome], 1n);
-  return { isFound: opened !== undefined, lost: lost.length, waiting };
+  const [opened] = await createMessageFetcher({ ...options, awaitsZones, onLost, onWaiting }).acquire([outcome], 1n);
+  return { isFound: typeof opened === "object", lost: lost.length, waiting };
 }
 
 test("a message is found however long all validators are unreachable", async () => {
@@ -39,12 +39,12 @@ test("a message is found however long all validators are unreachable", async () 
   expect(found).toEqual({ isFound: true, lost: 0, waiting: [1] });
 });
 
-test("seats outside a residency zone cannot deny its payments", async () => {
+test.each([true, false])("seats outside a residency zone cannot deny its payments (awaited: %s)", async (awaits) => {
   const found = await search((seat, request) => {
     if (seat !== "d") return Code.NotFound;
     return request <= 10 ? Code.Unavailable : undefined;
-  });
-  expect(found).toEqual({ isFound: true, lost: 0, waiting: [] });
+  }, awaits);
+  expect(found).toEqual({ isFound: awaits, lost: 0, waiting: [] });
 });
 
 test("a message is lost once its possible holders deny it, even if other validators are unreachable", async () => {

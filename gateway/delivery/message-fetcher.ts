@@ -9,7 +9,7 @@ import type { Validator } from "../chain/validator-client.ts";
 
 /** The delay between rounds over all validators grows to this multiple of the first. */
 const MAX_BACKOFF_FACTOR = 20;
-/** A message is lost after its possible holders deny it in this many consecutive rounds. */
+/** A message is lost, or delayed, after validators deny it in this many consecutive rounds. */
 const DENIED_ROUNDS = 4;
 /** Rounds, about a minute, after which a warning reports that feeds are stalled. */
 const WARN_AFTER_ROUNDS = 20;
@@ -24,6 +24,8 @@ export interface MessageFetcherOptions {
   /** Delay before validators are queried again; it grows with each round. */
   readonly retryMs: number;
   readonly signal: AbortSignal;
+  /** True to wait for a residency zone, so that no message is "delayed". */
+  readonly awaitsZones: boolean;
   /** Reports a message (hexadecimal name) that no validator has any more: it is not delivered. */
   readonly onLost: (message: string) => void;
   /** Reports, once, how many messages of the block at this height feeds have been waiting for. */
@@ -33,8 +35,8 @@ export interface MessageFetcherOptions {
 /** Rejects a fetch when the gateway stops; the block is reapplied after the restart. */
 export class StoppedError extends Error {}
 
-/** A message, or undefined if it is lost. */
-type FetchedMessage = MessageWithPayload | undefined;
+/** A message; "delayed" if only a residency zone that does not answer may have it; undefined if it is lost. */
+export type FetchedMessage = MessageWithPayload | "delayed" | undefined;
 
 export interface MessageFetcher {
   /** Fetches up to one group of `groupMessages`, from the block at this height. Rejects with `StoppedError`. */
@@ -110,19 +112,25 @@ export function* groupMessages<Item extends { readonly outcome: MessageOutcome }
  * never delivered. Only messages that validators deny having are lost.
  */
 async function fetchAll(
-  { validators, submitTimeoutMs, retryMs, signal, directory, onLost, onWaiting }: MessageFetcherOptions,
+  { validators, submitTimeoutMs, retryMs, signal, directory, awaitsZones, onLost, onWaiting }: MessageFetcherOptions,
   outcomes: readonly MessageOutcome[],
   height: bigint,
   onResult: (name: string, message: FetchedMessage) => void,
 ): Promise<void> {
   let missing = outcomes;
-  let denied = 0;
+  let [denied, outsideZones] = [0, 0];
   for (let round = 1; denied < DENIED_ROUNDS; round++) {
     const { opened, absentAt } = await fetchMessages(validators, missing, height, submitTimeoutMs);
     for (const [name, message] of opened) onResult(name, message);
     missing = missing.filter(({ message }) => !opened.has(toHex(message)));
     if (missing.length === 0) return;
-    denied = isDenied(directory(), absentAt) ? denied + 1 : 0;
+    const holders = possibleHolders(directory(), absentAt);
+    denied = holders === "none" ? denied + 1 : 0;
+    outsideZones = holders === "any" ? 0 : outsideZones + 1;
+    if (holders === "zone" && outsideZones >= DENIED_ROUNDS && !awaitsZones) {
+      for (const { message } of missing) onResult(toHex(message), "delayed");
+      return;
+    }
     if (round === WARN_AFTER_ROUNDS) onWaiting(missing.length, height);
     await sleep(Math.min(round, MAX_BACKOFF_FACTOR) * retryMs, signal);
     if (signal.aborted) throw new StoppedError();
@@ -134,19 +142,20 @@ async function fetchAll(
 }
 
 /**
- * True when no honest validator has a message, if these seats deny it. Members with more than the faulty power hold
+ * Returns who may still have a message if these seats deny it. Members with more than the faulty power hold
  * each message, and members with more than a third of a residency zone's power hold those of the zone. The gateway does
  * not know a message's zone, so it may be any.
  */
-function isDenied(directory: Directory | undefined, absentAt: ReadonlySet<string>): boolean {
-  if (directory === undefined) return false;
+function possibleHolders(directory: Directory | undefined, absentAt: ReadonlySet<string>): "any" | "zone" | "none" {
+  if (directory === undefined) return "any";
   const { powers, zones, zonesOf, faultPower } = directory;
   const powerOf = (seats: readonly string[]) => seats.reduce((sum, seat) => sum + (powers.get(seat) ?? 0), 0);
   const others = (seats: readonly string[]) => powerOf(seats.filter((seat) => !absentAt.has(seat)));
   const all = [...powers.keys()];
-  if (others(all) > faultPower) return false;
-  return zones.every((zone) => {
+  if (others(all) > faultPower) return "any";
+  const isDenied = zones.every((zone) => {
     const members = all.filter((seat) => zonesOf.get(seat)?.includes(zone));
     return others(members) === 0 || others(members) * 3 < powerOf(members);
   });
+  return isDenied ? "none" : "zone";
 }

@@ -5,7 +5,7 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { extractMessage, type Feed, type FeedItem } from "./feed.ts";
+import { extractMessage, type Feed, type FeedItem, isDelayNotice } from "./feed.ts";
 
 export interface WebhookOptions {
   readonly url: string;
@@ -21,8 +21,8 @@ export interface WebhookOptions {
   readonly retry: { readonly first: number; readonly last: number };
   /** Timeout of the first attempts, ms. Later ones have as long as the delay after them. */
   readonly timeout: number;
-  /** `lag`: bytes of the feed that the receiver has not accepted. */
-  readonly onResult: (result: "delivered" | "failed", lag: number) => void;
+  /** `lag`: bytes of the feed that the receiver has not accepted. Notices of delays are skipped. */
+  readonly onResult: (result: "delivered" | "failed" | "skipped", lag: number) => void;
   /** Called once for an entry that many attempts could not deliver, with the reason why the last one failed. */
   readonly onStuck: (error: unknown) => void;
   /** Called when the feed has deleted so many bytes that the receiver had not accepted. */
@@ -47,11 +47,12 @@ export async function runWebhook(options: WebhookOptions): Promise<void> {
     }
     for (const item of items) {
       if (item.cursor > last) return;
-      await deliverEntry(options, item, offset);
+      const isEntry = !isDelayNotice(item);
+      if (isEntry) await deliverEntry(options, item, offset);
       if (signal.aborted) return;
       offset = item.next;
       await replaceFile(options.offsetFile, String(offset));
-      options.onResult("delivered", feed.end - offset);
+      options.onResult(isEntry ? "delivered" : "skipped", feed.end - offset);
     }
     if (items.length > 0) continue;
     if (options.last !== undefined) return;

@@ -96,7 +96,7 @@ async function openFeedIterator(range: FeedRange): Promise<FeedIterator> {
           gap = checkForGap(range, cursor, item.cursor);
           // What comes before the gap is sent first; the reader learns of the gap when it continues.
           if (gap) return items.length > 0 ? items : undefined;
-          items.push(item);
+          items.push(await feed.delayed.resolve(item));
           ({ cursor, next: offset } = item);
         }
         offset = read.at(-1)?.next ?? offset;

@@ -76,7 +76,9 @@ const institution = z
 const feedEntry = z
   .object({
     cursor: text("Pass it as `from` to continue after this entry, at any gateway"),
-    kind: z.enum(["pacs.008", "pacs.002"]),
+    kind: z
+      .enum(["pacs.008", "pacs.002", "delayed"])
+      .describe("`delayed`: the content waits for a residency zone; read this entry again later"),
     height: z.int(),
     position: z.int().describe("Position in the block"),
     name: text("Name and version of the XML, such as pacs.008.001.08"),

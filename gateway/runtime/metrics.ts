@@ -89,7 +89,7 @@ export const METRICS = {
     kind: "counter",
     name: "gateway_deliveries_total",
     help: "Entries appended to feeds, by kind",
-    labels: { kind: ["pacs.008", "pacs.002", "undeliverable"] },
+    labels: { kind: ["pacs.008", "pacs.002", "delayed", "undeliverable"] },
   },
   webhooks: {
     kind: "counter",

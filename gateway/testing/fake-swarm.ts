@@ -73,7 +73,7 @@ export interface TestSwarm {
   readonly submissions: readonly { seat: string; message: Uint8Array; private: Uint8Array; traceparent: string }[];
   readonly blocks: readonly SettledBlock[];
   /** Forges the private payloads that validators serve for settled messages. */
-  forgePrivate: ((content: Uint8Array) => Uint8Array) | undefined;
+  forgePrivate: ((content: Uint8Array, seat: string) => Uint8Array) | undefined;
   /** Key that signs bundles for every bank, up to 1,000 euros a payment; undefined when there is none. */
   delegate: Uint8Array | undefined;
   /** Number of further banks, which the directory names first. */
@@ -264,7 +264,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         const found = messages.flatMap((message) => held.get(toHex(message)) ?? []).filter(({ settled }) => settled);
         if (found.length === 0) throw new ConnectError("not settled", Code.NotFound);
         return {
-          contents: found.map(({ content }) => swarm.forgePrivate?.(content) ?? content),
+          contents: found.map(({ content }) => swarm.forgePrivate?.(content, seat) ?? content),
           signed: found.map(({ message }) => message),
         };
       },

@@ -122,4 +122,17 @@ export const zoneMutants: readonly Mutant[] = [
     ],
     test: outage("governance moves its zone"),
   },
+  {
+    name: "feeds wait for a zone",
+    breaks: "a zone that is down holds up a bank's other payments",
+    edits: [
+      {
+        file: "gateway/delivery/feed-dispatcher.ts",
+        search: "createFetcher(options, false)",
+        replace: "createFetcher(options, true)",
+      },
+    ],
+    test: { file: "gateway/delivery/delayed-messages.test.ts", title: "feeds go on" },
+    failsWith: "expected +0 to be 2",
+  },
 ];

@@ -378,16 +378,23 @@ test("a validator that does not answer holds up no payment's status", async () =
 test("one bank's slow uploads and idle readers leave capacity for the others", async () => {
   await it.restart({ limits: { maxConcurrentFiles: 4, maxWaiting: 4 } });
   const { port } = new URL(it.base);
-  const slow = Array.from({ length: 4 }, () => {
+  const startUpload = () => {
     const file = request({ port, path: "/iso20022", method: "POST", headers: asSender });
     file.on("error", () => {});
     file.write("<");
     return file;
-  });
+  };
+  const slow = Array.from({ length: 3 }, startUpload);
+  await expect.poll(async () => (await it.get("/metrics")).text()).toMatch(/^gateway_files_in_flight 3$/m);
+  expect((await it.post(writeFile())).status).toBe(429);
+  slow.push(startUpload());
   const [refused] = (await Promise.race(slow.map((file) => once(file, "response")))) as [IncomingMessage];
   expect(await readCheckedStatus(await loadContract(it.base), "POST", "/iso20022", refused)).toBe(429);
-  const readers = Array.from({ length: 4 }, () => it.get("/institutions/QSWADEFFXXX/feed?wait=60"));
-  expect((await Promise.race(readers)).status).toBe(429);
+  const path = "/institutions/QSWADEFFXXX/feed";
+  const readers = Array.from({ length: 3 }, () => request({ port, path: `${path}?follow=true`, headers: asSender }));
+  for (const reader of readers)
+    expect((await once(reader.on("error", () => {}).end(), "response"))[0].statusCode).toBe(200);
+  expect((await it.get(`${path}?wait=1`)).status).toBe(429);
 
   const other = { "x-institution": "QSWDSESSXXX" };
   const file = writeFile({
@@ -396,7 +403,7 @@ test("one bank's slow uploads and idle readers leave capacity for the others", a
   });
   expect((await it.post(file, other)).status).toBe(202);
   expect((await it.get("/institutions/QSWDSESSXXX/feed", "QSWDSESSXXX")).status).toBe(200);
-  for (const each of slow) each.destroy();
+  for (const each of [...slow, ...readers]) each.destroy();
 });
 
 test("the banks of one residency zone cannot take the last eighth of the open files", async () => {

@@ -328,6 +328,7 @@ async function settleElsewhere(byzantine: number): Promise<void> {
 test("a single validator that accepts a settled file as new does not hide its outcome", async () => {
   await settleElsewhere(3);
   expect((await it.post(writeFile())).status).toBe(202);
+  expect(it.swarm.submissions.at(-1)?.seat).toBe(it.swarm.validators[3]!.seat);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   const reused = await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(3) }] }));
   expect(await reused.text()).toContain("<Cd>DU01</Cd>");

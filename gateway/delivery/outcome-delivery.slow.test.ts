@@ -18,7 +18,9 @@ import { startWebhookServer } from "../testing/webhook-server.ts";
 const it = harness();
 
 test("an outcome counts only when F + 1 validators report the same", async () => {
+  let forged = 0;
   const forge = (block: SettledBlock) => {
+    forged += block.messages.length;
     const copy = clone(SettledBlockSchema, block);
     for (const message of copy.messages) message.reasons = new Uint8Array([9]);
     return copy;
@@ -29,7 +31,8 @@ test("an outcome counts only when F + 1 validators report the same", async () =>
   it.swarm.scripts.set("c", { report: () => undefined });
   await it.post(writeFile());
   it.swarm.settle();
-  await until(() => it.gateway.institutions.get("QSWDSESSXXX")!.feed.end === 0 && it.swarm.blocks.length === 1);
+  await until(() => forged > 0);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSP" });
   expect(it.settledHeight()).toBe(0);
   // The silent ones return: two honest reports agree, and the forged one never counted.
   it.swarm.scripts.delete("b");
@@ -49,7 +52,7 @@ test("a forged private payload is not delivered; the true one is once it is serv
   };
   await it.post(writeFile());
   it.swarm.settle();
-  await until(() => forged >= 4);
+  await until(() => forged >= 4 || it.settledHeight() > 0);
   expect(it.gateway.institutions.get("QSWDSESSXXX")!.feed.end).toBe(0);
   it.swarm.forgePrivate = undefined;
   await until(() => it.settledHeight() === 1);
@@ -260,9 +263,11 @@ test("a message whose private payload is lost blocks nothing else", async () => 
 });
 
 test("a bank whose payments cannot be fetched keeps no other waiting, and gets them after a restart", async () => {
+  let withheld = 0;
   it.swarm.forgePrivate = (content) => {
-    if (Buffer.from(content).includes("Invoice 7")) throw new ConnectError("not now", Code.Unavailable);
-    return content;
+    if (!Buffer.from(content).includes("Invoice 7")) return content;
+    withheld += 1;
+    throw new ConnectError("not now", Code.Unavailable);
   };
   await it.post(writeFile());
   it.swarm.settle();
@@ -273,6 +278,7 @@ test("a bank whose payments cannot be fetched keeps no other waiting, and gets t
   expect(await it.feedOf("QSWCSGSGXXX", "?wait=30")).toMatchObject([{ uetrs: [uetrAt(2)] }]);
   const reported = async () => (await it.feedOf("QSWADEFFXXX", "", "reports")).map(({ height }) => height);
   await expect.poll(reported).toEqual([1, 1_000]);
+  expect(withheld).toBeGreaterThan(0);
   expect(it.settledHeight()).toBe(0);
   await it.stop();
   it.swarm.forgePrivate = undefined;

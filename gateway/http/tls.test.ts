@@ -144,10 +144,10 @@ test("a revoked certificate is refused, and its open connections are closed", as
   const connections = [lost, kept].map((issued) => connect({ host: "127.0.0.1", port, ca: root.cert, ...issued }));
   await Promise.all(connections.map((socket) => once(socket, "secureConnect")));
   const [cutOff, open] = connections as [TLSSocket, TLSSocket];
-  const ended = once(cutOff, "close");
   await writeToDisk(join(folder, "ca.pem"), `${root.cert}\n${await createCrl(root, lost)}`);
-  await ended;
-  expect([await post(lost), await post(kept)]).toEqual(["refused", 422]);
+  await expect.poll(() => post(lost)).toBe("refused");
+  expect(await post(kept)).toBe(422);
+  expect(cutOff.destroyed).toBe(true);
   expect(open.destroyed).toBe(false);
   open.destroy();
 });

@@ -142,6 +142,7 @@ test("a bundle that one validator drops, and no other accepts any more, falls ba
   for (const seat of others)
     it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? notDelegated : undefined) });
   expect((await it.post(writeFile())).status).toBe(202);
+  expect(it.swarm.submissions.map(({ seat, message }) => [seat, isBundle(message)]).at(-1)).toEqual([byzantine, true]);
   it.swarm.scripts.delete(byzantine!);
   it.swarm.pass(Date.now() + 5_000);
   await expect.poll(() => submitted().at(-1)?.header.kind, { timeout: 4_000 }).toBe(creditTransfer);

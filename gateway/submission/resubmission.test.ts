@@ -41,6 +41,7 @@ test.each(["", ", after a restart of the gateway, too"])(
     it.swarm.pass(Date.now() + 10_000);
     await until(() => it.swarm.submissions.length === files.length + 1);
     const [dropped, again] = [it.swarm.submissions.find(({ seat }) => seat === byzantine), it.swarm.submissions.at(-1)];
+    if (restart === "") expect(again?.seat).not.toBe(byzantine);
     expect([again?.message, again?.private]).toEqual([dropped?.message, dropped?.private]);
     await expect.poll(async () => it.swarm.settle() && (await statuses())).toEqual(["ACSC", "ACSC", "ACSC", "ACSC"]);
   },

@@ -4,7 +4,7 @@ import { connect as connectHttp2, createServer as createHttp2Server, type Http2S
 import { createServer as createTlsServer, request as requestHttps, Agent as TlsAgent } from "node:https";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { promisify } from "node:util";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { issueCertificate, makeAuthority } from "../testing/certificates.ts";
 import { type ConnectionLimits, dropStalledClients, limitConnections } from "./connection-limits.ts";
 
@@ -12,6 +12,7 @@ const maxOpen = 4;
 const sockets = new Set<Socket>();
 const closers: (() => void)[] = [];
 afterEach(() => {
+  vi.useRealTimers();
   for (const socket of sockets) socket.destroy();
   for (const close of closers.splice(0)) close();
 });
@@ -70,7 +71,7 @@ test.each(["http", "https"])("%s: clients that never read their responses lock o
   };
   const [one, many] = isPlain ? [{}, { localAddress: "127.0.0.2" }] : [client!, attacker!];
   const first = sendRequest("/held", one);
-  for (let i = 0; i < 3 * maxOpen; i++) await sendRequest("/large", many);
+  for (let i = 0; i < 3 * maxOpen; i++) expect((await sendRequest("/large", many))[0].complete).toBe(false);
   expect((await sendRequest("/", one))[0].statusCode).toBe(200);
   expect(await promisify(server.getConnections).call(server)).toBeLessThanOrEqual(maxOpen);
   held.resolve();
@@ -93,14 +94,21 @@ test("a session that is not admitted is evicted like an idle connection", async 
   const session = connectHttp2(`http://127.0.0.1:${port}`);
   closers.push(() => session.destroy());
   await once(session, "remoteSettings");
-  const gone = once(session, "close");
-  for (let i = 0; i < maxOpen; i++) await connectIdle(port);
-  await gone;
+  const closed = [once(session, "close").then(() => "the session")];
+  for (let i = 0; i < maxOpen; i++)
+    closed.push(once(await connectIdle(port), "close").then(() => "an idle connection"));
+  expect(await Promise.race(closed)).toBe("the session");
 });
 
 test("a connection without a request is closed after a timeout", async () => {
-  const port = await listen(createServer(respondAlive), { firstRequestMs: 20 });
-  await once(await connectIdle(port), "close");
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const server = createServer(respondAlive);
+  const port = await listen(server, { firstRequestMs: 20 });
+  const [[accepted]] = await Promise.all([once(server, "connection"), connectIdle(port)]);
+  vi.advanceTimersByTime(19);
+  expect(accepted.destroyed).toBe(false);
+  vi.advanceTimersByTime(1);
+  expect(accepted.destroyed).toBe(true);
 });
 
 test("a client may wait for slow work, but not stall its request or leave the response unread", async () => {
@@ -115,7 +123,7 @@ test("a client may wait for slow work, but not stall its request or leave the re
   for (const head of ["GET /large HTTP/1.1", "POST / HTTP/1.1\r\ncontent-length: 1"]) {
     (await connectIdle(port)).write(`${head}\r\nhost: a\r\n\r\n`);
     const [request, response] = await once(server, "request");
-    await once(response, "close");
+    await Promise.race([once(response, "close"), once(response, "timeout").then(() => once(response, "timeout"))]);
     expect(request.socket.destroyed).toBe(true);
   }
 });

@@ -39,7 +39,10 @@ test("pipelined requests are served sequentially", async () => {
 });
 
 test("a thousand requests in one packet cost no more than one, and close the connection", async () => {
-  const { client, urls } = await send(1_000);
-  await new Promise((resolve) => client.resume().once("close", resolve));
+  const { client, urls, open } = await send(1_000);
+  const closed = new Promise((resolve) => client.resume().once("close", resolve));
+  await expect.poll(() => urls).not.toEqual([]);
+  expect(open[0]?.req.socket.destroyed).toBe(true);
+  await closed;
   expect(urls).toEqual(["/0"]);
 });

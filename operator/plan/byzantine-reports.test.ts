@@ -21,10 +21,13 @@ const withForgedReport = (
   seat: string,
   change: (report: Report) => Partial<Report>,
   from: Snapshot = honest,
-): Snapshot => ({
-  ...from,
-  reports: from.reports.map((report) => (report.identity === `${seat}-g1` ? { ...report, ...change(report) } : report)),
-});
+): Snapshot => {
+  const reports = from.reports.map((report) =>
+    report.identity === `${seat}-g1` ? { ...report, ...change(report) } : report,
+  );
+  expect(reports, "a report was forged").not.toEqual(from.reports);
+  return { ...from, reports };
+};
 const unproven = (value: unknown): Claim<never> => ({ kind: "unverified", value });
 const quiet = plan(four, honest, now);
 const set = honest.genesis?.set;

@@ -79,6 +79,7 @@ test("a single member cannot move another's time ahead", () => {
   const one = startMember();
   const castVotes = proposals(one, (at) => wall + (isByzantine(at) ? maxClockDrift + 2_000 : 0));
   const views = Array.from({ length: 12 }, (_, i) => i + 1).filter((at) => electLeader(config, view(at)) !== self);
+  expect(views.filter(isByzantine).length).toBeGreaterThan(1);
   expect(castVotes).toEqual(views.map((at) => (isByzantine(at) ? "nullify" : "notarize")));
 });
 

@@ -297,8 +297,8 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
   const events = swarm.nodes[3]!.events;
   const refused = () =>
     events.some((event) => event.kind === "peer-penalized" && event.reason.startsWith("wrong-keys: "));
-  await swarm.until(refused, 20_000);
   await swarm.until(() => events.some((event) => event.kind === "catch-up" && event.source === "checkpoint"), 30_000);
+  expect(refused()).toBe(true);
   expect(byzantine).toBeDefined();
   await expectSameRoots(swarm);
   await submitUntilSettled(swarm, 3, "c");

@@ -44,6 +44,7 @@ async function leaveBehind(swarm: Swarm, who: readonly number[]): Promise<void> 
 
 test("a slow member that alone retains old blocks does not delay a validator that can sync a checkpoint", async () => {
   let isByzantine = false;
+  let delayed = 0;
   const swarm: Swarm = createSwarm({
     ...shortRetention,
     seed: 5,
@@ -58,6 +59,7 @@ test("a slow member that alone retains old blocks does not delay a validator tha
           if (!isByzantine || node !== fourth) return handler(from, protocol, bytes);
           if (protocol === "fetch-checkpoint") throw new Error("later");
           if (asked?.kind !== "ok" || asked.value.tip !== undefined) return handler(from, protocol, bytes);
+          delayed += 1;
           await new Promise<void>((resolve) => swarm.world.schedule(4_000, resolve));
           return handler(from, protocol, encodeFetchBlocks({ ...asked.value, limit: 1 }));
         }),
@@ -74,6 +76,7 @@ test("a slow member that alone retains old blocks does not delay a validator tha
   const { finalizedHeight } = swarm.status(0);
   await swarm.start(away);
   await swarm.until(() => swarm.status(0).finalizedHeight > finalizedHeight + 3, 20_000);
+  expect(delayed).toBeGreaterThan(0);
 }, 20_000);
 
 test("a checkpoint is available for rejoining when an epoch ended before its last one was proven", async () => {

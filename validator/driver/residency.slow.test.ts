@@ -214,6 +214,7 @@ test("a member that restarts before executing a block fetches the block's missin
 });
 
 test("a member that withholds private payloads and finalize votes gets no batch ordered, and does not delay its zone", async () => {
+  let stripped = 0;
   const swarm = createSwarm({
     seed: 46,
     powers: [1, 3, 3, 3],
@@ -226,6 +227,7 @@ test("a member that withholds private payloads and finalize votes gets no batch 
         request(peer, protocol, bytes, timeoutMs) {
           const push = decodeBatchPush(bytes);
           const bare = protocol === "batch" && push.kind === "ok" && encodeBatchPush({ ...push.value, privates: [] });
+          if (bare && bare.length < bytes.length) stripped += 1;
           return port.request(peer, protocol, bare || bytes, timeoutMs);
         },
       };
@@ -241,6 +243,7 @@ test("a member that withholds private payloads and finalize votes gets no batch 
   await swarm.until(() => swarm.settled(1) === 1, 20_000);
   const withheld = swarm.submit(0, swarm.message(message), swarm.privateOf(message));
   await swarm.until(() => withheld.result !== undefined, 20_000);
+  expect(stripped).toBeGreaterThan(0);
   expect([withheld.result?.kind, swarm.settled(1)]).toEqual(["not-ready", 1]);
   swarm.submit(1, swarm.message(message), swarm.privateOf(message));
   await swarm.until(() => swarm.settled(1) === 2, 500);

@@ -48,6 +48,7 @@ describe("a listed peer's streams", () => {
     let sent = 0;
     for (let round = 0; sent < fuzzFrames; round += 1) {
       const streams = await lanes(raw, host);
+      const before = host.stats().penalties;
       const over = Promise.all(streams.map(waitForClose));
       // Some rounds begin with a valid frame of a random kind, so that the handlers run too.
       const kinds = ["request", "response", "error", "key", "key-request", "ping", "pong"] as const;
@@ -59,8 +60,8 @@ describe("a listed peer's streams", () => {
         streams[i % 2]?.send(i % 5 === 4 ? randomBytes(60) : frame);
       }
       await over;
+      expect(host.stats().penalties).toBeGreaterThan(before);
     }
-    expect(host.stats().penalties).toBeGreaterThan(0);
     // The host still serves honest peers.
     const honest = await startHost();
     await connectAll([host, honest]);
@@ -111,7 +112,11 @@ describe("a listed peer's streams", () => {
     (await raw.open(host, "/meshsub/1.1.0")).send(subscription());
     streams[0].send(encode({ kind: "key", correlation: 0, protocol: "none", payload: randomBytes(32) }));
     // From here on the peer reads but answers no ping.
-    await gone;
+    const pingedOften = new Promise<void>((resolve) => {
+      let frames = 0;
+      streams[0].addEventListener("message", () => ++frames === 30 && resolve());
+    });
+    await Promise.race([gone, pingedOften]);
     expect(events).toEqual(["connected", "disconnected", "gone"]);
   });
 });
@@ -126,10 +131,11 @@ test("invalid and aborted handshakes do no harm", async () => {
     await once(socket, "connect");
     // The last connections complete the negotiation and then speak no TLS.
     if (i >= 10) socket.write(Buffer.from("\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n"));
-    if (i >= 20) await once(socket, "data");
+    for (let answer = ""; i >= 20 && !answer.includes("/tls/1.0.0"); ) answer += await once(socket, "data");
     socket.write(randomBytes(1 + i * 40));
     if (i % 3 === 0) socket.resetAndDestroy();
-    else socket.end();
+    else socket.end().resume();
+    await new Promise((resolve) => socket.once("close", resolve));
   }
   b.onRequest(async (_from, _protocol, bytes) => bytes);
   expect((await a.request(b.self, "batch", randomBytes(1_000), 5_000)).kind).toBe("ok");
@@ -141,12 +147,13 @@ test("connections that never finish their handshake keep out no member", async (
   let closed = 0;
   const idle = Array.from({ length: 70 }, () => connect(port, "127.0.0.1").resume());
   for (const socket of idle) socket.on("error", () => {}).on("close", () => void closed++);
-  await Promise.all(idle.map((socket) => once(socket, "connect")));
+  const dropped = Promise.race(idle.map((socket) => new Promise((resolve) => socket.once("close", resolve))));
+  await Promise.allSettled(idle.map((socket) => once(socket, "connect")));
   const connected = peerEvent(a, b.self, "connected");
   // Only the other member dials.
   a.setPeers([{ peer: b.self, addresses: [] }]);
   b.setPeers([addressOf(a)]);
-  await connected;
+  await Promise.race([connected, dropped]);
   expect(closed).toBe(0);
   for (const socket of idle) socket.destroy();
 });
@@ -223,8 +230,8 @@ describe("a listed peer's gossip", () => {
     const own = gossipRpc(author, raw.privateKey, randomBytes(100));
     for (let i = 0; i < 5; i += 1) gossip.send(own);
     for (const byte of gossipRpc(author, raw.privateKey, randomBytes(101))) gossip.send(Buffer.of(byte));
-    await expect.poll(() => b.stats().gossip.parked).toBe(2);
-    expect(b.stats().gossip.messagesIn).toBe(2);
+    await expect.poll(() => b.stats().gossip.bytesIn).toBeGreaterThan(200);
+    expect(b.stats().gossip).toMatchObject({ messagesIn: 2, parked: 2 });
     a.broadcast(Buffer.from("genuine"));
     expect(await atB.next("genuine")).toBe(a.self);
     expect(atB.all).toHaveLength(1);
@@ -238,7 +245,8 @@ describe("a listed peer's gossip", () => {
       expect(() => b.broadcast(new Uint8Array(256 * 1024 + 1))).toThrow("at most");
       const atB = createInbox(b);
       a.broadcast(new Uint8Array(300_000));
-      await expect.poll(() => b.stats().penalties).toBe(1);
+      await expect.poll(() => b.stats().penalties + atB.all.length).toBeGreaterThan(0);
+      expect(b.stats().penalties).toBe(1);
       a.broadcast(Buffer.from("small"));
       await atB.next("small");
       expect(atB.all).toHaveLength(1);
@@ -254,6 +262,7 @@ describe("a listed peer's gossip", () => {
     const first = gossipRpc(author, raw.privateKey, randomBytes(100)).subarray(2);
     gossip.send(lengthPrefixed(Buffer.concat([first, ...Array<Buffer>(512).fill(Buffer.of(0x12, 0))])));
     gossip.send(gossipRpc(author, raw.privateKey, randomBytes(101)));
-    await expect.poll(() => host.stats().gossip.bytesIn).toBe(101);
+    await expect.poll(() => host.stats().gossip.bytesIn).toBeGreaterThan(0);
+    expect(host.stats().gossip.bytesIn).toBe(101);
   });
 });

@@ -95,12 +95,12 @@ test("a gossip message that comes byte by byte reaches its reader in few pieces"
 test("a frame that claims more than the window ends the connection before its bytes come", async () => {
   const [left, right] = multiaddrConnectionPair();
   createMuxer().createStreamMuxer(right);
-  const over = new Promise((resolve) => right.addEventListener("close", resolve, { once: true }));
+  const arrived = new Promise((resolve) => right.addEventListener("message", resolve, { once: true }));
   const header = Buffer.alloc(12);
   header.writeUInt32BE(1, 4);
   header.writeUInt32BE(4 * 1024 * 1024 + 1, 8);
   left.send(header);
-  await over;
+  await arrived;
   expect(right.status).toBe("aborted");
 });
 

@@ -81,6 +81,7 @@ test("a peer that sends pings and reads no answer takes little memory", () => {
   const urgent = streamTo();
   const session = createSession(urgent, streamTo(), quiet as SessionOptions);
   for (let i = 0; i < 70_000; i++) arrive(urgent, { kind: "ping", correlation: i, protocol: "none" });
+  expect(session.queuedBytes, "answers piled up").toBeGreaterThan(60_000 * frameHeaderLength);
   expect(session.queuedBytes).toBeLessThanOrEqual(64 * 1024 * frameHeaderLength);
   session.close();
 });

@@ -69,7 +69,9 @@ test("calls are refused while too much is unread, and what is under way on their
   const unread = Array.from({ length: 9 }, () => getPrivate(session));
   await Promise.all(unread.map((each) => once(each, "response")));
   const refused = Array.from({ length: 200 }, () => call(session, "GetDirectory", new Uint8Array(0)));
-  await Promise.all(refused.map((each) => new Promise((resolve) => each.once("close", resolve))));
+  await Promise.all(
+    refused.map((each) => new Promise((resolve) => each.once("response", resolve).once("close", resolve))),
+  );
   expect(new Set(refused.map(({ rstCode }) => rstCode))).toEqual(new Set([constants.NGHTTP2_ENHANCE_YOUR_CALM]));
   expect((await buffer(unread[0]!)).length).toBeGreaterThan(size);
 });
@@ -107,7 +109,7 @@ test("a client that reads nothing at all loses its connection, and with it its r
     vi.advanceTimersByTime(20_000);
     await admin.getStatus({});
   }
-  await expect.poll(connections).toBe("1");
+  expect(await connections()).toBe("1");
 });
 
 test("a call whose request never ends is over after a while; a stream that is answered goes on", async () => {
@@ -125,7 +127,9 @@ test("a call whose request never ends is over after a while; a stream that is an
   // Calls arrive in order, so the open ones are there.
   await once(call(session, "GetDirectory", new Uint8Array(0)), "response");
   vi.advanceTimersByTime(30_000);
-  await Promise.all(open.map((each) => new Promise((resolve) => each.once("close", resolve))));
+  // Frames come in order, too.
+  await once(call(session, "GetDirectory", new Uint8Array(0)), "response");
+  expect(open.map(({ closed }) => closed)).toEqual([true, true]);
   expect(answered.closed).toBe(false);
 });
 

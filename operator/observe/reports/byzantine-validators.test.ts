@@ -134,6 +134,9 @@ test("an honest validator is reported at once, whatever nine others do", async (
     height: { kind: "verified" },
     sets: { value: { current: { epoch: 2 } } },
   });
+  // Each has answered, and only its answer is at fault.
+  for (const identity of ["garbage", "refusal", "broken", "nothing", "wide", "enormous"])
+    await expect.poll(() => collector.lastError(identity) || isProven(collector.report(identity))).toBeTruthy();
   for (const identity of ["silence", "garbage", "refusal", "broken", "nothing", "wide"])
     expect(isProven(collector.report(identity))).toBeUndefined();
   // The statement is reported, but nothing in it is proven.

@@ -155,12 +155,16 @@ test("a peer whose settlement waits for a region serves fewer old blocks, and is
 
 test("waits for a private payload that only one peer fails to serve", async () => {
   let isAlone = true;
+  let withheld = 0;
   let message: Uint8Array = new Uint8Array(0);
   const swarm = await startPrunedSwarm(
     {
       port: tamperWithReplies((index, protocol, bytes) => {
         const batches = protocol === "fetch-batches" && index === 0 ? decodeBatches(bytes) : undefined;
-        if (batches?.kind === "ok") return encodeBatches(batches.value.map(({ batch }) => ({ batch, privates: [] })));
+        if (batches?.kind === "ok") {
+          withheld += batches.value.flatMap(({ privates }) => privates).length;
+          return encodeBatches(batches.value.map(({ batch }) => ({ batch, privates: [] })));
+        }
         const blocks = protocol === "fetch-blocks" && index !== 0 && isAlone ? decodeBlocks(bytes) : undefined;
         if (blocks?.kind !== "ok" || blocks.value.outcomes.length === 0) return bytes;
         return encodeBlocks({ ...blocks.value, blocks: [], outcomes: [] });
@@ -174,6 +178,7 @@ test("waits for a private payload that only one peer fails to serve", async () =
   await swarm.start(4);
   await swarm.world.runFor(10_000);
   expect(missing(swarm, 4)).toBeGreaterThan(0);
+  expect(withheld).toBeGreaterThan(0);
   isAlone = false;
   await swarm.until(() => missing(swarm, 4) === 0, 120_000);
   await expectProven(swarm, 4, "a", message);

@@ -116,6 +116,8 @@ test("an endless state does not fill a syncing validator's memory, and it uses a
   let sent = 0;
   const refusals = await syncFromByzantinePeer(() => {
     sent += content.length;
+    // Without the validator's bound, this keeps the test from running out of memory.
+    if (sent > 100 << 20) throw new Error("enough");
     return content;
   });
   expect(sent).toBeLessThan(80 << 20);

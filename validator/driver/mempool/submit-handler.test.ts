@@ -146,6 +146,7 @@ test("a message that a member shows the others without its private payload is ta
   const batch = injector.make(swarm, 1, of)[0]!;
   injector.announce(swarm, batch);
   await swarm.world.runFor(1_000);
+  expect(injector.served()).toBeGreaterThan(0);
   for (const i of [0, 1, 2]) {
     const sent = swarm.submit(i, batch.messages[0]!.bytes, swarm.privateOf({ id: "given 0", ...of }));
     expect(await resultOf(swarm, sent, 1_000)).toMatchObject({ kind: "accepted" });

@@ -80,7 +80,8 @@ test("a leader who repeats a transaction that ended an epoch ends no other", asy
   expect((await submit(swarm, change)).kind).toBe("accepted");
   await swarm.until(() => epochs(swarm).every((at) => at === 1), 5_000);
   for (let i = 0; i < 4; i++) await submitUntilSettled(swarm, i % 3, `m${i}`);
-  await swarm.until(() => refusals(swarm, [0, 1, 2]).length >= 6, 5_000);
+  await swarm.until(() => refusals(swarm, [0, 1, 2]).length >= 6 || swarm.status(0).epoch > 1, 5_000);
+  expect(swarm.attacks()).toBeGreaterThan(0);
   expect(epochs(swarm)).toEqual([1, 1, 1, 1]);
 });
 

@@ -10,6 +10,7 @@ import type { Swarm, SwarmOptions } from "./swarm.ts";
 
 /** Returns a value for `SwarmOptions.port`, with which the member answers requests for the batches that it gives. */
 export function createBatchInjector(sender: number) {
+  let served = 0;
   const injected = new Map<Digest, Batch>();
   const port: NonNullable<SwarmOptions["port"]> = (node, own) => ({
     ...own,
@@ -18,6 +19,7 @@ export function createBatchInjector(sender: number) {
         const request = node === sender && protocol === "fetch-batches" ? decodeFetchBatches(bytes) : undefined;
         if (request?.kind !== "ok") return handler(from, protocol, bytes);
         const found = request.value.digests.flatMap((digest) => injected.get(digest) ?? []);
+        served += found.length;
         return encodeBatches(found.map((batch) => ({ batch: batch.bytes, privates: [] })));
       }),
   });
@@ -33,6 +35,8 @@ export function createBatchInjector(sender: number) {
 
   return {
     port,
+    /** Returns how many of its batches were fetched. */
+    served: () => served,
     /** Makes a batch of these messages, without their private payloads. */
     pack,
     /** Builds batches with one payment each, and withholds their private payloads. */

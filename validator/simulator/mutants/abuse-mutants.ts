@@ -1,9 +1,6 @@
 /** Mutants that lift a limit on what one peer or client may use, each caught by a test that abuses it. */
 import type { Mutant } from "./types.ts";
 
-/** The test awaits what the limit causes, which takes it less than a second. */
-const waitsInVain = { timeoutMs: 10_000, failsWith: "Test timed out" };
-
 export const abuseMutants: readonly Mutant[] = [
   {
     name: "no quota between members",
@@ -189,7 +186,6 @@ export const abuseMutants: readonly Mutant[] = [
     breaks: "a multiplexer's frame must fit the window",
     edits: [{ file: "validator/network/muxer.ts", search: "length > windowBytes", replace: "false" }],
     test: { file: "validator/network/muxer.test.ts", title: "claims more than the window" },
-    ...waitsInVain,
   },
   {
     name: "frames of any size",
@@ -215,7 +211,6 @@ export const abuseMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "validator/network/malicious-peers.test.ts", title: "a peer that falls silent" },
-    ...waitsInVain,
   },
   {
     name: "few handshake slots",
@@ -228,7 +223,6 @@ export const abuseMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "validator/network/malicious-peers.test.ts", title: "never finish their handshake" },
-    ...waitsInVain,
   },
   {
     name: "gossip of any size",
@@ -241,21 +235,18 @@ export const abuseMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "validator/network/malicious-peers.test.ts", title: "above the size limit" },
-    ...waitsInVain,
   },
   {
     name: "direct messages of any size",
     breaks: "a direct message above the limit costs its sender a penalty",
     edits: [{ file: "validator/network/peer-links.ts", search: "bytes.length > limits.gossipBytes", replace: "false" }],
     test: { file: "validator/network/malicious-peers.test.ts", title: "above the size limit" },
-    ...waitsInVain,
   },
   {
     name: "RPCs of any length",
     breaks: "a gossip RPC has a bounded number of messages",
     edits: [{ file: "validator/network/gossip.ts", search: "maxMessages: 512", replace: "maxMessages: Infinity" }],
     test: { file: "validator/network/malicious-peers.test.ts", title: "with more messages in one RPC" },
-    ...waitsInVain,
   },
   {
     name: "connections unbounded",
@@ -274,7 +265,6 @@ export const abuseMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "lib/net/connection-limits.test.ts", title: "without a request is closed" },
-    ...waitsInVain,
   },
   {
     name: "every scrape computed",
@@ -323,7 +313,6 @@ export const abuseMutants: readonly Mutant[] = [
     breaks: "a bank gets only a share of a gateway's uploads and readers",
     edits: [{ file: "lib/async/quota.ts", search: "left < 0 || !isFair", replace: "left < 0" }],
     test: { file: "gateway/gateway.test.ts", title: "slow uploads and idle readers" },
-    ...waitsInVain,
   },
   {
     name: "one bank takes all unread reports",

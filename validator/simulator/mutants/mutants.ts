@@ -3,12 +3,18 @@
 import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import { abuseMutants } from "./abuse-mutants.ts";
 import { batchMutants } from "./batch-mutants.ts";
+import { clientMutants } from "./client-mutants.ts";
 import { duplicateMutants } from "./duplicate-mutants.ts";
 import { gatewayMutants } from "./gateway-mutants.ts";
 import { keyMutants } from "./key-mutants.ts";
+import { leaderMutants } from "./leader-mutants.ts";
+import { ledgerMutants } from "./ledger-mutants.ts";
+import { mempoolMutants } from "./mempool-mutants.ts";
 import { peerMutants } from "./peer-mutants.ts";
+import { reportMutants } from "./report-mutants.ts";
 import { schemeMutants } from "./scheme-mutants.ts";
 import { singleMemberMutants } from "./single-member-mutants.ts";
+import { strategyMutants } from "./strategy-mutants.ts";
 import { trustMutants } from "./trust-mutants.ts";
 import type { Mutant, ScenarioMutant } from "./types.ts";
 import { zoneMutants } from "./zone-mutants.ts";
@@ -103,6 +109,12 @@ export const mutants: readonly Mutant[] = [
   ...peerMutants,
   ...trustMutants,
   ...abuseMutants,
+  ...mempoolMutants,
+  ...leaderMutants,
+  ...clientMutants,
+  ...reportMutants,
+  ...ledgerMutants,
+  ...strategyMutants,
   ...schemeMutants,
   ...withAndWithoutGuard(
     "second notarize",

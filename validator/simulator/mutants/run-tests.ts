@@ -14,25 +14,28 @@ export interface TestResult {
 export interface TestRun {
   /** The tests that ran. */
   readonly results: readonly TestResult[];
-  /** Why the file did not load, or Vitest did not finish. Otherwise empty. */
+  /** Why a file did not load, or else Vitest's error output. */
   readonly message: string;
 }
 
-/** Runs the tests of `file` whose names contain one of `titles`, in the copy of the source at `folder`. */
+/** Returns the environment of a process in the copy at `folder`. Node then compiles only the files that a mutant edits. */
+export const withCompileCache = (folder: string) => ({ ...process.env, NODE_COMPILE_CACHE: join(folder, ".cache") });
+
+/** Runs the tests in one process, in the copy of the source at `folder`. With `bail` it ends at the first failure. */
 export async function runTests(
   folder: string,
-  file: string,
-  titles: readonly string[],
-  limitMs: number,
-  testTimeoutMs = 120_000,
+  tests: readonly TestMutant["test"][],
+  { limitMs, bail = false }: { readonly limitMs: number; readonly bail?: boolean },
 ): Promise<TestRun> {
   const report = join(folder, "report.json");
   rmSync(report, { force: true });
-  const pattern = titles.map((title) => title.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("|");
+  const pattern = tests.map(({ title }) => title.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("|");
   const flags = [
     `--testNamePattern=${pattern}`,
-    `--testTimeout=${testTimeoutMs}`,
-    // Node loads the sources, so that its compile cache spares each mutant the files that it leaves unchanged.
+    "--testTimeout=120000",
+    "--maxWorkers=1",
+    `--bail=${Number(bail)}`,
+    // Node loads the sources, so that its compile cache applies.
     "--experimental.viteModuleRunner=false",
     "--experimental.nodeLoader=false",
     "--reporter=json",
@@ -41,16 +44,17 @@ export async function runTests(
   const errors = await new Promise<string>((resolve) =>
     execFile(
       process.execPath,
-      ["node_modules/vitest/vitest.mjs", "run", file, ...flags],
-      { cwd: folder, timeout: limitMs, env: { ...process.env, NODE_COMPILE_CACHE: join(folder, ".cache") } },
+      ["node_modules/vitest/vitest.mjs", "run", ...new Set(tests.map(({ file }) => file)), ...flags],
+      { cwd: folder, timeout: limitMs, env: withCompileCache(folder) },
       (error) => resolve(error?.message ?? ""),
     ),
   );
   const files: { assertionResults: TestResult[]; message: string }[] = existsSync(report)
     ? JSON.parse(readFileSync(report, "utf8")).testResults
     : [];
-  const { assertionResults = [], message = errors } = files[0] ?? {};
-  return { results: assertionResults.filter(({ status }) => status === "passed" || status === "failed"), message };
+  const results = files.flatMap(({ assertionResults }) => assertionResults);
+  const message = files.map((file) => file.message).join("") || errors;
+  return { results: results.filter(({ status }) => status === "passed" || status === "failed"), message };
 }
 
 const headlines = ({ results }: TestRun) =>

@@ -5,11 +5,11 @@
 import { spawn } from "node:child_process";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { dirname, join } from "node:path";
 import { patch } from "../../../lib/testing/source-text-patch.ts";
 import { mutants } from "./mutants.ts";
 import type { ScenarioVerdict } from "./run-one-scenario.ts";
-import { evaluateTestControl, evaluateTestMutant, runTests } from "./run-tests.ts";
+import { evaluateTestControl, evaluateTestMutant, runTests, withCompileCache } from "./run-tests.ts";
 import type { Mutant, Row, ScenarioMutant } from "./types.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -63,7 +63,7 @@ const jobOf = (mutant: Mutant): Job => ({
     "test" in mutant
       ? evaluateTestMutant(
           mutant,
-          await runTests(folder, mutant.test.file, [mutant.test.title], wallLimitMs, mutant.timeoutMs),
+          await runTests(folder, [mutant.test], { limitMs: wallLimitMs, bail: mutant.failsWith === undefined }),
         )
       : evaluateMutant(mutant, await runScenario(folder, mutant.scenario, mutant.seeds)),
 });
@@ -80,15 +80,17 @@ function scenarioControls(selected: readonly Mutant[]): readonly Job[] {
   }));
 }
 
-/** Returns one job for each test file in use. */
+/** Returns one job for each directory with tests in use, whose files share most of their imports. */
 function testControls(selected: readonly Mutant[]): readonly Job[] {
-  const files = new Map<string, string[]>();
-  for (const { test } of selected.filter((mutant) => "test" in mutant))
-    files.set(test.file, [...(files.get(test.file) ?? []), test.title]);
-  return [...files].map(([file, titles]) => ({
-    name: `control ${basename(file)}`,
+  const all = selected.flatMap((mutant) => ("test" in mutant ? [mutant.test] : []));
+  return [...Map.groupBy(all, ({ file }) => dirname(file))].map(([directory, tests]) => ({
+    name: `control ${directory}/`,
     edits: [],
-    run: async (folder) => evaluateTestControl(titles, await runTests(folder, file, titles, wallLimitMs)),
+    run: async (folder) =>
+      evaluateTestControl(
+        tests.map(({ title }) => title),
+        await runTests(folder, tests, { limitMs: wallLimitMs }),
+      ),
   }));
 }
 
@@ -135,6 +137,7 @@ function runScenario(folder: string, scenario: string, seeds: number): Promise<S
     const script = join(folder, "validator/simulator/mutants/run-one-scenario.ts");
     const child = spawn(process.execPath, [...process.execArgv, script, scenario, String(seeds)], {
       cwd: folder,
+      env: withCompileCache(folder),
       stdio: ["ignore", "pipe", "pipe"],
     });
     let output = "";

@@ -22,8 +22,6 @@ export interface TestMutant extends Mutation {
   readonly test: { readonly file: string; readonly title: string };
   /** Part of the error with which a test of that title must fail. Default: `AssertionError`, so no crash or timeout. */
   readonly failsWith?: string;
-  /** For a short test that awaits what the rule causes, such as a closed connection: the time it gets, ms. */
-  readonly timeoutMs?: number;
 }
 
 export type Mutant = ScenarioMutant | TestMutant;

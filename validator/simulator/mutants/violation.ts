@@ -15,6 +15,7 @@ export type Property =
   | "no key ends the chain"
   | "each key has its own turn"
   | "liveness"
+  | "the attack does no harm"
   | "no member fills another's slot"
   | "no single member is trusted"
   | "each member's batches are bounded"

@@ -37,5 +37,6 @@ test("a leader gets no batch ordered without its zone's certificate, and everyth
   swarm.submit(0, swarm.message(zoned), swarm.privateOf(zoned));
   await swarm.until(() => forged.size >= 2 || swarm.settled(1) > 0, 30_000);
   await submitUntilSettled(swarm, 1, "other", 10);
+  expect(forged.size).toBeGreaterThan(0);
   expect(swarm.settled(1)).toBe(10);
 });

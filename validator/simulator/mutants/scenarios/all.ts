@@ -18,6 +18,7 @@ import { leaderRestarts } from "./leader-restarts.ts";
 import { longPartition } from "./long-partition.ts";
 import { powerCut } from "./power-cut.ts";
 import { randomKeyTheft } from "./random-key-theft.ts";
+import { randomStrategies } from "./random-strategies.ts";
 import { regionCensorship } from "./region-censorship.ts";
 import { replayedTransaction } from "./replayed-transaction.ts";
 import { returnByCheckpoint } from "./return-by-checkpoint.ts";
@@ -54,6 +55,7 @@ export const scenarios: readonly Scenario[] = [
   operatorAmongOwners,
   epochEndingOwner,
   randomKeyTheft,
+  ...randomStrategies,
   returnByCheckpoint,
   signingRecord,
   skippedView,

@@ -1,4 +1,5 @@
 /** A bank asks for new keys without end while there is proof against a member. The proof still gets into a block. */
+import assert from "node:assert";
 import { buildKeyRotation, evidenceAgainst } from "../../../driver/testing/governance-transactions.ts";
 import { createHarness } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
@@ -12,6 +13,8 @@ export const fullPool: Scenario = {
     const { services } = swarm.driver(0);
     const evidence = evidenceAgainst(swarm, 3).bytes;
     for (let i = 0; i < 70; i++) await services.submitGovernance(buildKeyRotation(swarm, 0, i).bytes);
+    const oneMore = await services.submitGovernance(buildKeyRotation(swarm, 0, 70).bytes);
+    assert(oneMore.kind === "overloaded", "the bank has filled the pool");
     await services.submitGovernance(evidence);
     const from = services.status().executedHeight;
     await harness.until(() => services.status().executedHeight >= from + 4, 5_000, "liveness", "blocks are executed");

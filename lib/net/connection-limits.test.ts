@@ -96,7 +96,7 @@ test("a session that is not admitted is evicted like an idle connection", async 
   await once(session, "remoteSettings");
   const closed = [once(session, "close").then(() => "the session")];
   for (let i = 0; i < maxOpen; i++)
-    closed.push(once(await connectIdle(port), "close").then(() => "an idle connection"));
+    closed.push(once((await connectIdle(port)).resume(), "close").then(() => "an idle connection"));
   expect(await Promise.race(closed)).toBe("the session");
 });
 

@@ -105,7 +105,7 @@ test("after all clocks were set back, a Byzantine member cannot keep chain time 
   const on = { height: height(2), parentView: view(13), parent: last.hash };
   const waiting = proposals(one, () => wall + 1, { first: 14, on });
   expect(new Set(waiting)).toEqual(new Set(["notarize"]));
-  const pushing = proposals(one, () => wall + 2_000, { first: 26, on });
+  const pushing = proposals(one, () => wall + maxClockDrift, { first: 26, on });
   expect(pushing[0]).toBe("nullify");
 });
 
@@ -114,6 +114,9 @@ test("a fast leader's sample expires after a minute, so a Byzantine member alone
   const castVotes = proposals(one, () => wall + 20_000);
   expect(castVotes.at(-1)).toBe("notarize");
   one.wait(60_000);
+  // The samples of members that seem to be down would not count anyway.
+  for (const seat of others)
+    one.feed({ kind: "activity-verified", vote: asVerified(vote("nullify", 12, seat, undefined)) });
   expect(proposals(one, () => wall + 80_000, { first: 13 })[0]).toBe("nullify");
 });
 

@@ -32,8 +32,7 @@ test("a saved proof is refreshed on day 400 by a validator that never had its bl
   const joined = swarm.nodes[1]!;
   const isRefused = () =>
     joined.events.some((event) => event.kind === "peer-penalized" && event.reason.includes("leaves"));
-  await swarm.until(() => isRefused() || joined.store!.history.hasLeaves(eraBlocks), 120_000);
-  expect(isRefused()).toBe(true);
+  await swarm.until(isRefused, 120_000);
   async function refresh(saved: Proof) {
     const result = await awaitResult(swarm, swarm.driver(1).services.refreshProof(saved, 0));
     return result.kind === "none" ? result : verifyProof(result.bytes, await history.anchor(), { now: history.now() });

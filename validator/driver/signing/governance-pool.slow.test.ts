@@ -76,13 +76,17 @@ const ownerKey = bytesToHex(owner.publicKey);
 test("a leader who repeats a transaction that ended an epoch ends no other", async () => {
   const swarm = createByzantineSwarm(3, epochEnding, { seed: 43, parameters });
   await swarm.startAll();
-  const change = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 60 } });
-  expect((await submit(swarm, change)).kind).toBe("accepted");
-  await swarm.until(() => epochs(swarm).every((at) => at === 1), 5_000);
+  // After the second change the first would have an effect again, so only its sequence number stands against it.
+  for (const [sequence, idleInterval] of [60, 70].entries()) {
+    const change = swarm.governance(sequence, { kind: "set-parameters", parameters: { idleInterval } });
+    expect((await submit(swarm, change)).kind).toBe("accepted");
+    await swarm.until(() => epochs(swarm).every((at) => at > sequence), 5_000);
+  }
+  const [attacks, refused] = [swarm.attacks(), refusals(swarm, [0, 1, 2]).length];
   for (let i = 0; i < 4; i++) await submitUntilSettled(swarm, i % 3, `m${i}`);
-  await swarm.until(() => refusals(swarm, [0, 1, 2]).length >= 6 || swarm.status(0).epoch > 1, 5_000);
-  expect(swarm.attacks()).toBeGreaterThan(0);
-  expect(epochs(swarm)).toEqual([1, 1, 1, 1]);
+  await swarm.until(() => refusals(swarm, [0, 1, 2]).length >= refused + 6 || swarm.status(0).epoch > 2, 5_000);
+  expect(swarm.attacks()).toBeGreaterThan(attacks);
+  expect(epochs(swarm)).toEqual([2, 2, 2, 2]);
 });
 
 test("what a seat's owner signed for a later epoch waits for that one, and ends it once", async () => {

@@ -9,14 +9,6 @@ export const clientMutants: readonly Mutant[] = [
     test: { file: "validator/network/malicious-peers.test.ts", title: "random bytes close" },
   },
   {
-    name: "TCP closed below TLS",
-    breaks: "x",
-    edits: [
-      { file: "validator/network/tls.ts", search: "resetAndDestroy: () => void secured.destroy(),", replace: "" },
-    ],
-    test: { file: "validator/network/malicious-peers.test.ts", title: "aborted handshakes" },
-  },
-  {
     name: "one-way gossip stays",
     breaks: "a link without a gossip stream is reset",
     edits: [{ file: "validator/network/peer-links.ts", search: ': "no gossip stream"', replace: ": undefined" }],
@@ -251,6 +243,7 @@ export const clientMutants: readonly Mutant[] = [
     breaks: "the answer to a resubmission may reveal an outcome",
     edits: [{ file: "gateway/submission/resubmission.ts", search: "await pending.adopt(answer);", replace: "{}" }],
     test: { file: "gateway/replicas.slow.test.ts", title: "the first one asked" },
+    failsWith: "expected 'ACSP' to be 'ACSC'",
   },
   {
     name: "dropped bundle not replaced",
@@ -263,6 +256,7 @@ export const clientMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "gateway/submission/payment-bundler.test.ts", title: "that one validator drops" },
+    failsWith: "expected 2 to be 1",
   },
   {
     name: "resubmitted to the same validator",

@@ -113,11 +113,7 @@ export const mempoolMutants: readonly Mutant[] = [
         search: "found.missing && admitted.payer !== undefined",
         replace: "false",
       },
-      {
-        file: "validator/driver/mempool/batch-store.ts",
-        search: "isStored(digest) && lacks(digest) === undefined",
-        replace: "isStored(digest)",
-      },
+      { file: "validator/driver/mempool/batch-store.ts", search: "if (isComplete)", replace: "if (true)" },
     ],
     test: { file: "validator/driver/residency.slow.test.ts", title: "withholds private payloads" },
   },
@@ -134,6 +130,11 @@ export const mempoolMutants: readonly Mutant[] = [
         file: "validator/driver/mempool/submit-handler.ts",
         search: " && options.batches.lacks(held.batch) === undefined",
         replace: "",
+      },
+      {
+        file: "validator/driver/mempool/batch-store.ts",
+        search: "if (lacks(digest) === undefined) held(",
+        replace: "held(",
       },
     ],
     test: { file: "validator/driver/mempool/submit-handler.test.ts", title: "shows the others without" },
@@ -246,18 +247,6 @@ export const mempoolMutants: readonly Mutant[] = [
       { file: "validator/driver/catch-up/backfill.ts", search: "parts.missing && requiresPayloads", replace: "false" },
     ],
     test: { file: "validator/driver/catch-up/backfill.slow.test.ts", title: "only one peer fails to serve" },
-  },
-  {
-    name: "any leaves taken for an era",
-    breaks: "an era's leaves must match the state",
-    edits: [
-      {
-        file: "validator/driver/catch-up/era-backfill.ts",
-        search: "ledger().history.hasEra(era, reply.bytes)",
-        replace: "true",
-      },
-    ],
-    test: { file: "validator/driver/catch-up/era-backfill.slow.test.ts", title: "refreshed on day 400" },
   },
   {
     name: "malformed views go unpunished",

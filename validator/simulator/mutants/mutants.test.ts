@@ -5,6 +5,7 @@ import { patch } from "../../../lib/testing/source-text-patch.ts";
 import { mutants } from "./mutants.ts";
 import { selectMutants } from "./run.ts";
 import { scenarios } from "./scenarios/all.ts";
+import { randomStrategies } from "./scenarios/random-strategies.ts";
 
 const read = (file: string) => readFileSync(join(import.meta.dirname, "../../..", file), "utf8");
 
@@ -13,6 +14,11 @@ describe("mutants", () => {
     expect(patch(mutant.edits, read)).toMatchObject({ kind: "patched" });
     if ("test" in mutant) expect(read(mutant.test.file)).toContain(mutant.test.title);
     else expect(scenarios.map(({ name }) => name)).toContain(mutant.scenario);
+  });
+
+  test("every directed scenario catches one", () => {
+    const used = new Set(mutants.map((mutant) => ("scenario" in mutant ? mutant.scenario : "")));
+    expect(scenarios.filter((each) => !used.has(each.name) && !randomStrategies.includes(each))).toEqual([]);
   });
 
   test("the sections and rules that they name are in docs/internals/consensus.md", () => {

@@ -35,6 +35,7 @@ export const reportMutants: readonly Mutant[] = [
       { file: "operator/observe/reports/poll-schedule.ts", search: "2 ** Math.min(refusals - 1, 16)", replace: "1" },
     ],
     test: { file: "operator/observe/reports/poll-schedule.test.ts", title: "a Byzantine one few per hour" },
+    failsWith: "Property failed",
   },
   {
     name: "any number is a count",

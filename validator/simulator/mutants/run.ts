@@ -14,7 +14,7 @@ import type { Mutant, Row, ScenarioMutant } from "./types.ts";
 
 const root = join(import.meta.dirname, "../../..");
 /** Ends a child whose virtual time no longer advances, ms of real time. Other bounds are in virtual time. */
-const wallLimitMs = 600_000;
+const wallLimitMs = 180_000;
 
 interface Job {
   readonly name: string;
@@ -155,7 +155,7 @@ function runScenario(folder: string, scenario: string, seeds: number): Promise<S
       resolve(
         last.startsWith("{")
           ? (JSON.parse(last) as ScenarioVerdict)
-          : { kind: "crashed", seed: 0, detail: signal ? `killed after ${wallLimitMs} ms` : `exit ${code}: ${errors}` },
+          : { kind: "crashed", seed: 0, detail: signal ? `ended by ${signal}` : `exit ${code}: ${errors}` },
       );
     });
   });

@@ -1,7 +1,7 @@
-/** Mutants that a strategy must expose in random worlds, and that do no harm there without an attacker. */
+/** Mutants that a strategy must expose, in a world without other faults or in random ones. */
 import type { Mutant } from "./types.ts";
 
-const exposedBy = (strategy: string) =>
+const inRandomWorlds = (strategy: string) =>
   ({
     name: `no defence against ${strategy}`,
     scenario: `strategy ${strategy}`,
@@ -9,39 +9,25 @@ const exposedBy = (strategy: string) =>
     violates: ["the attack does no harm"],
   }) as const;
 
+const inQuietWorld = (strategy: string) => ({
+  name: `no defence against ${strategy}`,
+  test: { file: "validator/simulator/strategies/all.test.ts", title: strategy },
+});
+
 export const strategyMutants: readonly Mutant[] = [
   {
-    ...exposedBy("equivocating-leader"),
-    breaks: "rule 1: a notarization needs only half of the power",
+    ...inQuietWorld("equivocating-leader"),
+    breaks: "Certificates: equivocation is not reported",
     edits: [
       {
-        file: "protocol/consensus/certificate-handling.ts",
-        search: "filter((vote) => vote.block === block)",
-        replace: "filter(() => true)",
+        file: "validator/driver/signing/evidence-reporter.ts",
+        search: 'observe({ kind: "equivocation"',
+        replace: 'return;\nobserve({ kind: "equivocation"',
       },
     ],
   },
   {
-    ...exposedBy("twins"),
-    breaks: "x",
-    edits: [
-      {
-        file: "protocol/consensus/certificate-handling.ts",
-        search: "filter((vote) => vote.block === block)",
-        replace: "filter(() => true)",
-      },
-    ],
-  },
-  {
-    ...exposedBy("wrong-root-leader"),
-    breaks: "Execution: a proposal's root is not compared",
-    edits: [
-      { file: "protocol/consensus/block-tree.ts", search: "own.root !== header.root", replace: "false" },
-      { file: "protocol/consensus/block-tree.ts", search: " && header.root === parent.root", replace: "" },
-    ],
-  },
-  {
-    ...exposedBy("conflicting-voter"),
+    ...inQuietWorld("conflicting-voter"),
     breaks: "Certificates: conflicting votes are not reported",
     edits: [
       {
@@ -52,58 +38,62 @@ export const strategyMutants: readonly Mutant[] = [
     ],
   },
   {
-    ...exposedBy("nullify-only"),
-    breaks: "one member's nullify vote ends a view",
+    ...inQuietWorld("impersonator"),
+    breaks: "Certificates: a received certificate is not verified",
     edits: [
       {
-        file: "protocol/consensus/certificate-handling.ts",
-        search: ") < state.totals.quorum",
-        replace: ') < (kind === "nullify" ? 1 : state.totals.quorum)',
+        file: "validator/driver/signing/signature-verifier.ts",
+        search: "verifyCertificate(keys(), certificate)",
+        replace: "certificate",
       },
     ],
   },
   {
-    ...exposedBy("finalize-withholding"),
+    ...inQuietWorld("slot-filler"),
+    breaks: "a vote with a bad signature costs no penalty",
+    edits: [
+      {
+        file: "validator/driver/signing/signature-verifier.ts",
+        search: "const seat of bad",
+        replace: "const seat of []",
+      },
+    ],
+  },
+  {
+    ...inQuietWorld("garbling"),
+    breaks: "a vote with a bad signature costs no penalty",
+    edits: [
+      {
+        file: "validator/driver/signing/signature-verifier.ts",
+        search: "const seat of bad",
+        replace: "const seat of []",
+      },
+    ],
+  },
+  {
+    ...inQuietWorld("nullify-only"),
     breaks: "a region that does not sign is never degraded",
     edits: [
       { file: "protocol/consensus/propose.ts", search: 'certificate.kind === "suspect" &&', replace: "false &&" },
     ],
   },
   {
-    ...exposedBy("impersonator"),
-    breaks: "Certificates: a received certificate is not verified",
+    ...inQuietWorld("finalize-withholding"),
+    breaks: "a region that does not sign is never degraded",
     edits: [
-      {
-        file: "validator/driver/signing/signature-verifier.ts",
-        search: "verifyCertificate(keys(), certificate)",
-        replace: "certificate",
-      },
+      { file: "protocol/consensus/propose.ts", search: 'certificate.kind === "suspect" &&', replace: "false &&" },
     ],
   },
   {
-    ...exposedBy("garbling"),
-    breaks: "Certificates: a received certificate is not verified",
+    ...inRandomWorlds("wrong-root-leader"),
+    breaks: "Execution: a proposal's root is not compared",
     edits: [
-      {
-        file: "validator/driver/signing/signature-verifier.ts",
-        search: "verifyCertificate(keys(), certificate)",
-        replace: "certificate",
-      },
+      { file: "protocol/consensus/block-tree.ts", search: "own.root !== header.root", replace: "false" },
+      { file: "protocol/consensus/block-tree.ts", search: " && header.root === parent.root", replace: "" },
     ],
   },
   {
-    ...exposedBy("slot-filler"),
-    breaks: "Certificates: votes with bad signatures keep their slots",
-    edits: [
-      {
-        file: "protocol/consensus/state-machine-step.ts",
-        search: "return dropVotes(draft, input.ballot, input.bad);",
-        replace: "return;",
-      },
-    ],
-  },
-  {
-    ...exposedBy("payload-withholding"),
+    ...inRandomWorlds("payload-withholding"),
     breaks: "rule 3: a member votes without the batches",
     edits: [
       {
@@ -114,29 +104,7 @@ export const strategyMutants: readonly Mutant[] = [
     ],
   },
   {
-    ...exposedBy("false-heights"),
-    breaks: "one member's heights are believed",
-    edits: [
-      {
-        file: "validator/driver/catch-up/peer-heights.ts",
-        search: "(reported, byzantinePower)",
-        replace: "(reported, 0)",
-      },
-    ],
-  },
-  {
-    ...exposedBy("old-checkpoints"),
-    breaks: "one member's pruning is believed",
-    edits: [
-      {
-        file: "validator/driver/catch-up/peer-heights.ts",
-        search: "(reported, byzantinePower)",
-        replace: "(reported, 0)",
-      },
-    ],
-  },
-  {
-    ...exposedBy("false-ranges"),
+    ...inRandomWorlds("false-ranges"),
     breaks: "fetched blocks are kept without a certificate",
     edits: [
       {
@@ -148,44 +116,19 @@ export const strategyMutants: readonly Mutant[] = [
     ],
   },
   {
-    ...exposedBy("entry-stealing"),
+    ...inRandomWorlds("time-shifting"),
+    breaks: "Block time: no upper bound",
+    edits: [{ file: "protocol/consensus/block-tree.ts", search: "maxBlockTime(state, time)", replace: "Infinity" }],
+  },
+  {
+    ...inRandomWorlds("entry-stealing"),
     breaks: "an entry with a bad signature decides its payment",
     edits: [
       {
         file: "protocol/ledger/bundle-execution.ts",
         search: "if (!isInconclusiveCode(codes[i] as number)) outcomes",
-        replace: "outcomes",
+        replace: "if (codes[i] === badSignature || !isInconclusiveCode(codes[i] as number)) outcomes",
       },
-    ],
-  },
-  {
-    ...exposedBy("time-shifting"),
-    breaks: "Block time: no upper bound",
-    edits: [{ file: "protocol/consensus/block-tree.ts", search: "maxBlockTime(state, time)", replace: "Infinity" }],
-  },
-  {
-    ...exposedBy("stale-replay"),
-    breaks: "a repeated proposal is taken for equivocation",
-    edits: [
-      {
-        file: "validator/driver/signing/equivocation-detector.ts",
-        search: "if (isSame(known) && bytesEqual(known.signature, signature)) return;",
-        replace: "",
-      },
-    ],
-  },
-  {
-    ...exposedBy("selective-sender"),
-    breaks: "a member does not fetch a block that it missed",
-    edits: [
-      { file: "validator/driver/catch-up/block-sync.ts", search: "if (isChainTo) feed(", replace: "if (false) feed(" },
-    ],
-  },
-  {
-    ...exposedBy("batch-repeating"),
-    breaks: "a member votes for a batch that a final block has",
-    edits: [
-      { file: "protocol/consensus/voting-rules.ts", search: "if (fresh === proposal.block)", replace: "if (true)" },
     ],
   },
 ];

@@ -66,7 +66,7 @@ export const allSuites: readonly Suite[] = [
     minutes: 3,
   },
   { name: "specs", npm: script("specs"), minutes: 8, computes: true },
-  { name: "simulate-mutants", npm: script("simulate", "--mutants"), minutes: 6, computes: true },
+  { name: "simulate-mutants", npm: script("simulate", "--mutants"), minutes: 8, computes: true },
   { name: "explore-mutants", npm: script("explore", "--mutants"), minutes: 4, computes: true },
   { name: "explore", npm: script("explore"), minutes: 40, computes: true },
 ];

@@ -3,6 +3,8 @@
  * validator that was offline meanwhile lists peers that no longer exist.
  */
 import { expect, test } from "vitest";
+import { decodeCheckpointPart, encodeCheckpointPart } from "../../protocol/codec/peer-requests.ts";
+import { extractHandovers } from "./catch-up/handover-transfer.ts";
 import type { Network } from "./io-interfaces.ts";
 import { seatRotation } from "./testing/governance-transactions.ts";
 import { createSwarm, type Swarm, startSwarm } from "./testing/swarm.ts";
@@ -37,7 +39,7 @@ test.each([
   await swarm.until(() => swarm.status(late).executedHeight > swarm.status(4).finalizedHeight - 3, 20_000);
 });
 
-test("one member that replies as late as it may does not keep a validator from rejoining", async () => {
+test("one member that sends minimal replies as late as it may does not keep a validator from rejoining", async () => {
   const swarm = createSwarm({
     seed: 7,
     learners: 4,
@@ -45,13 +47,17 @@ test("one member that replies as late as it may does not keep a validator from r
     port: (node, port) => (node === away ? { ...port, self: port.self, requestAt } : port),
   });
   let delayed = 0;
-  /** The first seat's answers come after 4.9 s. */
+  /** The first seat's answers come after 4.9 s, with one handover at a time. */
   const requestAt: Network["requestAt"] = async (address, ...question) => {
     const reply = await swarm.nodes[away]!.port.requestAt(address, ...question);
     if (!address.endsWith("seat-0") || reply.kind !== "ok") return reply;
     delayed += 1;
     await new Promise<void>((resolve) => swarm.world.schedule(4_900, resolve));
-    return reply;
+    const part = decodeCheckpointPart(reply.bytes);
+    const list = part.kind === "ok" ? extractHandovers(part.value) : undefined;
+    if (part.kind !== "ok" || !list || list.length === 0) return reply;
+    const content = part.value.content.subarray(0, 5 + Buffer.from(list).readUInt32LE(0));
+    return { kind: "ok", bytes: encodeCheckpointPart({ ...part.value, content }) };
   };
   for (const i of [0, 1, 2, 4, 5, 6]) await swarm.start(i);
   await replaceKeys(swarm, [0, 1, 2]);

@@ -184,7 +184,7 @@ export const peerMutants: readonly Mutant[] = [
         replace: "for (const source of sources()) await learnFrom(source);",
       },
     ],
-    test: { file: "validator/driver/key-rotation.slow.test.ts", title: "replies as late as it may" },
+    test: { file: "validator/driver/key-rotation.slow.test.ts", title: "sends minimal replies as late as it may" },
   },
   {
     name: "long chains only whole",

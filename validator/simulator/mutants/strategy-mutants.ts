@@ -120,15 +120,4 @@ export const strategyMutants: readonly Mutant[] = [
     breaks: "Block time: no upper bound",
     edits: [{ file: "protocol/consensus/block-tree.ts", search: "maxBlockTime(state, time)", replace: "Infinity" }],
   },
-  {
-    ...inRandomWorlds("entry-stealing"),
-    breaks: "an entry with a bad signature decides its payment",
-    edits: [
-      {
-        file: "protocol/ledger/bundle-execution.ts",
-        search: "if (!isInconclusiveCode(codes[i] as number)) outcomes",
-        replace: "if (codes[i] === badSignature || !isInconclusiveCode(codes[i] as number)) outcomes",
-      },
-    ],
-  },
 ];

@@ -25,6 +25,8 @@ function misbehave(member: ByzantineMember): Misbehaviour {
       const { epoch, view } = proposal.block.header;
       if (!isNew(`${epoch} ${view}`)) return;
       const { signature } = signVote(member, { kind: "nullify", epoch, view, block: zeroDigest });
+      // Ed25519 signatures are listed, not aggregated. A certificate with too few would not even be decoded.
+      const ofAll = signature.length === 64 ? Buffer.concat(member.seats.map(() => signature)) : signature;
       const ballots = [
         { kind: "nullify", block: zeroDigest },
         { kind: "notarize", block: proposal.block.hash },
@@ -32,7 +34,7 @@ function misbehave(member: ByzantineMember): Misbehaviour {
       ] as const;
       for (const { kind, block } of ballots) {
         forgeVotes({ kind, epoch, view, block, signature });
-        const certificate = { kind, epoch, view, block, signers: member.seats, signature };
+        const certificate = { kind, epoch, view, block, signers: member.seats, signature: ofAll };
         member.broadcast({ kind: "certificate", certificate });
       }
       // This is the leader's block with this member's signature.

@@ -39,6 +39,8 @@ export const strategyMutants: readonly Mutant[] = [
   },
   {
     ...inQuietWorld("impersonator"),
+    // A member retires when a certificate shows a signature that it never made.
+    failsWith: "is not running",
     breaks: "Certificates: a received certificate is not verified",
     edits: [
       {

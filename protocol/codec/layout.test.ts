@@ -45,7 +45,7 @@ test("block header", () => {
   const rows = table("Block header");
   expectWhole(rows, headerLength);
   const trail = anchoringBlock.header.trail!;
-  const header = { ...sampleBlock.header, trail };
+  const header = { ...sampleBlock.header, trail, protocol: 2 };
   const fields: Readonly<Record<string, string>> = {
     magic: Buffer.from("VSH1").toString("hex"),
     version: "0100",
@@ -65,7 +65,8 @@ test("block header", () => {
     trail: u64(trail.trail),
     entries: u64(trail.size),
     treeRoot: trail.root,
-    zero: "00".repeat(56),
+    protocol: "02000000",
+    zero: "00".repeat(52),
   };
   expect(rows.map(({ field }) => field)).toEqual(Object.keys(fields));
   const bytes = Buffer.from(encodeHeader(header));

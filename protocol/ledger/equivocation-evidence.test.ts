@@ -167,7 +167,7 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const { bytes } = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
     expect(bytesToHex(sha256(bytes))).toMatchInlineSnapshot(
-      `"90c78bb4339fd2b59d19b16ab17fc2fd86bed068b2bf89bbb65e0be2ba00ba10"`,
+      `"870dba6a5a9c3bc7b492f364835a62bf70b1511d83697d594fdf1dd1a61a986e"`,
     );
   });
 });

@@ -10,6 +10,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { messageHash } from "../../protocol/codec/payment-message.ts";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
 import { fetchChecked } from "../testing/openapi-client.ts";
@@ -114,12 +116,14 @@ async function post(body: Buffer<ArrayBuffer>): Promise<number> {
 
 test.each(kinds)("no turn is long for a file of: $kind", async ({ file }) => {
   await expectShortTurns(async (attempt) => {
+    // All files have the same UETRs, and a pending copy would postpone a refusal, so the validators keep nothing.
+    swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message: messageHash(message) }) });
     expect([202, 422]).toContain(await post(file(attempt)));
   });
 });
 
 test("no turn is long while large files settle, are reported, delivered and asked for", async () => {
-  // The fake swarm would put all files from above into one block, far larger than any that a chain allows.
+  // This gateway would resubmit all files from above as soon as blocks lack them.
   await stopGateway();
   await startGateway();
   await expectShortTurns(async (attempt) => {

@@ -89,9 +89,11 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   const file = await rebuildFile(query, messageId, reserveCapacity);
   if (file === "full") return TOO_MANY_UNREAD;
   if (file === "missing") return TRY_AGAIN;
+  // Validators may hold some messages of a file whose others they have not accepted.
+  const isUndecided = file === undefined || file.parts.some(({ kind }) => kind === "pending");
+  if (own === undefined && isUndecided && store.isOpen(institution, messageId)) return NOT_ACCEPTED_YET;
   if (file !== undefined) return respond(query, await withReport(file));
   if (own !== undefined) return respond(query, own);
-  if (store.isOpen(institution, messageId)) return NOT_ACCEPTED_YET;
   const refused = await store.search("refused", institution, { messageId }, Number.POSITIVE_INFINITY);
   if (refused[0] === undefined) return notFound(query, {}, "file of yours with this message id");
   return getRefusalStatus(query, refused.slice(0, refused[0].position + 1).reverse());

@@ -250,6 +250,17 @@ test("all or none: refused with one bad payment, flagged in the message otherwis
   expect(it.swarm.submissions[0]!.message[14]).toBe(1);
 });
 
+test("a file that its deadlines would split into more than 8,000 messages is refused", async () => {
+  let at = 0;
+  const file = writeFile({ payments: Array.from({ length: 8_001 }, () => ({ after: "" })) }).replaceAll(
+    "<ChrgBr>",
+    () => `<SttlmTmReq><RjctTm>23:59:5${at++ % 2}-01:00</RjctTm></SttlmTmReq><ChrgBr>`,
+  );
+  const answer = await it.post(file);
+  expect([answer.status, it.swarm.submissions.length]).toEqual([422, 0]);
+  expect(await answer.text()).toContain("sort it by deadline");
+});
+
 test("a large file is split into numbered messages and its status joins them", async () => {
   const payments = Array.from({ length: 8_001 }, () => ({ after: "" }));
   expect((await it.post(writeFile({ payments }))).status).toBe(202);

@@ -160,7 +160,7 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
 
   const record = existing && (await options.store.loadRecord(existing));
   // Dates are validated as of the first attempt.
-  const checked = await validateFile(attempt, record?.received ?? options.now());
+  const checked = limitDeadlines(attempt, await validateFile(attempt, record?.received ?? options.now()));
   const refusals = await runCooperatively(refusalsOf(attempt, checked));
   // Earlier attempts of a late payment end with its deadline.
   const awaitsPending = refusals.some(({ deadline }) => deadline === undefined);
@@ -178,6 +178,17 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
   const expiry = record?.expiry ?? expiryOf(transfer, lifetime, options.now());
   return { kind: "prepared", checked: { ...checked, refused }, expiry, record };
+}
+
+/** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
+const MAX_DEADLINE_RUNS = 8_000;
+
+function limitDeadlines({ file }: SubmissionAttempt, checked: ValidationResult): ValidationResult {
+  if (checked.kind === "refused" || file.atomic) return checked;
+  const runs = checked.payments.filter(({ expiry }, at, all) => at === 0 || expiry !== all[at - 1]!.expiry).length;
+  if (runs <= MAX_DEADLINE_RUNS) return checked;
+  const message = `deadlines split the file into over ${MAX_DEADLINE_RUNS} messages: sort it by deadline, or send smaller files`;
+  return { kind: "refused", findings: [{ code: "AM18", element: "GrpHdr/NbOfTxs", message }] };
 }
 
 export const UNDECIDED: FileResult = { kind: "unavailable", reason: NO_VERDICT };

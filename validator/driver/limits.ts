@@ -60,7 +60,8 @@ export const defaultLimits: Limits = {
   queuePayments: 64_000,
   queueBytes: 64 * 1024 * 1024,
   retryAfterMs: 250,
-  acceptTimeoutMs: 10_000,
+  // Below a gateway's deadline of 10 s, or the reason would come too late and this validator count as unresponsive.
+  acceptTimeoutMs: 9_000,
   batchesInFlight: 4,
   batchBytes: 640 * 1024,
   batchPayments: 8_000,

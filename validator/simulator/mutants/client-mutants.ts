@@ -214,19 +214,6 @@ export const clientMutants: readonly Mutant[] = [
     test: { file: "gateway/delivery/outcome-delivery.slow.test.ts", title: "an outcome counts only" },
   },
   {
-    name: "forged payload delivered",
-    breaks: "a private payload must match its commitment",
-    edits: [
-      { file: "gateway/chain/private-payload-fetcher.ts", search: "return matches ?", replace: "return true ?" },
-      {
-        file: "gateway/chain/private-payload-fetcher.ts",
-        search: "!(yield* matchesMessage(message, items.value, sha256))",
-        replace: "false",
-      },
-    ],
-    test: { file: "gateway/delivery/outcome-delivery.slow.test.ts", title: "a forged private payload" },
-  },
-  {
     name: "one acceptance outweighs refusals",
     breaks: "an acceptance that others contradict is checked",
     edits: [

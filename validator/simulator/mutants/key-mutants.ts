@@ -30,9 +30,7 @@ export const keyMutants: readonly Mutant[] = [
         replace: "Math.max(each.until, ",
       },
     ],
-    scenario: "random-key-theft",
-    seeds: 4,
-    violates: ["revocation"],
+    test: { file: "protocol/ledger/key-revocation.test.ts", title: "cannot prevent its revocation" },
   },
   {
     name: "undeclared version activated",

@@ -33,15 +33,15 @@ export const impersonator: Scenario = {
     for (const [i, id] of ids.entries()) {
       harness.pay(id, i % 3);
       await harness.runFor(200 * swarm.world.random());
-      for (const member of harness.correct)
-        for (const event of swarm.nodes[member]?.events ?? [])
-          if (event.kind === "consensus" && event.event.kind === "bad-vote" && event.event.signer !== 3)
-            throw new Violation(
-              "no member fills another's slot",
-              `member ${member} found a bad vote in the slot of member ${event.event.signer}`,
-            );
     }
     await harness.settled(ids, 60_000, "liveness");
+    for (const member of harness.correct)
+      for (const event of swarm.nodes[member]?.events ?? [])
+        if (event.kind === "consensus" && event.event.kind === "bad-vote" && event.event.signer !== 3)
+          throw new Violation(
+            "no member fills another's slot",
+            `member ${member} found a bad vote in the slot of member ${event.event.signer}`,
+          );
     assert(
       swarm.network.penalties.some(({ reason }) => reason === "a vote in another member's name"),
       "no forged vote arrived",

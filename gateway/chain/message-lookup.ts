@@ -7,7 +7,7 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "./participant-directory.ts";
 import { fetchMessage } from "./private-payload-fetcher.ts";
-import { quorumRead } from "./quorum-read.ts";
+import { oncePerValidator, quorumRead } from "./quorum-read.ts";
 import { paymentsDigest, type UnsignedMessage } from "./signed-message-builder.ts";
 import type { Validator } from "./validator-client.ts";
 
@@ -87,15 +87,10 @@ export async function isMessageKnown(
   { validators, directory, institution, timeoutMs }: LookupScope,
   messageKey: Uint8Array,
 ): Promise<boolean | undefined> {
-  const ask = ({ getMessage }: Validator["client"]) => getMessage({ institution, messageKey }, { timeoutMs });
-  const answers = new Map<Validator["client"], ReturnType<typeof ask>>();
+  const ask = oncePerValidator(({ getMessage }) => getMessage({ institution, messageKey }, { timeoutMs }));
   const agreeThat = (isHeld: boolean): Promise<true | undefined> => {
-    const query = async (client: Validator["client"]): Promise<true | undefined> => {
-      const answer = answers.get(client) ?? ask(client);
-      answers.set(client, answer);
-      const { state } = await answer;
-      return (state !== State.UNKNOWN) === isHeld ? true : undefined;
-    };
+    const query = async (client: Validator["client"]) =>
+      ((await ask(client)).state !== State.UNKNOWN) === isHeld || undefined;
     return quorumRead(validators, directory, query, String);
   };
   if (await agreeThat(true)) return true;

@@ -5,7 +5,7 @@ import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { LookupScope } from "./message-lookup.ts";
-import { quorumRead } from "./quorum-read.ts";
+import { oncePerValidator, quorumRead } from "./quorum-read.ts";
 import type { Validator } from "./validator-client.ts";
 
 /** What a validator's answer covers. Times are block times, ms since the Unix epoch. */
@@ -83,20 +83,17 @@ export async function readPayment(
 ): Promise<AgreedPayment | "no-quorum" | undefined> {
   const key = uetr === undefined ? { reference: uuidToBytes(reference) } : { uetr: uuidToBytes(uetr) };
   const method = side === "sent" ? "getPayment" : "getReceivedPayment";
-  const answers = new Map(
-    validators.map(({ client }) => [
-      client,
-      client[method]({ institution, ...key }, { timeoutMs }).catch(() => undefined),
-    ]),
+  const ask = oncePerValidator((client) =>
+    client[method]({ institution, ...key }, { timeoutMs }).catch(() => undefined),
   );
   const executed = async (client: Validator["client"]): Promise<AgreedPayment | undefined> => {
-    const answer = await answers.get(client);
+    const answer = await ask(client);
     if (answer?.state !== State.SETTLED) return undefined;
     const { sender, height, reason, messageKey } = answer;
     return { sender: side === "sent" ? institution : sender, height: Number(height), reason, messageKey };
   };
   const denies = async (client: Validator["client"]) => {
-    const { state, reason, horizon } = (await answers.get(client)) ?? {};
+    const { state, reason, horizon } = (await ask(client)) ?? {};
     const mayBePaid = state === State.ORDERED || (state === State.SETTLED && reason === 0);
     return !mayBePaid && horizon !== undefined && horizon.height >= minHeight ? true : undefined;
   };

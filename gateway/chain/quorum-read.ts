@@ -39,3 +39,13 @@ export function quorumRead<T>(
   void Promise.allSettled(requests).then(() => resolve(undefined));
   return promise;
 }
+
+/** Memoizes a request by validator, so that several quorum reads can evaluate one round of replies. */
+export function oncePerValidator<T>(request: (client: Validator["client"]) => Promise<T>): typeof request {
+  const replies = new Map<Validator["client"], Promise<T>>();
+  return (client) => {
+    const reply = replies.get(client) ?? request(client);
+    replies.set(client, reply);
+    return reply;
+  };
+}

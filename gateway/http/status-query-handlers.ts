@@ -92,11 +92,18 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   // Validators may hold some messages of a file whose others they have not accepted.
   const isUndecided = file === undefined || file.parts.some(({ kind }) => kind === "pending");
   if (own === undefined && isUndecided && store.isOpen(institution, messageId)) return NOT_ACCEPTED_YET;
-  if (file !== undefined) return respond(query, await withReport(file));
+  if (file !== undefined) return respondFromChain(query, file);
   if (own !== undefined) return respond(query, own);
   const refused = await store.search("refused", institution, { messageId }, Number.POSITIVE_INFINITY);
   if (refused[0] === undefined) return notFound(query, {}, "file of yours with this message id");
   return getRefusalStatus(query, refused.slice(0, refused[0].position + 1).reverse());
+}
+
+/** A file is not rejected as a whole while another gateway may still submit the rest of it. */
+async function respondFromChain(query: StatusQuery, file: RebuiltFile): Promise<HttpResponse> {
+  const found = await withReport(file);
+  const mayContinue = file.record.payments.length !== file.total && Date.now() < file.record.expiry;
+  return mayContinue && found.report.status === "RJCT" ? TRY_AGAIN : respond(query, found);
 }
 
 /**

@@ -278,6 +278,12 @@ test("a file of which only a part reached the ledger is neither settled nor unkn
     expect(await it.statusOf(id)).toMatchObject({ status: "PART", payments: [{ status: "ACSC" }] });
 });
 
+test("another gateway does not report a file as rejected while the rest of it may still come", async () => {
+  expect(await pay("HALF", [{}, { currency: "SEK" }], unfunded)).toBe("AM04 AM03");
+  await travel(Date.now(), "other");
+  expect((await it.get("/messages/HALF")).status).toBe(503);
+});
+
 test("one validator cannot turn a refusal into a duplicate", async () => {
   const reasonCode = () => (it.swarm.submissions.length === 1 ? "DU03" : "DS17");
   it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.REFUSED, reasonCode: reasonCode() }) });

@@ -29,7 +29,7 @@ async function serve(changed: Partial<ValidatorServices> = {}) {
   };
 }
 
-test("both banks of a payment fetch its proof with their own certificates, and nobody else does", async () => {
+test("both banks of a payment fetch its proof with their own certificates, and no other bank does", async () => {
   const fetchAs = await serve();
   for (const bank of ["C=DE, O=Bank A, CN=gateway", "C=FR, O=Bank B, CN=gateway"])
     expect(await fetchAs(bank)).toMatchObject({ kind: "proof" });

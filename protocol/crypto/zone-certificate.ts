@@ -43,7 +43,7 @@ export function verifyAttestation(
   return true;
 }
 
-/** Returns whether the reference has attestations by more than 2/3 of its zone's power, and by nobody outside it. */
+/** Returns whether the reference has attestations by more than 2/3 of its zone's power, and none from outside it. */
 export function verifyZoneCertificate(
   config: EpochConfig,
   { digest, zone, certificate }: Pick<BatchReference, "digest" | "zone" | "certificate">,

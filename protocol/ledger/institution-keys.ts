@@ -40,7 +40,7 @@ function rotate(
   time: number,
 ): InstitutionState | string {
   const { certificateSubject = institution.certificateSubject, key, overlapSeconds } = action;
-  // Gateways sign with the institution's next key for whoever has a certificate with this subject.
+  // Gateways sign with the institution's next key for any client whose certificate has this subject.
   if (isOwn && certificateSubject !== institution.certificateSubject)
     return "only the governance set changes the certificate's subject";
   // A thief who sees the revocation coming can name its key first, with a long overlap for the stolen one.

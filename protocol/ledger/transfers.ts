@@ -151,7 +151,7 @@ export function applyTransfer(
 
 /**
  * Writes the codes of a message that has expired. Payments that have settled are duplicates and not late. Without any,
- * all codes are `expired`, which is reported to nobody: any member can replay a message whose keys are forgotten.
+ * all codes are `expired`, which is never reported: any member can replay a message whose keys are forgotten.
  */
 export function rejectExpired({ keys, dates }: TransferContext, message: PaymentMessage, codes: Uint8Array): void {
   const payments = openPaymentColumns(keys, message);

@@ -32,7 +32,7 @@ test("a bank's requests are rate-limited, and those that wait end with its key",
     expect((await submit(swarm, request(n))).kind).toBe("accepted");
     await swarm.world.runFor(n < 17 ? 100 : 2_000);
   }
-  // One that was executed is refused, and told from one that never was.
+  // One that was executed is refused, and distinguished from one that never was.
   expect(await submit(swarm, request(16))).toEqual({ kind: "refused", reason: executedReason });
   expect(await submit(swarm, request(0))).toEqual({ kind: "refused", reason: supersededReason });
   expect((await submit(swarm, request(17))).kind).toBe("accepted");

@@ -145,7 +145,7 @@ function createDistribution(
   /** Returns why the zone's payments cannot be ordered now; "" if they can, and for no zone. */
   function zoneOutage(zone: string): string {
     if (zone === "") return "";
-    // Nobody takes the last batches of a member that has lost its seat, which says nothing about the zone.
+    // Peers ignore the last batches of a member that has lost its seat, which says nothing about the zone.
     const overdue = options.membership().self === undefined ? undefined : dissemination.overdueIn(zone);
     return describeZoneOutage(options.state(), zone, overdue && ((seat) => zoneCertifier.hasAttested(seat, overdue)));
   }

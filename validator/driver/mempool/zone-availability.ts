@@ -1,6 +1,6 @@
 /**
- * Tells whether a residency zone can certify batches, as far as this validator sees. It decides what clients and probes
- * are told; no vote depends on it.
+ * Estimates whether a residency zone can certify batches, from this validator's view. It only affects replies to
+ * clients and probes; no vote depends on it.
  */
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { SeatIndex } from "../../../protocol/consensus/types.ts";

@@ -44,7 +44,7 @@ export function createGovernanceOutcomes(): GovernanceOutcomes {
   };
 }
 
-/** Tells the client of a transaction whose turn has passed whether there is a receipt to wait for. */
+/** Reports whether a transaction whose turn has passed has a receipt to wait for. */
 export function withKnownOutcome(
   answer: GovernanceResult,
   transaction: Uint8Array,

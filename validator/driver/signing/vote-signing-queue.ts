@@ -117,7 +117,7 @@ export function createOutbox(options: OutboxOptions): Outbox {
 const slowWriteMs = 50;
 
 /**
- * Returns `guard.persist`, and tells the core how long it takes. One write is timed at a time, and the shorter of the
+ * Returns `guard.persist`, and reports its latency to the core. One write is timed at a time, and the shorter of the
  * last two counts: a single stall, however many writes it holds up, must not let a leader backdate its block.
  */
 function createTimedPersist({ clock, guard, feed, onFatal }: OutboxOptions) {

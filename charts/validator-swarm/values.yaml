@@ -48,8 +48,12 @@ imagePolicy:
   repositories: []
 # Restricts what else people who may edit a swarm can choose; `*` allows everything. Swarms keep what they already have.
 editorPolicy:
-  # Stores for checkpoints other than AWS, and receivers of traces that need a Secret, such as `https://s3.bank.example`.
+  # Origins that a URL outside `spec.monitoring` may name, such as `https://s3.bank.example`: webhooks, object stores other than AWS, and receivers of traces that need a Secret. They receive personal data and balances.
   endpoints: []
+  # Origins that `spec.monitoring` may name: Prometheus, and receivers of traces.
+  monitoringEndpoints:
+    - http://prometheus.monitoring.svc:9090
+    - http://otel-collector.monitoring.svc:4318
   # ClusterIssuers of cert-manager for `tls.issuerRef`. Any holder of a certificate in a bank's name from one of them can act for that bank, so name only issuers that limit the names.
   clusterIssuers: []
   # Annotations for `podTemplate`, or their prefixes up to the slash. With others, programs such as Istio mount any Secret.

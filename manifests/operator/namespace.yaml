@@ -343,6 +343,8 @@ spec:
       expression: '["validator-swarm"]'
     - name: endpoints
       expression: "[]"
+    - name: monitoringEndpoints
+      expression: '["http://prometheus.monitoring.svc:9090","http://otel-collector.monitoring.svc:4318"]'
     - name: clusterIssuers
       expression: "[]"
     - name: podAnnotations
@@ -356,12 +358,41 @@ spec:
       expression: variables.chosen_repositories[0].filter(it, it != '' && !(it in variables.chosen_repositories[1]) &&
         !variables.repositories.exists(one, one == '*' || it == one || ((it.startsWith(one + ':') || it.startsWith(one +
         '@')) && !it.substring(size(one)).contains('/'))))
-    - name: chosen_endpoints
-      expression: "variables.specs.map(spec, [spec.?checkpoints.?destination.?s3.?endpoint.orValue(''),
-        spec.?destination.?s3.?endpoint.orValue(''), has(spec.monitoring) && has(spec.monitoring.tracing) &&
-        has(spec.monitoring.tracing.headersSecretName) ? spec.monitoring.tracing.?endpoint.orValue('') : ''])"
-    - name: refused_endpoints
-      expression: variables.chosen_endpoints[0].filter(it, it != '' && !(it in variables.chosen_endpoints[1]) &&
+    - name: chosen_checkpoints_destination_s3_endpoint
+      expression: variables.specs.map(spec, [spec.?checkpoints.?destination.?s3.?endpoint.orValue('')])
+    - name: refused_checkpoints_destination_s3_endpoint
+      expression: variables.chosen_checkpoints_destination_s3_endpoint[0].filter(it, it != '' && !(it in
+        variables.chosen_checkpoints_destination_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it ==
+        one || it.startsWith(one + '/')))
+    - name: chosen_restoreFrom_s3_endpoint
+      expression: variables.specs.map(spec, [spec.?restoreFrom.?s3.?endpoint.orValue('')])
+    - name: refused_restoreFrom_s3_endpoint
+      expression: variables.chosen_restoreFrom_s3_endpoint[0].filter(it, it != '' && !(it in
+        variables.chosen_restoreFrom_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
+        it.startsWith(one + '/')))
+    - name: chosen_monitoring_prometheus_url
+      expression: variables.specs.map(spec, [spec.?monitoring.?prometheus.?url.orValue('')])
+    - name: refused_monitoring_prometheus_url
+      expression: variables.chosen_monitoring_prometheus_url[0].filter(it, it != '' && !(it in
+        variables.chosen_monitoring_prometheus_url[1]) && !variables.monitoringEndpoints.exists(one, one == '*' || it ==
+        one || it.startsWith(one + '/')))
+    - name: chosen_monitoring_tracing_endpoint
+      expression: variables.specs.map(spec, [spec.?monitoring.?tracing.?endpoint.orValue('')])
+    - name: refused_monitoring_tracing_endpoint
+      expression: variables.chosen_monitoring_tracing_endpoint[0].filter(it, it != '' && !(it in
+        variables.chosen_monitoring_tracing_endpoint[1]) && !variables.monitoringEndpoints.exists(one, one == '*' || it
+        == one || it.startsWith(one + '/')))
+    - name: chosen_destination_s3_endpoint
+      expression: variables.specs.map(spec, [spec.?destination.?s3.?endpoint.orValue('')])
+    - name: refused_destination_s3_endpoint
+      expression: variables.chosen_destination_s3_endpoint[0].filter(it, it != '' && !(it in
+        variables.chosen_destination_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
+        it.startsWith(one + '/')))
+    - name: chosen_secretHeaders
+      expression: "variables.specs.map(spec, [spec.?monitoring.?tracing.?headersSecretName.hasValue() ?
+        spec.monitoring.tracing.?endpoint.orValue('') : ''])"
+    - name: refused_secretHeaders
+      expression: variables.chosen_secretHeaders[0].filter(it, it != '' && !(it in variables.chosen_secretHeaders[1]) &&
         !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
     - name: chosen_clusterIssuers
       expression: "variables.specs.map(spec, [spec.?tls.?issuerRef.?kind.orValue('') == 'ClusterIssuer' ?
@@ -379,9 +410,29 @@ spec:
     - expression: size(variables.refused_repositories) == 0
       messageExpression: "variables.refused_repositories[0].split('=')[0] + ' is not allowed: an image runs with the keys of
         the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
-    - expression: size(variables.refused_endpoints) == 0
-      messageExpression: "variables.refused_endpoints[0].split('=')[0] + ' is not allowed: it would receive every balance, or
-        the headers in a Secret. The administrator of the operator can add it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_checkpoints_destination_s3_endpoint) == 0
+      messageExpression: "variables.refused_checkpoints_destination_s3_endpoint[0].split('=')[0] + ' is not allowed:
+        spec.checkpoints.destination.s3.endpoint makes the swarm send data to that host. The administrator of the
+        operator can add it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_restoreFrom_s3_endpoint) == 0
+      messageExpression: "variables.refused_restoreFrom_s3_endpoint[0].split('=')[0] + ' is not allowed:
+        spec.restoreFrom.s3.endpoint makes the swarm send data to that host. The administrator of the operator can add
+        it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_monitoring_prometheus_url) == 0
+      messageExpression: "variables.refused_monitoring_prometheus_url[0].split('=')[0] + ' is not allowed:
+        spec.monitoring.prometheus.url makes the swarm send data to that host. The administrator of the operator can add
+        it to editorPolicy.monitoringEndpoints.'"
+    - expression: size(variables.refused_monitoring_tracing_endpoint) == 0
+      messageExpression: "variables.refused_monitoring_tracing_endpoint[0].split('=')[0] + ' is not allowed:
+        spec.monitoring.tracing.endpoint makes the swarm send data to that host. The administrator of the operator can
+        add it to editorPolicy.monitoringEndpoints.'"
+    - expression: size(variables.refused_destination_s3_endpoint) == 0
+      messageExpression: "variables.refused_destination_s3_endpoint[0].split('=')[0] + ' is not allowed:
+        spec.destination.s3.endpoint makes the swarm send data to that host. The administrator of the operator can add
+        it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_secretHeaders) == 0
+      messageExpression: "variables.refused_secretHeaders[0].split('=')[0] + ' is not allowed: it would receive the headers in
+        a Secret. The administrator of the operator can add it to editorPolicy.endpoints.'"
     - expression: size(variables.refused_clusterIssuers) == 0
       messageExpression: "variables.refused_clusterIssuers[0].split('=')[0] + ' is not allowed: other tenants might get
         certificates in the name of a bank from this issuer. The administrator of the operator can add it to

@@ -37,7 +37,7 @@ const chosen = (edits: Edits, before?: Edits) => {
 };
 
 const s3 = { bucket: "theirs", credentialsSecret: "any", endpoint: "https://theirs.example/x" };
-const tracing = { endpoint: "https://theirs.example", headersSecretName: "any" };
+const tracing = { endpoint: "http://otel-collector.monitoring.svc:4318", headersSecretName: "any" };
 const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["an image", { "spec.image": "evil/x" }],
   ["an image of a registry named like the repository", { "spec.image": "validator-swarm:5000/evil/x:1" }],
@@ -46,6 +46,10 @@ const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["a sidecar's image", { "spec.podTemplate.sidecars": [{ name: "agent", image: "evil/x" }] }],
   ["a store for checkpoints", { "spec.checkpoints": { everyBlocks: 100, destination: { s3 } } }],
   ["a store for one checkpoint", { "spec.destination": { s3 } }],
+  ["a store to restore from", { "spec.restoreFrom": { s3 } }],
+  ["a Prometheus server", { "spec.monitoring.prometheus": { url: s3.endpoint } }],
+  ["a receiver of traces", { "spec.monitoring.tracing": { endpoint: s3.endpoint } }],
+  ["a port with the same prefix", { "spec.monitoring.tracing": { endpoint: `${tracing.endpoint}0` } }],
   ["a receiver of headers from a Secret", { "spec.monitoring.tracing": tracing }],
   ["an issuer that tenants share", { "spec.tls.issuerRef": { kind: "ClusterIssuer", name: "shared" } }],
   ["an annotation for Istio", { "spec.podTemplate.annotations": { "sidecar.istio.io/userVolume": "a\nb" } }],
@@ -64,6 +68,16 @@ test("a receiver that a swarm has gets no Secret's headers later", () => {
   const { endpoint } = tracing;
   expect(chosen({ "spec.monitoring.tracing": { endpoint } })).toEqual([]);
   expect(chosen({ "spec.monitoring.tracing": tracing }, { "spec.monitoring.tracing": { endpoint } })).toHaveLength(1);
+});
+
+test("a URL that a swarm has in one field is not allowed in another", () => {
+  const before = { "spec.restoreFrom": { s3 } };
+  expect(chosen({ ...before, "spec.checkpoints": { destination: { s3 } } }, before)).toHaveLength(1);
+});
+
+test("the default installation admits the URLs of the production sample", () => {
+  const sample = withEdits(parse(read("production.yaml")), { "spec.image": "validator-swarm" });
+  for (const policy of policies) expect(refusals(policy, sample, null)).toEqual([]);
 });
 
 test("an editor chooses releases, AWS, an issuer of the namespace and harmless annotations", () => {

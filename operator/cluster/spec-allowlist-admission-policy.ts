@@ -2,6 +2,8 @@
  * Limits what editors of a swarm can set. An admission policy compares their values with the installation's allowlists.
  * Existing values are exempt, so no installation or upgrade disrupts a swarm.
  */
+import { kinds } from "../api/crd/definitions.ts";
+import type { StructuralSchema } from "../api/crd/structural-schema.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
 import type { ObjectMeta } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
@@ -20,12 +22,15 @@ export const editorRequests = [
 export interface Allowlists {
   readonly repositories: readonly string[];
   readonly endpoints: readonly string[];
+  readonly monitoringEndpoints: readonly string[];
   readonly clusterIssuers: readonly string[];
   readonly podAnnotations: readonly string[];
 }
 
 interface AllowlistRule {
   readonly list: keyof Allowlists;
+  /** Names the rule's variables. Default: `list`. */
+  readonly name?: string;
   /** The list among the chart's values. */
   readonly value: string;
   /** CEL: the choices in `spec`, a list of texts; an empty text is none. */
@@ -33,6 +38,29 @@ interface AllowlistRule {
   /** CEL: whether the entry `one` of the list allows the choice `it`. */
   readonly allows: string;
   readonly why: string;
+}
+
+/** Returns the paths of all URL fields, such as `.a.b[].url`. They come from the schema, so none can be forgotten. */
+function findUrlFields(schema: StructuralSchema): readonly string[] {
+  const { type, properties = {}, items, "x-kubernetes-validations": rules = [] } = schema;
+  if (type === "string" && rules.some(({ rule }) => /https?\??:/.test(rule))) return [""];
+  if (items) return findUrlFields(items).map((rest) => `[]${rest}`);
+  return Object.entries(properties).flatMap(([name, field]) => findUrlFields(field).map((rest) => `.${name}${rest}`));
+}
+
+/** Each field has its own rule: a URL that is exempt in one field must not be copied to another. */
+function urlRule(path: string): AllowlistRule {
+  const [field, inItem, nested] = path.replaceAll(".", ".?").split("[]");
+  if (inItem === "" || nested !== undefined) throw new Error(`the editor policy cannot select spec${path}`);
+  const list = path.startsWith(".monitoring.") ? "monitoringEndpoints" : "endpoints";
+  return {
+    list,
+    name: path.slice(1).replaceAll(/\W+/g, "_"),
+    value: `editorPolicy.${list}`,
+    chosen: inItem ? `spec${field}.orValue([]).map(it, it${inItem}.orValue(''))` : `[spec${field}.orValue('')]`,
+    allows: "it == one || it.startsWith(one + '/')",
+    why: `spec${path} makes the swarm send data to that host`,
+  };
 }
 
 const allowlistRules: readonly AllowlistRule[] = [
@@ -46,13 +74,15 @@ const allowlistRules: readonly AllowlistRule[] = [
       "it == one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))",
     why: "an image runs with the keys of the swarm",
   },
+  ...kinds.flatMap(({ schema }) => findUrlFields(schema.properties?.["spec"] ?? {})).map(urlRule),
   {
+    ...urlRule(".monitoring.tracing.endpoint"),
     list: "endpoints",
     value: "editorPolicy.endpoints",
+    name: "secretHeaders",
     chosen:
-      "[spec.?checkpoints.?destination.?s3.?endpoint.orValue(''), spec.?destination.?s3.?endpoint.orValue(''), has(spec.monitoring) && has(spec.monitoring.tracing) && has(spec.monitoring.tracing.headersSecretName) ? spec.monitoring.tracing.?endpoint.orValue('') : '']",
-    allows: "it == one || it.startsWith(one + '/')",
-    why: "it would receive every balance, or the headers in a Secret",
+      "[spec.?monitoring.?tracing.?headersSecretName.hasValue() ? spec.monitoring.tracing.?endpoint.orValue('') : '']",
+    why: "it would receive the headers in a Secret",
   },
   {
     list: "clusterIssuers",
@@ -73,19 +103,19 @@ const allowlistRules: readonly AllowlistRule[] = [
 /** Variables of the policy that follow those of the lists. */
 export const allowlistVariables = [
   { name: "specs", expression: "[dyn(object.spec), oldObject == null ? dyn({}) : dyn(oldObject.spec)]" },
-  ...allowlistRules.flatMap(({ list, chosen, allows }) => [
-    { name: `chosen_${list}`, expression: `variables.specs.map(spec, ${chosen})` },
+  ...allowlistRules.flatMap(({ list, name = list, chosen, allows }) => [
+    { name: `chosen_${name}`, expression: `variables.specs.map(spec, ${chosen})` },
     {
-      name: `refused_${list}`,
-      expression: `variables.chosen_${list}[0].filter(it, it != '' && !(it in variables.chosen_${list}[1]) && !variables.${list}.exists(one, one == '*' || ${allows}))`,
+      name: `refused_${name}`,
+      expression: `variables.chosen_${name}[0].filter(it, it != '' && !(it in variables.chosen_${name}[1]) && !variables.${list}.exists(one, one == '*' || ${allows}))`,
     },
   ]),
 ];
 
-export const allowlistValidations = allowlistRules.map(({ list, value, why }) => ({
-  expression: `size(variables.refused_${list}) == 0`,
+export const allowlistValidations = allowlistRules.map(({ list, name = list, value, why }) => ({
+  expression: `size(variables.refused_${name}) == 0`,
   // The message leaves out an annotation's value.
-  messageExpression: `variables.refused_${list}[0].split('=')[0] + ' is not allowed: ${why}. The administrator of the operator can add it to ${value}.'`,
+  messageExpression: `variables.refused_${name}[0].split('=')[0] + ' is not allowed: ${why}. The administrator of the operator can add it to ${value}.'`,
 }));
 
 /** The policy and its binding, for swarms in one namespace or in all. */

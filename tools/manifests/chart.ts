@@ -23,6 +23,8 @@ const stringMap = () => z.record(z.string(), z.string()).default({});
  */
 export const operatorResources = { requests: { cpu: "250m", memory: "192Mi" }, limits: { memory: "768Mi" } };
 
+const origins = z.array(z.string().regex(/^(\*|https?:\/\/[^/?#@\s]+)$/));
+
 /** Values of one release. Charts that include this one add `global`, and `enabled` to leave it out. */
 export const chartValues = z.strictObject({
   image: z
@@ -102,13 +104,13 @@ export const chartValues = z.strictObject({
     }),
   editorPolicy: z
     .strictObject({
-      endpoints: z
-        .array(z.string().regex(/^(\*|https?:\/\/[^/?#@\s]+)$/))
-        .default([])
-        .meta({
-          description:
-            "Stores for checkpoints other than AWS, and receivers of traces that need a Secret, such as `https://s3.bank.example`.",
-        }),
+      endpoints: origins.default([]).meta({
+        description:
+          "Origins that a URL outside `spec.monitoring` may name, such as `https://s3.bank.example`: webhooks, object stores other than AWS, and receivers of traces that need a Secret. They receive personal data and balances.",
+      }),
+      monitoringEndpoints: origins
+        .default(["http://prometheus.monitoring.svc:9090", "http://otel-collector.monitoring.svc:4318"])
+        .meta({ description: "Origins that `spec.monitoring` may name: Prometheus, and receivers of traces." }),
       clusterIssuers: z.array(z.string().min(1)).default([]).meta({
         description:
           "ClusterIssuers of cert-manager for `tls.issuerRef`. Any holder of a certificate in a bank's name from one of them can act for that bank, so name only issuers that limit the names.",

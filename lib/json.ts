@@ -6,3 +6,13 @@ export function tryParseJson(text: string): unknown {
     return undefined;
   }
 }
+
+/**
+ * Parses JSON that differs from `JSON.stringify` of its value in white space only; otherwise returns undefined. That
+ * excludes repeated keys and rounded numbers, which people and other parsers may read differently.
+ */
+export function parseUnambiguousJson(text: string): unknown {
+  const value = tryParseJson(text);
+  if (value === undefined) return undefined;
+  return text.replaceAll(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, "$1") === JSON.stringify(value) ? value : undefined;
+}

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { blsSigner } from "../protocol/crypto/bls.ts";
@@ -51,6 +52,12 @@ function genesisOf(given: GenesisInput) {
   expect(read.chainId).toBe(made.chainId);
   return read.genesis;
 }
+
+test("the sha256 of the published document is the chain id", () => {
+  const made = buildGenesisDocument(input);
+  if (made.kind === "invalid") throw new Error(made.reason);
+  expect(hash("sha256", made.bytes)).toBe(made.chainId);
+});
 
 test("matches the spec, with the keys generated on the volumes", () => {
   const genesis = genesisOf(input);

@@ -3,7 +3,14 @@ import { isDeepStrictEqual } from "node:util";
 import { verifyPossession } from "../protocol/crypto/bls.ts";
 import { currencyOf } from "../protocol/ledger/currencies.ts";
 import { dayMs } from "../protocol/ledger/duplicate-window.ts";
-import { canonicalJson, type GenesisDocument, parseGenesis, type Recovery } from "../protocol/ledger/genesis.ts";
+import {
+  accountSchema,
+  delegateSchema,
+  encodeGenesis,
+  type GenesisDocument,
+  parseGenesis,
+  type Recovery,
+} from "../protocol/ledger/genesis.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
@@ -98,7 +105,7 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
   };
   const parsed = parseGenesis(document);
   if (parsed.kind === "refused") return invalid(parsed.reasons.join(" "));
-  return { kind: "ok", bytes: Buffer.from(canonicalJson(document), "utf8"), chainId: parsed.chainId };
+  return { kind: "ok", bytes: encodeGenesis(parsed.genesis), chainId: parsed.chainId };
 }
 
 /** Public keys that govern everything, and those that govern validators alone. */
@@ -134,7 +141,7 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     ({ institution, currency }) => `${institution} ${currency}`,
     (wanted, was) => {
       const made = convertAccount(wanted);
-      return made.kind === "ok" && isDeepStrictEqual(made.account, was);
+      return made.kind === "ok" && isDeepStrictEqual(accountSchema.safeParse(made.account).data, was);
     },
   );
   return [
@@ -209,7 +216,7 @@ function isDelegate(wanted: ValidatorSwarmSpec["genesis"]["delegate"], began: Ge
   const was = began.institutions?.[0]?.delegate;
   if (!wanted || !was) return wanted === was;
   const made = delegateOf(wanted, new Map([[delegateKey, was.key]]));
-  return made?.kind === "ok" && isDeepStrictEqual(made.delegate, was);
+  return made?.kind === "ok" && isDeepStrictEqual(delegateSchema.safeParse(made.delegate).data, was);
 }
 
 type GenesisAccount = NonNullable<GenesisDocument["accounts"]>[number];

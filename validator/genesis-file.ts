@@ -1,9 +1,9 @@
 /** Stores the genesis document on the volume: it is validated first, written once, and never replaced. */
 
 import { tryParseJson } from "../lib/json.ts";
-import { toHex } from "../protocol/codec/binary-reader-writer.ts";
+import { bytesEqual, toHex } from "../protocol/codec/binary-reader-writer.ts";
 import type { Digest } from "../protocol/consensus/types.ts";
-import { type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
+import { encodeGenesis, type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
 import { parseAnchor } from "../protocol/ledger/trust-anchor.ts";
 import type { TrustedSet } from "../protocol/ledger/validator-set-handover.ts";
 import { readFileOrExit, type ValidatorConfig } from "./config.ts";
@@ -62,6 +62,15 @@ export function checkGenesis(document: Uint8Array, own: OwnSeat, anchorFile = ""
   return { kind: "ok", chain: { genesis, chainId, anchor } };
 }
 
+/** Returns the document as it is stored and hashed, whatever its formatting; an invalid one unchanged. */
+function normalizeGenesis(document: Uint8Array): Uint8Array {
+  const parsed = parseGenesis(tryParseJson(new TextDecoder().decode(document)));
+  return parsed.kind === "ok" ? encodeGenesis(parsed.genesis) : document;
+}
+
+export const isSameGenesis = (a: Uint8Array, b: Uint8Array): boolean =>
+  bytesEqual(normalizeGenesis(a), normalizeGenesis(b));
+
 /** Returns the stored document's bytes; undefined if there is none. */
 export function readGenesis(disk: Disk, dataDir: string): Promise<Uint8Array | undefined> {
   return readFile(disk, genesisPath(dataDir));
@@ -76,7 +85,7 @@ export async function readAnchor(disk: Disk, { anchor, dataDir }: ValidatorConfi
 /** Stores the document, and before it the trust anchor, if any. Durable when it resolves. */
 export async function saveGenesis(disk: Disk, dataDir: string, document: Uint8Array, anchor = ""): Promise<void> {
   if (anchor !== "") await replaceFile(disk, anchorPath(dataDir), [Buffer.from(anchor)]);
-  await replaceFile(disk, genesisPath(dataDir), [document]);
+  await replaceFile(disk, genesisPath(dataDir), [normalizeGenesis(document)]);
 }
 
 const anchorPath = (dataDir: string) => `${dataDir}/anchor.json`;

@@ -1,6 +1,6 @@
 /** Runs real validator processes on real ports, from empty volumes to settled payments, through kill -9 and back. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { randomInt } from "node:crypto";
+import { hash, randomInt } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
@@ -267,7 +267,8 @@ test("a genesis document that failed to be written is accepted on the next call"
   mkdirSync(obstacle);
   await expect(admin.provideGenesis({ genesis })).rejects.toThrow();
   rmSync(obstacle, { recursive: true });
-  expect((await admin.provideGenesis({ genesis })).chainId).toHaveLength(32);
+  const { chainId } = await admin.provideGenesis({ genesis });
+  expect(hash("sha256", readFileSync(join(directory, "unlucky", "genesis.json")))).toBe(bytesToHex(chainId));
   seat.process.kill("SIGKILL");
   await seat.ended;
 });

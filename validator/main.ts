@@ -30,7 +30,15 @@ import { startDriver } from "./driver/driver.ts";
 import type { Network } from "./driver/io-interfaces.ts";
 import type { Observer, ValidatorServices } from "./driver/service-interfaces.ts";
 import { createSystemClock } from "./driver/system-clock.ts";
-import { type Chain, checkGenesis, type OwnSeat, readAnchor, readGenesis, saveGenesis } from "./genesis-file.ts";
+import {
+  type Chain,
+  checkGenesis,
+  isSameGenesis,
+  type OwnSeat,
+  readAnchor,
+  readGenesis,
+  saveGenesis,
+} from "./genesis-file.ts";
 import { peerName } from "./network/libp2p-peer-id.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
 import { createNetwork } from "./network/peer-network.ts";
@@ -185,7 +193,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
   let document = await readGenesis(disk, dataDir);
   let pendingGenesis: Promise<GenesisResult> | undefined;
   const acceptGenesis = async (offered: Uint8Array, anchor: string): Promise<GenesisResult> => {
-    if (document && !Buffer.from(document).equals(offered))
+    if (document && !isSameGenesis(document, offered))
       return { kind: "refused", reason: "the volume holds another genesis document" };
     const checked = checkGenesis(offered, own, anchor || (await readAnchor(disk, config)));
     if (checked.kind === "refused") return checked;
@@ -234,7 +242,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
   const known = document ?? file;
   if (retired !== "") return;
   if (!known) return log("waiting-for-genesis", { blsKey: toHex(own.blsKey), peerKey: toHex(own.peerKey) });
-  if (document && file && !Buffer.from(document).equals(file))
+  if (document && file && !isSameGenesis(document, file))
     throw reportInvalidGenesis(log, "the volume holds another genesis document than the file");
   const checked = checkGenesis(known, own, await readAnchor(disk, config));
   if (checked.kind === "refused") throw reportInvalidGenesis(log, checked.reason);

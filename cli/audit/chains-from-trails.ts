@@ -10,7 +10,12 @@ import {
 } from "../../protocol/audit/final-blocks-from-trails.ts";
 import { type AuditRecord, createActionRecord, parseAction } from "../../protocol/audit/record.ts";
 import { parseVerifier } from "../../protocol/audit/signed-trail-checkpoint.ts";
-import { type AnchorCheck, type AnchorResult, createAnchorCheck } from "../../protocol/audit/trail-anchor-check.ts";
+import {
+  type AnchorCheck,
+  type AnchorResult,
+  createAnchorCheck,
+  isArchivedPrefix,
+} from "../../protocol/audit/trail-anchor-check.ts";
 import type { RecordWithOrigin } from "../../protocol/audit/trail-record-reader.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import { tryReadFile } from "../client/read-file.ts";
@@ -79,7 +84,7 @@ export function createAuditChains(
     },
     anchoringOf(folder) {
       const trail = trails.find((each) => each.folder === folder);
-      return trail && chains.has(trail.chainId) ? trail.anchorCheck.finish() : undefined;
+      return trail && chains.has(trail.chainId) ? finishAnchoring(trail, trails) : undefined;
     },
     missing: () =>
       [...chains].flatMap(([chainId, { missingHeads, last }]) => {
@@ -94,6 +99,24 @@ export function createAuditChains(
   };
 }
 
+interface Trail extends ReturnType<typeof identifyTrail> {
+  readonly folder: string;
+  readonly anchorCheck: AnchorCheck;
+}
+
+/** An archive is always older than the volume. It is not truncated while a longer copy continues it. */
+function finishAnchoring(trail: Trail, all: readonly Trail[]): AnchorResult {
+  const own = trail.anchorCheck.finish();
+  if (own.damage?.kind === "changed") return own;
+  for (const { chainId, name, folder, anchorCheck } of all) {
+    if (chainId !== trail.chainId || name !== trail.name) continue;
+    if (!isArchivedPrefix(openTrailFolder(trail.folder), openTrailFolder(folder))) continue;
+    const whole = anchorCheck.finish();
+    if (!whole.damage) return { ...whole, isPrefix: true };
+  }
+  return own;
+}
+
 interface Chain {
   readonly anchor: TrustAnchor;
   readonly reader: ChainReader;
@@ -106,7 +129,7 @@ interface Chain {
 /** Compares each trail with its heads as soon as their blocks are proven. */
 function createChain(
   anchor: TrustAnchor,
-  trails: readonly { readonly name: string; readonly anchorCheck: AnchorCheck }[],
+  trails: readonly Trail[],
   confirmation: Chain["confirmation"],
   onFinal: OnFinal,
 ): Chain {

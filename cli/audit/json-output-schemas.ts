@@ -37,6 +37,7 @@ export const trailsResultSchema = z.object({
           .readonly()
           .meta({ description: "Records whose files are missing. The trail is damaged if it does not record that." }),
         size: count("Number of records so far; seals count as records."),
+        isPrefix: flag("Whether this is an archive's copy, which another of the folders continues."),
         signed: count("Records below this number are covered by the newest signed checkpoint."),
         sealed: count("Records below this number have seals that match the first key.").nullable(),
         keyProven: flag(

@@ -77,6 +77,7 @@ function evaluateTrail(
     ...read,
     gaps: gaps.map(toGapOutput),
     verdict,
+    isPrefix: anchored?.isPrefix === true,
     sealed: read.sealed ?? null,
     keyProven: keyNamed !== undefined && keyNamed < size,
     anchored: anchored ? { size, height: anchored.by?.height ?? 0 } : null,
@@ -109,7 +110,8 @@ function formatTrail(trail: TrailResult): readonly string[] {
   const by = keyProven ? "" : " with a first key that no block anchors";
   const seals = sealed === null ? "seals not checked, because --key is missing" : `sealed below ${sealed}${by}`;
   const word = verdict === "intact" ? green("INTACT") : yellow("UNPROVEN");
-  return [`${word}  ${bold(origin)}: ${kept}, signed below ${signed}, ${seals}, ${chain}`, ...gaps];
+  const filed = trail.isPrefix ? `filed up to record ${size - 1}: ` : "";
+  return [`${word}  ${bold(origin)}: ${filed}${kept}, signed below ${signed}, ${seals}, ${chain}`, ...gaps];
 }
 
 function describeGap({ entry, last, since, until, recorded }: TrailResult["gaps"][number]): string {

@@ -31,8 +31,7 @@ afterAll(() => home[Symbol.dispose]());
 
 const volume = (node: number) => join(home.path, `.swarm/test/volumes/seat-${node}`);
 
-function write(node: number, files: Files): void {
-  const folder = join(volume(node), "audit/000001");
+function write(node: number, files: Files, folder = join(volume(node), "audit/000001")): void {
   rmSync(folder, { recursive: true, force: true });
   for (const [path, bytes] of files) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -131,6 +130,23 @@ test("a truncated trail is not intact, even if it looks like a copy from an arch
   expect([code, trails[0]?.damage]).toMatchObject([1, { kind: "cut", entry: 200 }]);
   expect(trails[0]?.anchored?.size).toBeGreaterThan(0);
   write(0, recorded.trails[0]!);
+});
+
+test("an archive that is the beginning of a whole trail is intact, and one that differs from it is not", async () => {
+  const { chain, signersOf } = recorded.swarm;
+  const archive = join(home.path, ".swarm/test/volumes/store");
+  const { records } = verifyFiles(recorded.trails[0]!);
+  const verifyWith = (some: typeof records) => {
+    const { files } = buildTrail(some, [], `validator-swarm/${chain.chainId}/seat-0`, signersOf(0).peer);
+    for (const path of ["head", "first.key"]) files.delete(path);
+    write(0, files, join(archive, "000001"));
+    return home.run(["audit", "verify"]);
+  };
+  const filed = { code: 0, out: expect.stringMatching(/INTACT.*filed up to record 199/) };
+  expect(await verifyWith(records.slice(0, 200))).toMatchObject(filed);
+  const other = await verifyWith(records.slice(0, 201).toSpliced(199, 1));
+  expect(other).toMatchObject({ code: 1, out: expect.stringContaining("DAMAGED") });
+  rmSync(archive, { recursive: true });
 });
 
 test("a record changed together with its hash is located above the anchored prefix", async () => {

@@ -1,4 +1,5 @@
 /** The genesis document or trust anchor from which everything is verified: from a file, or from the API server. */
+import { hash } from "node:crypto";
 import { type TrustedChain, trustAnchorFile, trustGenesis } from "../../operator/settlement-proof-verification.ts";
 import type { Refused } from "../../protocol/ledger/validator-set-handover.ts";
 import { tryReadFile } from "../client/read-file.ts";
@@ -67,5 +68,9 @@ export function loadGenesisFile(file: string): GenesisResult {
 
 function parseTrustedGenesis(document: string, name: string): GenesisResult {
   const trusted = trustGenesis(document);
-  return trusted.kind === "invalid" ? failed(exitCodes.usage, `${name}: ${trusted.reason}.`) : trusted;
+  if (trusted.kind === "invalid") return failed(exitCodes.usage, `${name}: ${trusted.reason}.`);
+  // With a repeated field, a person could read other members in the file than this program does.
+  if (hash("sha256", document) === trusted.genesis.chainId) return trusted;
+  const advice = "Use the published genesis.json byte for byte, without added spaces or a final newline";
+  return failed(exitCodes.usage, `${name} was reformatted or edited: its SHA-256 is not a chain id. ${advice}.`);
 }

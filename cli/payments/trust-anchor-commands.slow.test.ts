@@ -1,7 +1,9 @@
 /** A bank's anchor and saved proof, long after genesis and after every seat has had new keys. */
+
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { encodeAnchor, fingerprintOf } from "../../protocol/ledger/trust-anchor.ts";
 import {
   dayMs,
@@ -30,7 +32,7 @@ beforeAll(async () => {
   honest = await startTestServer(scriptedHost(real.services()));
   forger = await startTestServer(scriptedHost(forged.services()));
   fingerprint = fingerprintOf((await real.anchor()).config);
-  writeFileSync(path("genesis.json"), JSON.stringify(real.swarm.chain.genesis));
+  writeFileSync(path("genesis.json"), canonicalJson(real.swarm.chain.genesis));
   writeFileSync(path("real.proof"), real.saved);
   writeFileSync(path("forged.proof"), forged.saved);
 });

@@ -20,3 +20,13 @@ test("both signatures must carry the same time, so one broken key cannot change 
   const lines = late!.trimEnd().split("\n");
   expect(open(`${[...lines.slice(0, -1), early!.trimEnd().split("\n").at(-1)].join("\n")}\n`)).toBeUndefined();
 });
+
+test("a note with any character changed, added or removed is refused", async () => {
+  const document = Buffer.from("a day");
+  const note = await cosign("bank", document, signers, 1_000);
+  const edits = Array.from({ length: note.length + 1 }, (_, at) =>
+    ["", " ", "\n", "B", "="].flatMap((text) => [0, 1].map((cut) => note.slice(0, at) + text + note.slice(at + cut))),
+  );
+  const accepted = edits.flat().filter((each) => openCosigned(each, "bank", document, keys, verify) !== undefined);
+  expect(new Set(accepted)).toEqual(new Set([note]));
+});

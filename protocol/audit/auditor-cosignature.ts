@@ -59,6 +59,8 @@ function u64(value: bigint): Buffer {
   return bytes;
 }
 
+const signatureLine = (signed: Buffer) => `\u2014 ${keyName} ${signed.toString("base64")}\n`;
+
 /** Returns the signed note. `origin` may have 255 bytes. Rejects when a signer does. */
 export async function cosign(
   origin: string,
@@ -70,7 +72,7 @@ export async function cosign(
   const lines: string[] = [];
   for (const signer of signers) {
     const signature = await signer.sign(signedBytes(signer, origin, document, time));
-    lines.push(`\u2014 ${keyName} ${Buffer.concat([keyId(signer), u64(time), signature]).toString("base64")}\n`);
+    lines.push(signatureLine(Buffer.concat([keyId(signer), u64(time), signature])));
   }
   return `${checkpointOf(origin, document)}\n${lines.join("")}`;
 }
@@ -84,9 +86,11 @@ export function openCosigned(
   verify: VerifyCosignature,
 ): number | undefined {
   const text = `${checkpointOf(origin, document)}\n`;
-  const lines = note.startsWith(text) ? note.slice(text.length).trimEnd().split("\n") : [];
+  const lines = note.startsWith(text) ? note.slice(text.length).split(/(?<=\n)/) : [];
   const times = keys.map((key, i) => {
     const signed = Buffer.from(lines[i]?.split(" ")[2] ?? "", "base64");
+    // Nothing unsigned may be added to a line, such as another signer's name.
+    if (lines[i] !== signatureLine(signed)) return undefined;
     if (signed.length < 12 || !signed.subarray(0, 4).equals(keyId(key))) return undefined;
     const time = signed.readBigUInt64BE(4);
     return verify(key, signedBytes(key, origin, document, time), signed.subarray(12)) ? Number(time) : undefined;

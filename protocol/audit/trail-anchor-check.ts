@@ -1,5 +1,5 @@
 /** Finds how far a trail is anchored in the chain: its root must match at every size that a final header names. */
-import { toHex } from "../codec/binary-reader-writer.ts";
+import { bytesEqual, toHex } from "../codec/binary-reader-writer.ts";
 import type { AnchoredHead } from "./final-blocks-from-trails.ts";
 import { parseCheckpointSize } from "./signed-trail-checkpoint.ts";
 import { hashLength, rootOfTiles, tilePath, tileWidth } from "./tiled-merkle-tree.ts";
@@ -11,6 +11,8 @@ export interface AnchorResult {
   readonly by: AnchoredHead | undefined;
   /** A difference between the trail and a block. */
   readonly damage: TrailViolation | undefined;
+  /** Present if the files are an archived prefix of a longer copy, which `by` anchors. */
+  readonly isPrefix?: true;
 }
 
 export interface AnchorCheck {
@@ -61,6 +63,14 @@ export function createAnchorCheck(open: () => TrailFiles): AnchorCheck {
       return { by, damage: isCut ? reportTruncation(size, newest) : undefined };
     },
   };
+}
+
+/** Returns whether `copy` is an archive's copy of the first records of the longer trail `whole`. */
+export function isArchivedPrefix(copy: TrailFiles, whole: TrailFiles): boolean {
+  const [size, all] = [sizeOf(copy), sizeOf(whole)];
+  if (copy.read("head") !== undefined || size === 0 || size >= all) return false;
+  const [own, expected] = [rootAt(copy, size, size), rootAt(whole, size, all)];
+  return own !== undefined && expected !== undefined && bytesEqual(own, expected);
 }
 
 const sizeOf = (files: TrailFiles): number => parseCheckpointSize(files.read("checkpoint") ?? new Uint8Array(0)) || 0;

@@ -1,5 +1,6 @@
 /** The recovery statement, by which a chain's governance set allows another chain to continue from a checkpoint. */
 
+import { parseUnambiguousJson } from "../../lib/json.ts";
 import { recoveryBytes } from "../ledger/disaster-recovery.ts";
 import { type Recovery, recoverySchema } from "../ledger/genesis.ts";
 import type { Manifest } from "./manifest.ts";
@@ -42,9 +43,5 @@ function parseSignatures(text: string, statement: Recovery["statement"]): Recove
 
 /** Returns undefined when the text is not a signed statement. */
 export function parseRecovery(text: string): Recovery | undefined {
-  try {
-    return recoverySchema.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
+  return recoverySchema.safeParse(parseUnambiguousJson(text)).data;
 }

@@ -275,9 +275,12 @@ export function parseGenesis(document: unknown): ParsedGenesis {
   return { kind: "ok", genesis, chainId: chainId(genesis), rotatable };
 }
 
-/** Returns the chain's id: sha256 of the canonical genesis. */
+/** Returns the bytes of `genesis.json`. Every default is filled in, so no release can read them differently. */
+export const encodeGenesis = (genesis: Genesis): Uint8Array => utf8ToBytes(canonicalJson(genesis));
+
+/** Returns the chain's id: sha256 of `genesis.json`. */
 export function chainId(genesis: Genesis): Digest {
-  return digest(toHex(sha256(utf8ToBytes(canonicalJson(genesis)))));
+  return digest(toHex(sha256(encodeGenesis(genesis))));
 }
 
 /** Returns JSON with sorted keys and no spaces, so that each value has one encoding. */

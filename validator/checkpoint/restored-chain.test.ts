@@ -141,6 +141,8 @@ describe("the statement", () => {
     expect(both.signatures.map(({ key }) => key)).toEqual([0, 1]);
     await expect(add(settledHeight + 1, JSON.stringify(one))).rejects.toThrow(`with settledHeight ${settledHeight}`);
     await expect(add(settledHeight, "")).rejects.toThrow("holds no signed statement");
-    expect(parseRecovery(JSON.stringify(both))).toEqual(both);
+    const text = JSON.stringify(both, undefined, 2);
+    expect(parseRecovery(text)).toEqual(both);
+    expect(parseRecovery(text.replace('"height"', '"height": 1, "height"'))).toBeUndefined();
   });
 });

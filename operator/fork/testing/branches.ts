@@ -1,4 +1,5 @@
 /** Chains of one genesis whose members sign anything: real headers, keys and certificates. */
+
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { sealBlock } from "../../../protocol/codec/block.ts";
@@ -8,6 +9,7 @@ import { type BlsSigner, blsSigner, memberKeys } from "../../../protocol/crypto/
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { assembleCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/finality-proof.ts";
+import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
 import type { TrustAnchor } from "../../../protocol/ledger/settlement-proof.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
 import { trustGenesis } from "../../settlement-proof-verification.ts";
@@ -31,7 +33,7 @@ const { genesis } = testGenesis({
     };
   }),
 });
-export const genesisDocument: string = JSON.stringify(genesis);
+export const genesisDocument: string = canonicalJson(genesis);
 const trusted = trustGenesis(genesisDocument);
 if (trusted.kind === "invalid") throw new Error(trusted.reason);
 export const anchor: TrustAnchor = trusted.genesis.anchor;

@@ -1,20 +1,8 @@
 /** The tree of blocks above the finalized one, and what makes a proposal valid in it (rule 4). */
-import { isTimeCorroborated, maxBlockTime } from "./clock-skew.ts";
 import { isInSequence, withinOrderQuota } from "./governance-transaction-selection.ts";
 import { isRegionPresent } from "./region-coverage.ts";
 import { executedAt, newestExecuted, roundOf, type State } from "./state.ts";
-import type {
-  Anchor,
-  BatchReference,
-  Block,
-  CoverageChange,
-  Digest,
-  Header,
-  Height,
-  Proposal,
-  Time,
-  View,
-} from "./types.ts";
+import type { Anchor, BatchReference, Block, CoverageChange, Digest, Header, Height, Proposal, View } from "./types.ts";
 import { view as toView } from "./types.ts";
 
 /** The fields of a parent that its child is checked against. The parent is a block or the epoch's anchor. */
@@ -126,10 +114,10 @@ export function isParentCertified(state: State, header: Header): boolean {
  * it gives up on the view.
  */
 export type Validity =
-  | { readonly kind: "valid"; readonly ancestors: readonly Block[] }
+  | { readonly kind: "valid"; readonly parent: Parent }
   | {
       readonly kind: "wait";
-      readonly for: "certificate" | "ancestor" | "finality" | "execution" | "clock";
+      readonly for: "certificate" | "ancestor" | "finality" | "execution";
       readonly missing?: Digest;
     }
   | { readonly kind: "invalid"; readonly reason: string };
@@ -149,7 +137,7 @@ export const countPayments = (batches: readonly BatchReference[]): number =>
  * Validates a proposal of the current view against its ancestors and the epoch's set. Local progress can only make it
  * wait (internals/consensus.md, rule 4 and Execution).
  */
-export function validateProposal(state: State, proposal: Proposal, time: Time): Validity {
+export function validateProposal(state: State, proposal: Proposal): Validity {
   const { header, body } = proposal.block;
   const { parameters, anchor, chainId, epoch } = state.config;
   if (header.chainId !== chainId || header.epoch !== epoch) return invalid("another chain or epoch");
@@ -162,11 +150,6 @@ export function validateProposal(state: State, proposal: Proposal, time: Time): 
 
   if (header.parentView !== parent.view) return invalid("parentView is not its parent's view");
   if (header.time <= parent.time) return invalid("its time is not above its parent's");
-  // If chain time is ahead of clocks that were since corrected, a block may still advance it by the minimum, 1 ms.
-  if (header.time > Math.max(parent.time + 1, maxBlockTime(state, time)))
-    return isTimeCorroborated(state, header.time, time)
-      ? { kind: "wait", for: "clock" }
-      : invalid("its time is too far ahead");
 
   if (parent.closing) {
     const empty = body.batches.length === 0 && body.governance.length === 0 && body.coverage.length === 0;
@@ -202,7 +185,7 @@ export function validateProposal(state: State, proposal: Proposal, time: Time): 
   const repeats = header.rootHeight === parent.rootHeight && header.root === parent.root;
   const lagging = parent.height - header.rootHeight > parameters.maxExecutionLag;
   if (lagging && body.batches.length > 0) return invalid("payments beyond the execution lag");
-  if (repeats) return { kind: "valid", ancestors: chain.blocks };
+  if (repeats) return { kind: "valid", parent };
   if (header.rootHeight < parent.rootHeight) return invalid("rootHeight goes back");
   if (header.rootHeight === parent.rootHeight) return invalid("another root for its parent's rootHeight");
   if (header.rootHeight > parent.height) return invalid("rootHeight is above its ancestors");
@@ -210,7 +193,7 @@ export function validateProposal(state: State, proposal: Proposal, time: Time): 
   const own = executedAt(state, header.rootHeight);
   if (!own) return { kind: "wait", for: "execution" };
   if (own.root !== header.root) return invalid("its root differs from this validator's");
-  return { kind: "valid", ancestors: chain.blocks };
+  return { kind: "valid", parent };
 }
 
 function sameReference(a: BatchReference, b: BatchReference): boolean {

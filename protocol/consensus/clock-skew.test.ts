@@ -139,6 +139,15 @@ test("a leader dates its block by its own clock, however old the others' blocks 
 const held = { kind: "batch-held", batch, creator: others[0] } as const;
 const paying = (at: number, time: number) => block(at, { time, body: { batches: [batch] } });
 
+test.each([-3, 3])("a batch is fetched from a leader whose clock is off by %i times the bound", (factor) => {
+  const one = startMember();
+  let at = 1;
+  while (electLeader(config, view(at)) === self) nullify(one, at++);
+  const effects = one.feed(propose(paying(at, wall + factor * maxClockDrift)));
+  expect(effects.map(({ kind }) => kind)).toContain("fetch-batches");
+  expect(casts(one.feed(held))).toEqual([expect.stringMatching(/^nullify/)]);
+});
+
 /** Returns whether the member notarizes payments of this age in the leader's next view, which is then nullified. */
 function acceptsAge(one: TestMember, leader: number, age: number, now = wall): boolean {
   while (electLeader(config, one.state().view) !== leader) nullify(one, one.state().view);

@@ -5,10 +5,23 @@
  */
 
 import { isOrder } from "./governance-transaction-header.ts";
-import type { ClockSample, Draft, State } from "./state.ts";
+import { type ClockSample, type Draft, roundOf, type State } from "./state.ts";
 import type { Block, EpochConfig, Header, SeatIndex, Time } from "./types.ts";
 import type { Round } from "./view-state.ts";
 import { highestCorroborated, powerOf } from "./voting-power.ts";
+
+/** Checks the time of the current view's block. `wait`: it is too far ahead, but the local clock may be the wrong one. */
+export function judgeBlockTime(
+  state: State,
+  block: Block,
+  parent: Pick<Header, "time">,
+  time: Time,
+): "valid" | "wait" | "invalid" {
+  // If chain time is ahead of clocks that were since corrected, a block may still advance it by the minimum, 1 ms.
+  if (block.header.time > Math.max(parent.time + 1, maxBlockTime(state, time)))
+    return isTimeCorroborated(state, block.header.time, time) ? "wait" : "invalid";
+  return isBackdated(state, roundOf(state, state.view), block, time) ? "invalid" : "valid";
+}
 
 /**
  * Records a sample of the leader's clock. A block with the minimum time above its parent's only shows that the leader's
@@ -68,7 +81,7 @@ const maxFollowAheadMs = 60_000;
  * Byzantine one exceed F power, and chain time never goes back. So peers alone move it ahead by `maxFollowAheadMs` at
  * most, unless too few members are left to contradict them.
  */
-export function maxBlockTime(state: State, time: Time): number {
+function maxBlockTime(state: State, time: Time): number {
   const { maxClockDrift } = state.config.parameters;
   const isBehindChain = state.finalized.time - time.wall > maxFollowAheadMs + 2 * maxClockDrift;
   const ahead = peersAheadMs(state, time);
@@ -83,7 +96,7 @@ function isContradicted(state: State, time: Time): boolean {
 }
 
 /** Returns whether members with more than F power report such a time, in which case the local clock may be wrong. */
-export function isTimeCorroborated(state: State, blockTime: number, time: Time): boolean {
+function isTimeCorroborated(state: State, blockTime: number, time: Time): boolean {
   return blockTime <= time.wall + peersAheadMs(state, time) + state.config.parameters.maxClockDrift;
 }
 
@@ -118,7 +131,7 @@ const hasDeadlines = ({ body }: Block): boolean =>
  * Returns whether the current view's block is too old for what it carries. Its age counts when it is here and its view
  * has begun: fetching a large payload does not add to it, and a block that was sent ahead does not outlast an outage.
  */
-export function isBackdated(state: State, { leader, proposalAt }: Round, block: Block, time: Time): boolean {
+function isBackdated(state: State, { leader, proposalAt }: Round, block: Block, time: Time): boolean {
   if (!hasDeadlines(block) || (leader === state.self && proposalAt !== undefined)) return false;
   const { maxClockDrift, maxTimeout } = state.config.parameters;
   const waited = Math.min(maxTimeout, time.monotonic - Math.max(proposalAt ?? 0, state.enteredAt));

@@ -3,7 +3,7 @@
 import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } from "./batch-index.ts";
 import { ancestry, validateProposal } from "./block-tree.ts";
 import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificate-handling.ts";
-import { isBackdated } from "./clock-skew.ts";
+import { judgeBlockTime } from "./clock-skew.ts";
 import { recordVoteActivity } from "./member-activity.ts";
 import { lateViews } from "./parameters.ts";
 import { addsCoverage } from "./region-coverage.ts";
@@ -33,7 +33,7 @@ export function notarizeCurrent(draft: Draft): void {
   const round = roundOf(state, state.view);
   const { proposal } = round;
   if (!proposal || round.own.notarize !== undefined || round.own.nullify || round.giveUp) return;
-  const validity = validateProposal(state, proposal, time);
+  const validity = validateProposal(state, proposal);
   if (validity.kind === "invalid") return abandonView(draft, state.view, "invalid-proposal");
   if (validity.kind === "wait") {
     if (validity.for === "certificate") fetchViews(draft, round.leader, proposal.block.header.parentView);
@@ -44,8 +44,10 @@ export function notarizeCurrent(draft: Draft): void {
   // batches, and its next blocks repeat the old one too. So they are fetched, and other leaders can order them.
   const fresh = withoutRepeated(state, proposal.block);
   if (!isPayloadHeld(state, fresh)) return fetchMissingBatches(draft, fresh, [round.leader]);
-  // Checked last, so that batches which only a leader with a slow clock holds reach the other leaders.
-  if (isBackdated(state, round, proposal.block, time)) return abandonView(draft, state.view, "invalid-proposal");
+  // Checked last, so that batches which only a leader with a wrong clock holds reach the other leaders.
+  const timing = judgeBlockTime(state, proposal.block, validity.parent, time);
+  if (timing === "invalid") return abandonView(draft, state.view, "invalid-proposal");
+  if (timing === "wait") return;
   if (fresh === proposal.block) castVote(draft, "notarize", state.view, proposal.block);
 }
 

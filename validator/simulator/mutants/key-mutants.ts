@@ -33,6 +33,14 @@ export const keyMutants: readonly Mutant[] = [
     test: { file: "protocol/ledger/key-revocation.test.ts", title: "cannot prevent its revocation" },
   },
   {
+    name: "revoked key stays valid",
+    breaks: "a revoked key signs no more payments",
+    edits: [{ file: "protocol/ledger/institution-keys.ts", search: "1_000 * overlapSeconds", replace: "86_400_000" }],
+    scenario: "random-key-theft",
+    seeds: 4,
+    violates: ["revocation"],
+  },
+  {
     name: "undeclared version activated",
     breaks: "the chain activates a version that no quorum knows",
     edits: [{ file: "protocol/ledger/protocol-version.ts", search: "power >= quorum", replace: "true" }],

@@ -394,7 +394,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Execution: a block's time is never above a bound ahead of the clocks, though its parent's is",
     edits: [
       {
-        file: "protocol/consensus/block-tree.ts",
+        file: "protocol/consensus/clock-skew.ts",
         search: "Math.max(parent.time + 1, maxBlockTime(state, time))",
         replace: "maxBlockTime(state, time)",
       },

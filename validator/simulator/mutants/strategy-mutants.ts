@@ -120,6 +120,6 @@ export const strategyMutants: readonly Mutant[] = [
   {
     ...inRandomWorlds("time-shifting"),
     breaks: "Block time: no upper bound",
-    edits: [{ file: "protocol/consensus/block-tree.ts", search: "maxBlockTime(state, time)", replace: "Infinity" }],
+    edits: [{ file: "protocol/consensus/clock-skew.ts", search: "maxBlockTime(state, time)", replace: "Infinity" }],
   },
 ];

@@ -117,8 +117,9 @@ describe("layers", () => {
     expect(findUpwardImports(selectSources(gatewayLayers.flat()), gatewayLayers)).toEqual([]);
   });
 
-  test("of the validator, the CLI and the devnet import only the checkpoint program", () => {
-    const isInternal = (name: string) => isUnder(name, ["validator"]) && !isUnder(name, ["validator/checkpoint"]);
+  test("of the validator, the CLI and the devnet import only the checkpoint program and the archiver", () => {
+    const isInternal = (name: string) =>
+      isUnder(name, ["validator"]) && !isUnder(name, ["validator/checkpoint", "validator/archive"]);
     expect(findImports(selectSources(["cli", "devnet"]), isInternal)).toEqual([]);
   });
 
@@ -184,7 +185,7 @@ describe("one owner for each capability", () => {
   const validatorExcept = (...parts: string[]) =>
     selectSources(
       ["validator"],
-      ["checkpoint", ...parts].map((part) => `validator/${part}`),
+      ["archive", "checkpoint", ...parts].map((part) => `validator/${part}`),
     );
 
   test("in the validator only storage/ opens files, apart from the configuration", () => {

@@ -1,4 +1,5 @@
 /** Keeps the audit trail of one process from its start, before there is a chain, to its end (docs/operations/audit.md). */
+
 import { type AuditAction, createActionRecord } from "../protocol/audit/record.ts";
 import type { Observer } from "./driver/service-interfaces.ts";
 import type { Chain } from "./genesis-file.ts";
@@ -26,6 +27,7 @@ export interface ProcessTrailOptions {
   readonly release: string;
   /** Size from the configuration; 0 for no trail. */
   readonly bytes: number;
+
   /** PEM. */
   readonly auditorKey: string | undefined;
   readonly signer: NonNullable<StoreOptions["trail"]>["signer"];
@@ -77,7 +79,7 @@ export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
     if (!trail) return;
     const { bytes, written, unarchived, archiveSeen, dropped } = trail.status;
     metrics.set("audit_trail_bytes", {}, bytes);
-    metrics.set("audit_trail_limit_bytes", {}, options.bytes);
+    metrics.set("audit_trail_limit_bytes", {}, trail.status.limit);
     metrics.count("audit_trail_written_bytes_total", {}, written - counted);
     counted = written;
     metrics.set("audit_trail_records", {}, trail.head?.size ?? 0);

@@ -36,13 +36,21 @@ const tls = z.strictObject({
     description:
       "Subjects of client certificates that may submit payments for every institution and read the outcome of all payments.",
   }),
+  archivers: z.array(z.string().min(1)).default([]).meta({
+    description:
+      "Subjects of client certificates that may read blocks, private payloads and the audit trail, and report what is archived or erased.",
+  }),
+  readers: z.array(z.string().min(1)).default([]).meta({
+    description:
+      "Subjects of client certificates that may read block ranges: the amounts of all institutions, without personal data.",
+  }),
   backups: z.array(z.string().min(1)).default([]).meta({
     description:
       "Subjects of client certificates that may read checkpoints: every balance, and the payments in later blocks.",
   }),
 });
 
-const limits = z
+export const rpcLimits = z
   .strictObject({
     privateBytes: z.int().min(0).max(3_145_728).default(3_145_728).meta({
       description:
@@ -132,7 +140,7 @@ const configSchema = z.strictObject({
     }),
     port: port.meta({ description: "Port of the settlement and admin services; 0: any free port." }),
     tls: tls.optional().meta({ description: "Certificates for mutual TLS." }),
-    limits: limits.meta({ description: "Limits for clients." }),
+    limits: rpcLimits.meta({ description: "Limits for clients." }),
   }),
   metrics: z.strictObject({
     host: host.meta({ description: "Address on which /metrics, /healthz and /readyz listen." }),
@@ -164,6 +172,10 @@ const configSchema = z.strictObject({
   historyBytes: z.int().min(67_108_864).max(Number.MAX_SAFE_INTEGER).optional().meta({
     description:
       "Maximum bytes of settled blocks that are kept to report and prove their payments. The oldest are deleted first. Default: half of the space that the log leaves them.",
+  }),
+  archived: z.boolean().default(false).meta({
+    description:
+      "Whether to keep blocks for an archiver even before its first report. Blocks that an archiver lacks are kept until the volume is full.",
   }),
   audit: z
     .strictObject({

@@ -42,6 +42,7 @@ import {
 import { peerName } from "./network/libp2p-peer-id.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
 import { createNetwork } from "./network/peer-network.ts";
+import { observeArchive } from "./rpc/archive-service.ts";
 import { createObservation, type Observation, observeBroadcasts, observeStore } from "./rpc/driver-event-observer.ts";
 import { startHealthServer } from "./rpc/health.ts";
 import type { GenesisResult, Host } from "./rpc/host-process-interface.ts";
@@ -139,6 +140,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
     if (retired !== "") return;
     const opened = await openStore(disk, dataDir, {
       historyBytes: config.historyBytes,
+      isArchived: config.archived,
       trail: trail.optionsFor(chain),
     });
     if (opened.kind === "fault") return retire(opened.fault);
@@ -311,6 +313,7 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     onRetired: (fault) => exitProcess(reportVolumeFault(log, fault).exit),
   });
   closers.push(() => driver.stop());
+  observeArchive(options.metrics, store, driver.services.status);
   return driver.services;
 }
 

@@ -143,3 +143,31 @@ export function verifyMerklePath(
   if (leaf.length !== 32 || path.length !== 32 * Math.log2(widthOf(count))) return false;
   return bytesEqual(mixedRoot(rootFromPath(leaf, index, path), count), root);
 }
+
+/** Returns the path that the leaf at `index` has while it is the tree's last, from its path in any larger tree. */
+export function pathAsLastLeaf(index: number, path: Uint8Array): Uint8Array {
+  const levels = padding.slice(0, Math.log2(widthOf(index + 1)));
+  return concat(...levels.map((zero, level) => ((index >> level) & 1 ? nodeAt(path, level) : zero)));
+}
+
+/** Returns one of concatenated 32-byte nodes, as a view. */
+export const nodeAt = (nodes: Uint8Array, index: number): Uint8Array => nodes.subarray(32 * index, 32 * index + 32);
+
+/**
+ * Builds the part of a tree above consecutive leaves that begin at index `first`. It uses the left siblings of
+ * `firstPath` and the right ones of `lastPath`, which must have the same length. Returns a function from the index of
+ * one of these leaves to its path.
+ */
+export function spanPaths(leaves: Uint8Array, first: number, firstPath: Uint8Array, lastPath: Uint8Array) {
+  const last = first + leaves.length / 32 - 1;
+  const levels: Uint8Array[] = [];
+  for (let [level, nodes] = [0, leaves]; 32 * level < lastPath.length; level++) {
+    const left = (first >> level) & 1 ? [nodeAt(firstPath, level)] : [];
+    const right = (last >> level) & 1 ? [] : [nodeAt(lastPath, level)];
+    const pairs = concat(...left, nodes, ...right);
+    levels.push(pairs);
+    nodes = hashChunks(pairs);
+  }
+  return (index: number): Uint8Array =>
+    concat(...levels.map((pairs, level) => nodeAt(pairs, ((index >> level) ^ 1) - ((first >> level) & ~1))));
+}

@@ -4,7 +4,6 @@
  */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { buildMerkleTree, merklePath, mixedRoot, rootFromPath, treeRoot, verifyMerklePath } from "../codec/merkle.ts";
-import type { Accounts } from "./accounts.ts";
 import type { ChainState } from "./chain-state.ts";
 
 export const bicLength = 11;
@@ -18,7 +17,10 @@ export interface AccountOwner {
 type Institutions = ChainState["institutions"];
 
 /** Accounts are only added and never change owner, so their number identifies the tree. */
-export function createAccountOwners(accounts: Accounts) {
+export function createAccountOwners(accounts: {
+  readonly count: number;
+  readonly columns: { readonly institution: ArrayLike<number> };
+}) {
   function build(institutions: Institutions, count: number) {
     const bics = institutions.map(({ bic }) => utf8ToBytes(bic));
     const leaves = new Uint8Array(32 * count);

@@ -1,4 +1,5 @@
 /** Executes final blocks in order on accounts and chain state, and computes the state root after each. */
+
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
 import { epoch, seatIndex, height as toHeight, zeroDigest } from "../consensus/types.ts";
@@ -17,6 +18,7 @@ import { checkCounts, checkInvariants } from "./invariants.ts";
 import { advanceBeacon, mixReveal } from "./leader-election-beacon.ts";
 import { openPayments, type Payments } from "./payment-message-execution.ts";
 import { recordDeclaration, versionAt } from "./protocol-version.ts";
+import type { DirectoryProof } from "./proven-directory.ts";
 import { createHistory, type EraSource, type History, historyLeaf } from "./receipt-history-tree.ts";
 import { keysDigest, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
 import { createRecentStates } from "./recent-states.ts";
@@ -40,6 +42,8 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission {
   stateProof(height: number, rootHeight: number, era?: EraSource): StateProof | undefined;
   /** Returns the owners of two accounts under the root at a recent height; undefined if memory no longer reaches it. */
   partiesProof(parties: Parties, rootHeight: number): PartiesProof | undefined;
+  /** Returns the directory under the root at a recent height. `known`: the leaf of the one that the reader has. */
+  directoryProof(rootHeight: number, known: Uint8Array): DirectoryProof | undefined;
   /** Returns governance and coverage under the root at a recent height; undefined if memory no longer reaches it. */
   components(rootHeight: number): CertifiedComponents | undefined;
   /** Rules that this release lacks and the chain has, or will have from this height on; undefined if none. */
@@ -97,8 +101,8 @@ export function openLedger(
   const accounts = createAccounts(content.accounts);
   const { history } = content;
   let { state, height, time, times, anchor } = content;
-  const recent = createRecentStates(history, accounts);
-  const computeRoot = () => recent.record(state, { height, time, times, anchor });
+  const { record, ...recentProofs } = createRecentStates(history, accounts);
+  const computeRoot = () => record(state, { height, time, times, anchor });
   const executedNow = (): Ledger["executed"] => {
     const { coverage, governance } = state;
     return { height: toHeight(height), root: computeRoot(), coverage, sequence: governance.sequence };
@@ -206,9 +210,7 @@ export function openLedger(
         throw new Error(`block ${closing.hash} is not the closing block executed last`);
       return config;
     },
-    stateProof: recent.stateProof,
-    partiesProof: recent.partiesProof,
-    components: recent.components,
+    ...recentProofs,
     snapshot: () => {
       if (current) throw new Error("a snapshot is taken between blocks");
       const fields = Array.from({ length: accounts.count }, (_, i) => accounts.fields(i));

@@ -45,18 +45,18 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
       "anchor": "de9374850e906f4f4ec47bdfd6e6af8b589b82ce6581181e074efa255fa2daa2",
       "beacon": "c7528e8c3adf15aa19b8f78aa5b03a00e1cde6299f2aeee4675979bb218e65d4",
       "chainId": "e0dda44dccd35958a7126329c32f740beb1f08d73829a34dfcb25b1d20f98b15",
-      "leaf": "9129d64be884a597f4ed012a1fb4f8b9c64620bc7b33afc1e90c07193d431e45",
+      "leaf": "26465ee6ff3390a9c98a6663977c8cc1e820037b8419f23b168965b3c72f7ba6",
       "receipts": [
-        "5e5bd921d6b7ec08ac4c60a391e80bf53a84a94f9da4df4872a0b125cb3b5a0d",
+        "f529634072a23bc54942655d6d81ee68f954544c8121397d04e20684b596b5a3",
         "6bdd18d5d11107a42c91f0b9d7c1aab773058ad505c97ba87c42b0aeea142efb",
       ],
       "roots": [
         "aacbb0e746413a9128ba76de0664b1c55f8334967fe2053182beb8a982070e69",
-        "05c589c53b850182a5c9d824d2856693bef9edfb33e45cf24504019373ab8608",
-        "38c1d05f93de9068af2d268bd721f057068dd303292e8f472b12f610e3c17c77",
+        "380fddb36b6f6991fb90e569a6502a346a3139466759cdab85f2bf9fbc4992a4",
+        "2f0dadebf1a457c940da1aa7540acb30ea4ed703e09920b9adccc0b4329cd45e",
       ],
       "snapshot": [
-        "cb931b8735b73670a7639a304545f42ced2fc1e9b5c0da8d075e9731fb8452d4",
+        "cca2f8e112f3d71f9f9546553b4b27f08a9a7a15fac4db106bc05912441f2a6b",
       ],
       "transaction": "9a7698a5119f87e3ee7c8d094400ada9a3e14187cc3eda4d292d27bc6fc99111",
     }

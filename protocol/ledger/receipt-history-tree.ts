@@ -202,3 +202,9 @@ export function historyRootOf(leaf: Uint8Array, index: number, path: HistoryPath
     ? historyRoot(closedRoot, path.other, path.count)
     : undefined;
 }
+
+/** Returns the last height of the era that has this height. */
+export const eraEndOf = (height: number): number => Math.ceil(height / eraBlocks) * eraBlocks;
+
+/** Returns the index of a height's leaf within its era. */
+export const indexInEra = (height: number): number => (height - 1) % eraBlocks;

@@ -74,14 +74,19 @@ export interface ReceiptContext extends ReceiptBlock {
 }
 
 /**
- * Returns the leaf of one message: `sha256(recordsRoot ‖ sha256(codesRoot 32, institution u32, kind u16, zone u16,
+ * Returns the leaf of one message: `sha256(sha256(recordsRoot ‖ messageHash) ‖
+ * sha256(codesRoot 32, institution u32, kind u16, zone u16,
  * first position u32, payments of the block u32, height u64, time u64))`. Roots are mixed with their counts.
  */
-export function messageLeaf(recordsRoot: Uint8Array, codesRoot: Uint8Array, context: ReceiptContext): Uint8Array {
+export function messageLeaf(
+  { recordsRoot, messageHash }: Pick<ReceiptSource, "recordsRoot" | "messageHash">,
+  codesRoot: Uint8Array,
+  context: ReceiptContext,
+): Uint8Array {
   const chunk = new Uint8Array(64);
   chunk.set(codesRoot, 0);
   writeContext(viewOf(chunk), 0, context);
-  return hash(concat(recordsRoot, hash(chunk)));
+  return hash(concat(hash(concat(recordsRoot, messageHash)), hash(chunk)));
 }
 
 /** Writes the second half of a chunk, after the codesRoot. The chunk begins at `at`. */
@@ -144,8 +149,13 @@ export function receiptLeaves(
     first += codes.length;
   }
   const contextHashes = hashChunks(chunks);
-  for (const [i, { recordsRoot }] of sources.entries()) {
+  for (const [i, { recordsRoot, messageHash }] of sources.entries()) {
     chunks.set(recordsRoot, 64 * i);
+    chunks.set(messageHash, 64 * i + 32);
+  }
+  const contentHashes = hashChunks(chunks);
+  for (let i = 0; i < sources.length; i++) {
+    chunks.set(contentHashes.subarray(32 * i, 32 * i + 32), 64 * i);
     chunks.set(contextHashes.subarray(32 * i, 32 * i + 32), 64 * i + 32);
   }
   return concat(hashChunks(chunks), ...governance.map((receipt) => governanceLeaf(receipt, block)));

@@ -1,5 +1,6 @@
 /** Keeps the newest state trees, to which headers and proofs refer. */
-import { utf8ToBytes } from "@noble/hashes/utils.js";
+
+import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { MerkleTree } from "../codec/merkle.ts";
 import type { Digest } from "../consensus/types.ts";
 import { createAccountOwners } from "./account-owners.ts";
@@ -7,6 +8,7 @@ import type { Accounts } from "./accounts.ts";
 import type { CertifiedComponents } from "./chain-report-verification.ts";
 import type { ChainState } from "./chain-state.ts";
 import { canonicalJson } from "./genesis.ts";
+import type { DirectoryProof } from "./proven-directory.ts";
 import type { EraSource, History } from "./receipt-history-tree.ts";
 import type { Parties, PartiesProof, StateProof } from "./settlement-proof-codec.ts";
 import {
@@ -15,6 +17,7 @@ import {
   encodeSet,
   institutionsDigest,
   type Position,
+  provesComponent,
   rootOf,
   stateTree,
 } from "./state-root.ts";
@@ -66,6 +69,19 @@ export function createRecentStates(history: History, accounts: Accounts) {
         set: encodeSet(then.state.set),
         setPath: componentPath(tree, "validators"),
       };
+    },
+    directoryProof(rootHeight: number, known: Uint8Array): DirectoryProof | undefined {
+      const then = recent.get(rootHeight);
+      if (!then) return undefined;
+      const { tree, state, count } = then;
+      const directoryPath = componentPath(tree, "institutions");
+      if (provesComponent(hexToBytes(rootOf(tree)), "institutions", known, directoryPath))
+        return { directory: new Uint8Array(0), directoryPath };
+      const content = {
+        institutions: state.institutions,
+        owners: [...accounts.columns.institution.subarray(0, count)],
+      };
+      return { directory: utf8ToBytes(canonicalJson(content)), directoryPath };
     },
     components(rootHeight: number): CertifiedComponents | undefined {
       const then = recent.get(rootHeight);

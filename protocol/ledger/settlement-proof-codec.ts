@@ -56,6 +56,7 @@ export interface ReceiptProof extends ReceiptContext {
   readonly leaves: number;
   readonly recordPath: Uint8Array;
   readonly recordsRoot: Uint8Array;
+  readonly messageHash: Uint8Array;
   /** The leaf of 32 codes that includes the payment's. */
   readonly codes: Uint8Array;
   readonly codesPath: Uint8Array;
@@ -95,6 +96,7 @@ export function encodeProof(proof: Proof): Uint8Array {
   out.u64(proof.time);
   writePath(out, proof.recordPath);
   out.bytes(proof.recordsRoot);
+  out.bytes(proof.messageHash);
   out.bytes(proof.codes);
   writePath(out, proof.codesPath);
   writePath(out, proof.receiptPath);
@@ -116,7 +118,7 @@ export function writePath(out: Writer, path: Uint8Array): void {
   out.bytes(path);
 }
 
-function writeSized(out: Writer, bytes: Uint8Array): void {
+export function writeSized(out: Writer, bytes: Uint8Array): void {
   out.u32(bytes.length);
   out.bytes(bytes);
 }
@@ -179,6 +181,7 @@ export function decodeProof(bytes: Uint8Array): Decoded<Proof> {
     ...{ kind, record, institution, zone, position, first, payments, receipts, message, leaves, height, time },
     recordPath: readPath(input),
     recordsRoot: input.bytes(32).slice(),
+    messageHash: input.bytes(32).slice(),
     codes: input.bytes(32).slice(),
     codesPath: readPath(input),
     receiptPath: readPath(input),

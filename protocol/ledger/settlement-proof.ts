@@ -29,7 +29,13 @@ import {
   receiptLeaves,
   receiptsRoot,
 } from "./receipt-tree.ts";
-import { decodeProof, type Proof, type ReceiptProof } from "./settlement-proof-codec.ts";
+import {
+  decodeProof,
+  type Handover,
+  type Proof,
+  type ReceiptProof,
+  type StateProof,
+} from "./settlement-proof-codec.ts";
 import { coverageLeaf, institutionsLeaf, type ProvenCoverage, provesComponent } from "./state-root.ts";
 import { checkExpiry, checkHeaderTime, type VerifierClock } from "./trust-anchor.ts";
 import { provenSet, type Refused, refuse, type TrustAnchor, verifyFromAnchor } from "./validator-set-handover.ts";
@@ -50,7 +56,7 @@ interface ProofSource {
 /** Returns the path from a payment to its block's history leaf; undefined if the payment did not settle. */
 export function proveReceipt({ messages, governance, height, time, position }: ProofSource): ReceiptProof | undefined {
   let first = 0;
-  for (const [message, { institution, kind, zone, records, recordsRoot, codes }] of messages.entries()) {
+  for (const [message, { institution, kind, zone, records, recordsRoot, messageHash, codes }] of messages.entries()) {
     const index = position - first;
     if (index >= codes.length) {
       first += codes.length;
@@ -76,6 +82,7 @@ export function proveReceipt({ messages, governance, height, time, position }: P
       leaves: leaves.length / 32,
       recordPath: merklePath(buildMerkleTree(recordLeaves(kind, records)), index),
       recordsRoot,
+      messageHash,
       codes: chunks.slice(32 * chunk, 32 * chunk + 32),
       codesPath: merklePath(buildMerkleTree(chunks), chunk),
       receiptPath: merklePath(buildMerkleTree(leaves), message),
@@ -130,16 +137,9 @@ export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor, clock: Verif
 
   const broken = checkPaths(proof);
   if (broken !== undefined) return refuse(broken);
-  const proven = provenSet(proof);
-  if (proven.kind === "refused") return proven;
-  const trusted =
-    checkExpiry(anchor, clock) ??
-    checkHeaderTime(header, clock) ??
-    verifyFromAnchor(anchor, proof.handovers, { header, finalization, set: proven.set });
+  const trusted = verifySettledHeader(proof, proof.handovers, anchor, clock);
   if (trusted.kind === "refused") return trusted;
   const { config } = trusted;
-  const uncovered = checkCoverage(config, proof, finalization.signers);
-  if (uncovered !== undefined) return refuse(uncovered);
 
   const payment = readRecord(record, 0);
   const institution = proof.kind === creditBundle ? readEntry(record, 0).institution : proof.institution;
@@ -161,6 +161,25 @@ export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor, clock: Verif
   return { kind: "settled", payment, institution, debtorBic, creditorBic, height, time: proof.time, steps };
 }
 
+/** Verifies that a set which follows from the anchor finalized the header, with signers of every required region. */
+export function verifySettledHeader(
+  proof: Handover & ProvenCoverage,
+  handovers: readonly Handover[],
+  anchor: TrustAnchor,
+  clock: VerifierClock,
+) {
+  const { header, finalization } = proof;
+  const proven = provenSet(proof);
+  if (proven.kind === "refused") return proven;
+  const trusted =
+    checkExpiry(anchor, clock) ??
+    checkHeaderTime(header, clock) ??
+    verifyFromAnchor(anchor, handovers, { header, finalization, set: proven.set });
+  if (trusted.kind === "refused") return trusted;
+  const uncovered = checkCoverage(trusted.config, proof, finalization.signers);
+  return uncovered === undefined ? trusted : refuse(uncovered);
+}
+
 /** Returns the BICs that the proof claims. */
 export function bicsOf({ parties: { debtor, creditor } }: Proof) {
   return { debtorBic: String.fromCharCode(...debtor.bic), creditorBic: String.fromCharCode(...creditor.bic) };
@@ -168,7 +187,8 @@ export function bicsOf({ parties: { debtor, creditor } }: Proof) {
 
 /** Returns why the payment and its banks are not under the root that the header names; undefined if they are. */
 export function checkPaths(proof: Proof): string | undefined {
-  return checkReceipt(proof) ?? checkStateProof(proof) ?? checkParties(proof);
+  const leaf = historyLeaf(proof.receiptsRoot, proof.keysDigest);
+  return checkReceipt(proof) ?? checkStateProof(leaf, proof.height, proof) ?? checkParties(proof);
 }
 
 function checkParties({ parties, record, header }: Proof): string | undefined {
@@ -195,17 +215,17 @@ function checkReceipt(proof: Proof): string | undefined {
   const chunk = Math.floor(index / 32);
   const codesRoot = mixedRoot(rootFromPath(proof.codes, chunk, proof.codesPath), chunks);
   if (!verifyMerklePath(codesRoot, chunks, proof.codes, chunk, proof.codesPath)) return "the code is not its message's";
-  const leaf = messageLeaf(proof.recordsRoot, codesRoot, proof);
+  const leaf = messageLeaf(proof, codesRoot, proof);
   return verifyMerklePath(proof.receiptsRoot, proof.leaves, leaf, proof.message, proof.receiptPath)
     ? undefined
     : "the receipt is not among its block's";
 }
 
 /** Returns why receipts or coverage are not under the root that the header names; undefined if they are. */
-function checkStateProof(proof: Proof): string | undefined {
-  const { header, height } = proof;
+export function checkStateProof(leaf: Uint8Array, height: number, proof: StateProof & Handover): string | undefined {
+  const { header } = proof;
   const root = hexToBytes(header.root);
-  const historyRoot = historyRootOf(historyLeaf(proof.receiptsRoot, proof.keysDigest), height - 1, proof.history);
+  const historyRoot = historyRootOf(leaf, height - 1, proof.history);
   if (!historyRoot) return "the block's receipts are not in the history";
   if (proof.history.count !== header.rootHeight) return "the history is not that of the header's root";
   if (!provesComponent(root, "history", historyRoot, proof.historyPath))

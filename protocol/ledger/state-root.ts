@@ -124,7 +124,8 @@ export function encodeSet(set: ValidatorSet): Uint8Array {
 }
 
 /** Returns the hash of the institutions' table, 32 bytes. */
-export const institutionsDigest = ({ institutions }: ChainState): Uint8Array => hashOf(institutions);
+export const institutionsDigest = ({ institutions }: Pick<ChainState, "institutions">): Uint8Array =>
+  hashOf(institutions);
 
 /** Returns the leaf over the institutions' digest and the root of the account owners, 32 bytes each. */
 export function institutionsLeaf(table: Uint8Array, ownersRoot: Uint8Array): Uint8Array {

@@ -183,7 +183,7 @@ test("a block may have more messages than a call may have arguments", () => {
   const block = { height: 7, time: 8 };
   const leaves = receiptLeaves(sources, [], block);
   const place = { ...block, institution: 3, kind: 1, zone: 0, first: 199_999, receipts: 200_000 };
-  expect(leaves.subarray(-32)).toEqual(messageLeaf(source.recordsRoot, merkleRoot(codeLeaves(source.codes)), place));
+  expect(leaves.subarray(-32)).toEqual(messageLeaf(source, merkleRoot(codeLeaves(source.codes)), place));
   expect(keysDigest(sources)).not.toEqual(keysDigest(sources.slice(1)));
 });
 

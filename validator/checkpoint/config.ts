@@ -8,6 +8,28 @@ const hash = z.string().regex(/^[0-9a-f]{64}$/);
 const manifestKey = z.string().min(1).max(1_024);
 const count = z.int().min(0).max(Number.MAX_SAFE_INTEGER);
 
+export const destinationSchema = z
+  .strictObject({
+    directory: path.optional(),
+    s3: z
+      .strictObject({
+        bucket: z.string().min(3).max(63),
+        prefix: z.string().max(512).default(""),
+        endpoint: z.url({ protocol: /^https?$/ }).optional(),
+        region: z.string().max(63).default(""),
+        /** Folder with the files `accessKeyId` and `secretAccessKey`. */
+        credentials: path,
+        objectLock: z
+          .strictObject({ mode: z.enum(["Governance", "Compliance"]), days: z.int().min(1).max(36_500) })
+          .optional(),
+      })
+      .optional(),
+  })
+  .refine(
+    ({ directory, s3 }) => (directory === undefined) !== (s3 === undefined),
+    "set exactly one of directory and s3",
+  );
+
 const schema = z.strictObject({
   /** Hexadecimal. */
   chainId: hash,
@@ -25,27 +47,7 @@ const schema = z.strictObject({
   /** Client certificate for the validators, as paths of PEM files. */
   tls: z.strictObject({ cert: path, key: path, ca: path }).optional(),
   /** Exactly one of the two must be set. */
-  destination: z
-    .strictObject({
-      directory: path.optional(),
-      s3: z
-        .strictObject({
-          bucket: z.string().min(3).max(63),
-          prefix: z.string().max(512).default(""),
-          endpoint: z.url({ protocol: /^https?$/ }).optional(),
-          region: z.string().max(63).default(""),
-          /** Folder with the files `accessKeyId` and `secretAccessKey`. */
-          credentials: path,
-          objectLock: z
-            .strictObject({ mode: z.enum(["Governance", "Compliance"]), days: z.int().min(1).max(36_500) })
-            .optional(),
-        })
-        .optional(),
-    })
-    .refine(
-      ({ directory, s3 }) => (directory === undefined) !== (s3 === undefined),
-      "set exactly one of directory and s3",
-    ),
+  destination: destinationSchema,
   /** Folder for scratch volumes. */
   scratch: path,
   /** File for the outcome in JSON; absent: standard output only. */

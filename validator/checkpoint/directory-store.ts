@@ -1,5 +1,6 @@
 /** A store in a directory, such as a mounted volume. */
-import { open, readdir, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { link, open, readdir, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
@@ -12,16 +13,18 @@ const partialSuffix = ".partial";
 export function openDirectoryStore(root: string): ObjectStore {
   const at = (key: string) => join(root, key);
 
-  async function write(key: string, bytes: Uint8Array): Promise<void> {
+  /** `publish` gives the complete file its name. */
+  async function write(key: string, bytes: Uint8Array, publish = rename): Promise<void> {
     const path = at(key);
+    // Another process may write the same key.
+    const partial = `${path}.${randomUUID()}${partialSuffix}`;
     await makeFolder(dirname(path), 0o750);
     try {
-      await writeFile(`${path}${partialSuffix}`, bytes, { mode: 0o640, flush: true });
-      await rename(`${path}${partialSuffix}`, path);
-    } catch (error) {
+      await writeFile(partial, bytes, { mode: 0o640, flush: true });
+      await publish(partial, path);
+    } finally {
       // Nothing else removes it, and the volume may be full.
-      await rm(`${path}${partialSuffix}`, { force: true });
-      throw error;
+      await rm(partial, { force: true });
     }
     await syncFolder(dirname(path));
   }
@@ -44,6 +47,12 @@ export function openDirectoryStore(root: string): ObjectStore {
     name: `directory ${root}`,
     put: (key, bytes) => wrapErrors(write(key, bytes)),
     get,
+    getPart: (key, offset, length) => wrapErrors(ignoreNotFound(readUpTo(at(key), length, offset))),
+    create: (key, bytes) =>
+      write(key, bytes, link).then(
+        () => true,
+        (error: unknown) => (errno(error) === "EEXIST" ? false : Promise.reject(toStoreError(error))),
+      ),
     async *versions() {},
     async ensure(key, bytes) {
       const found = await get(key, bytes.length + 1);
@@ -72,14 +81,14 @@ async function touch(path: string): Promise<void> {
   await utimes(path, now, now);
 }
 
-async function readUpTo(path: string, maxBytes: number): Promise<Uint8Array> {
+async function readUpTo(path: string, maxBytes: number, offset = 0): Promise<Uint8Array> {
   const file = await open(path, "r");
   try {
     const { size } = await file.stat();
-    const into = new Uint8Array(Math.min(size, maxBytes));
+    const into = new Uint8Array(Math.max(0, Math.min(size - offset, maxBytes)));
     let done = 0;
     while (done < into.length) {
-      const { bytesRead } = await file.read(into, done, into.length - done, done);
+      const { bytesRead } = await file.read(into, done, into.length - done, offset + done);
       if (bytesRead === 0) break;
       done += bytesRead;
     }

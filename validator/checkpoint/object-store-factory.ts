@@ -8,7 +8,7 @@ import { openS3Store } from "./s3-store.ts";
 
 /** Opens the store. Throws when the credentials cannot be read. After an abort every call to a bucket rejects. */
 export function openDestination(
-  { destination: { directory, s3 } }: CheckpointConfig,
+  { destination: { directory, s3 } }: Pick<CheckpointConfig, "destination">,
   signal?: AbortSignal,
 ): ObjectStore {
   if (!s3) return openDirectoryStore(directory ?? "");

@@ -22,6 +22,10 @@ export interface ObjectStore {
   readonly name: string;
   /** Writes an object durably. Objects are content-addressed or written once: a key always means the same bytes. */
   put(key: string, bytes: Uint8Array): Promise<void>;
+  /** Writes an object durably unless the key exists, in one atomic step. False if it exists. */
+  create(key: string, bytes: Uint8Array): Promise<boolean>;
+  /** Reads `length` bytes, at least one, from `offset` on, or fewer if the object ends; undefined when there is none. */
+  getPart(key: string, offset: number, length: number): Promise<Uint8Array | undefined>;
   /** Reads up to `maxBytes` of an object; undefined when there is none. */
   get(key: string, maxBytes: number): Promise<Uint8Array | undefined>;
   /** Returns the key's other versions, where the store keeps them: it may have been overwritten. */

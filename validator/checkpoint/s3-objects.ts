@@ -24,14 +24,15 @@ export interface FetchedObject {
 
 export function createObjects({ prefix, signal }: S3Options, { at, call, now }: Bucket, { desiredLock }: Locks) {
   return {
-    /** Writes a version with the configured lock and returns its id. */
-    put: (key: string, bytes: Uint8Array): Promise<string | undefined> =>
+    /** Writes a version with the configured lock and returns its id. With `IfNoneMatch` an existing key fails. */
+    put: (key: string, bytes: Uint8Array, IfNoneMatch?: "*"): Promise<string | undefined> =>
       call("s3:PutObject", async (client, sendOptions) => {
         const lock = desiredLock();
         const content = { ...at(key), Body: bytes, ContentLength: bytes.length, ChecksumAlgorithm: "SHA256" as const };
         const locked = lock && { ObjectLockMode: lock.Mode, ObjectLockRetainUntilDate: lock.RetainUntilDate };
         try {
-          return (await client.send(new PutObjectCommand({ ...content, ...locked }), sendOptions)).VersionId;
+          return (await client.send(new PutObjectCommand({ ...content, ...locked, IfNoneMatch }), sendOptions))
+            .VersionId;
         } catch (error) {
           // Stores without Object Lock, and AWS for a bucket without it, refuse the lock's headers in this way.
           const refused = statusOf(error) === 501 || (error as Error).name === "InvalidRequest";
@@ -97,3 +98,17 @@ export function createObjects({ prefix, signal }: S3Options, { at, call, now }: 
       }),
   };
 }
+
+/** Implements `ObjectStore.getPart` by a ranged request. */
+export const readObjectPart = ({ at, call }: Bucket, key: string, offset: number, length: number) =>
+  call("s3:GetObject", async (client, sendOptions) => {
+    const command = new GetObjectCommand({ ...at(key), Range: `bytes=${offset}-${offset + length - 1}` });
+    try {
+      const found = await ignoreNotFound(client.send(command, sendOptions));
+      // Reading to the end keeps the connection for the next request.
+      return found?.Body && (await readBody(found.Body, length + 1, sendOptions.abortSignal));
+    } catch (error) {
+      if (statusOf(error) === 416) return new Uint8Array(0);
+      throw error;
+    }
+  });

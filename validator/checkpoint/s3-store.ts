@@ -1,9 +1,10 @@
 /** A store in an S3 bucket, or in one of a compatible service, with versions and Object Lock where available. */
+
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { type ObjectStore, pruneGraceMs, type Removal } from "./object-store.ts";
-import { openBucket, type S3Options } from "./s3-bucket.ts";
+import { openBucket, type S3Options, statusOf } from "./s3-bucket.ts";
 import { createLocks, notLockedError } from "./s3-object-lock.ts";
-import { createObjects, type FetchedObject } from "./s3-objects.ts";
+import { createObjects, type FetchedObject, readObjectPart } from "./s3-objects.ts";
 
 export function openS3Store(options: S3Options): ObjectStore & { readonly close: () => void } {
   const { bucket: name, objectLock } = options;
@@ -61,6 +62,8 @@ export function openS3Store(options: S3Options): ObjectStore & { readonly close:
     name: `bucket ${name}`,
     put: async (key, bytes) => void (await put(key, bytes)),
     get: async (key, maxBytes) => (await read(key, undefined, maxBytes))?.bytes,
+    getPart: (...part) => readObjectPart(bucket, ...part),
+    create: (key, bytes) => put(key, bytes, "*").then(() => true, falseIfExists),
     async *versions(key, maxBytes) {
       for await (const { bytes } of readAllVersions(key, maxBytes)) yield bytes;
     },
@@ -82,3 +85,9 @@ export function openS3Store(options: S3Options): ObjectStore & { readonly close:
 /** True when pruning skips the object for at least half of `pruneGraceMs`, because it is recent or locked. */
 const isSafeFromPruning = ({ modified, lockedUntil }: FetchedObject, now: number): boolean =>
   modified > now - pruneGraceMs / 2 || lockedUntil > now + pruneGraceMs / 2;
+
+/** A conditional write fails with 412 if the key exists, and with 409 while another one is under way. */
+function falseIfExists(error: Error): false {
+  if ([409, 412].includes(statusOf(error.cause) ?? 0)) return false;
+  throw error;
+}

@@ -1,5 +1,6 @@
 /** Reads checkpoints from a validator's services (ReadCheckpoint in protocol/proto/validator/v1/validator.proto). */
 import { readFileSync } from "node:fs";
+import type { Client } from "@connectrpc/connect";
 import { Code, ConnectError, createClient } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 import { withReadDeadline } from "../../lib/net/timeout-after-io-transport.ts";
@@ -139,10 +140,7 @@ export function createValidatorSource(
   return {
     name: identity,
     read,
-    async *readTrail({ trail, from, signedUntil }, signal) {
-      const known = { trail, from: BigInt(from), signedUntil: BigInt(signedUntil) };
-      for await (const { next, ...file } of client.readTrail(known, { signal })) yield { ...file, next: Number(next) };
-    },
+    readTrail: trailReaderOf(client),
     async getPhase(signal) {
       const { role, notReady } = await client.getStatus({}, { signal, timeoutMs: callTimeoutMs });
       if (role !== "waiting") return "runs";
@@ -151,6 +149,13 @@ export function createValidatorSource(
     async provideState(index, part, signal) {
       await client.provideState({ index, part }, { signal, timeoutMs: provideTimeoutMs });
     },
+  };
+}
+
+export function trailReaderOf(client: Client<typeof AdminService>): TrailSource["readTrail"] {
+  return async function* ({ trail, from, signedUntil }, signal) {
+    const known = { trail, from: BigInt(from), signedUntil: BigInt(signedUntil) };
+    for await (const { next, ...file } of client.readTrail(known, { signal })) yield { ...file, next: Number(next) };
   };
 }
 

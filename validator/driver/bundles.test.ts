@@ -79,7 +79,7 @@ test("a bundle settles payments of many institutions, each of which can be queri
       record: entry.subarray(0, 80),
     });
     const vault = await awaitResult(swarm, services.privatePayload(name));
-    if (vault.kind !== "found") throw new Error(vault.reason);
+    if (vault.kind !== "found") throw new Error(vault.kind);
     expect(vault).toMatchObject({ signed: entry, institution, creditors });
     const items = decodePrivatePayload(vault.content);
     expect(items).toMatchObject({ value: [{ content: new TextEncoder().encode(`${entries[i]?.private} 0`) }] });

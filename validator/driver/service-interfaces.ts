@@ -3,6 +3,7 @@
  * implements `ValidatorServices` and calls `Observer`. It knows nothing of HTTP, protobuf services, prom-client or
  * pino. `main.ts` provides identity and genesis, because a driver exists only once its chain does.
  */
+
 import type {
   Block,
   Certificate,
@@ -16,9 +17,11 @@ import type {
 import type { CertifiedComponents } from "../../protocol/ledger/chain-report-verification.ts";
 import type { FinalityProof } from "../../protocol/ledger/finality-proof.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
+import type { DirectoryProof } from "../../protocol/ledger/proven-directory.ts";
 import type { Proof } from "../../protocol/ledger/settlement-proof-codec.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
+import type { ArchiveProgress, ArchiveReport } from "../storage/archive-progress.ts";
 import type { ShadowState } from "./execution/divergence-detector.ts";
 import type { RehearsalResult } from "./execution/protocol-upgrade-rehearsal.ts";
 import type { PeerName } from "./io-interfaces.ts";
@@ -101,7 +104,23 @@ export type ProofResult =
   /** The payment has not settled, or its block was pruned here; `reason` says which. */
   | { readonly kind: "none"; readonly reason: string };
 
+export interface RangeQuery {
+  readonly first: number;
+  /** Epoch whose validator set the reader trusts. */
+  readonly fromEpoch: number;
+  /** Leaf of the directory that the reader has; empty if none. */
+  readonly knownDirectory: Uint8Array;
+}
+
+/** Canonical bytes (docs/reference/formats.md, Block range). */
+export interface RangeResult extends DirectoryProof {
+  readonly range: Uint8Array;
+  readonly handovers: Uint8Array[];
+}
+
 export type PrivateResult =
+  /** The personal data was erased on request, or has expired. */
+  | { readonly kind: "erased"; readonly institution: number; readonly creditors: readonly number[] }
   | {
       readonly kind: "found";
       readonly content: Uint8Array;
@@ -200,6 +219,11 @@ export interface PeerState {
   readonly rttMs: number;
 }
 
+export interface ArchiveStatus extends Pick<ArchiveProgress, "height" | "time" | "problem"> {
+  /** True while blocks or this validator's audit trail of earlier epochs are not archived. */
+  readonly pending: boolean;
+}
+
 export interface ValidatorStatus {
   readonly seat: string;
   readonly region: string;
@@ -209,6 +233,8 @@ export interface ValidatorStatus {
   readonly settledHeight: number;
   /** Lowest height whose payments this validator can still answer for and prove. */
   readonly historyFrom: number;
+  /** What the archivers have reported; absent if none is configured. */
+  readonly archive?: ArchiveStatus | undefined;
   readonly executedHeight: number;
   /** State root after `executedHeight`. */
   readonly stateRoot: Digest;
@@ -343,6 +369,13 @@ export interface ValidatorServices {
   refreshProof(saved: Proof, fromEpoch: number): Promise<ProofResult>;
   /** `height`: height of the block that has the message. Without it only recent blocks are searched. */
   privatePayload(messageHash: Uint8Array, height?: Height): Promise<PrivateResult>;
+  /** Undefined if the first block cannot be proven yet. Rejects with `BlockPrunedError` if a block is not kept. */
+  blockRange(query: RangeQuery): Promise<RangeResult | undefined>;
+  /** Yields the whole private payloads that are kept here, by messageHash. */
+  privatePayloads(
+    wanted: readonly { readonly height: number; readonly message: Uint8Array }[],
+  ): AsyncIterable<{ readonly message: Uint8Array; readonly content: Uint8Array }>;
+  reportArchive(report: ArchiveReport): Promise<void>;
   /** Returns the directory after the newest block. Cheap enough for every request: rebuilt only after a block. */
   directory(): Directory;
   accounts(institution: number): AccountStates;

@@ -1,9 +1,15 @@
 /** Identifies callers and their permissions by the client certificate and chain state (docs/operations/trust.md). */
+
 import { X509Certificate } from "node:crypto";
 import type { Http2Session } from "node:http2";
 import type { TLSSocket } from "node:tls";
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
-import type { Directory } from "../driver/service-interfaces.ts";
+import type { DirectoryInstitution } from "../driver/service-interfaces.ts";
+
+/** The part of the directory that identifies institutions. */
+export interface Subjects {
+  readonly institutions: readonly Pick<DirectoryInstitution, "certificateSubject">[];
+}
 
 export type Caller =
   /** There is no TLS: the port is bound to the loopback address, so callers run on this machine. */
@@ -35,7 +41,7 @@ export function subjectOf(certificate: Uint8Array): string {
   return new X509Certificate(certificate).subject.split("\n").reverse().join(",");
 }
 
-const registered = new WeakMap<Directory["institutions"], ReadonlySet<string>>();
+const registered = new WeakMap<Subjects["institutions"], ReadonlySet<string>>();
 
 /**
  * Returns whether the caller has a role on this chain, because one authority may issue certificates for many swarms.
@@ -44,7 +50,7 @@ const registered = new WeakMap<Directory["institutions"], ReadonlySet<string>>()
 export function isKnownCaller(
   caller: Caller,
   named: readonly string[],
-  directory: () => Directory | undefined,
+  directory: () => Subjects | undefined,
 ): boolean {
   if (caller.kind === "local" || named.includes(caller.subject)) return true;
   const { institutions } = directory() ?? {};
@@ -60,7 +66,7 @@ export function mayOperate(caller: Caller, operators: readonly string[]): boolea
 }
 
 /** Returns whether the caller may act for one of these institutions. A suspended one may still read. */
-export function mayActFor(caller: Caller, institutions: readonly number[], directory: Directory): boolean {
+export function mayActFor(caller: Caller, institutions: readonly number[], directory: Subjects): boolean {
   if (caller.kind === "local") return true;
   if (caller.subject === "") return false;
   return institutions.some((index) => directory.institutions[index]?.certificateSubject === caller.subject);

@@ -30,7 +30,11 @@ const maxReplayBlocks = 1_024;
 const retryMs = 1_000;
 
 /** Registers ReadCheckpoint, ReadTrail and ProvideState. */
-export function routeBackup(router: ConnectRouter, { host, calls, readers }: BackupOptions): void {
+export function routeBackup(
+  router: ConnectRouter,
+  { host, calls, readers }: BackupOptions,
+  archivers: readonly string[],
+): void {
   const checkpointReaders = createWatchers(1);
   router.rpc(
     AdminService.method.readCheckpoint,
@@ -62,11 +66,12 @@ export function routeBackup(router: ConnectRouter, { host, calls, readers }: Bac
     }),
   );
 
-  const trailReaders = createWatchers(1);
+  const trailReaders = createWatchers(archivers.length > 0 ? 2 : 1);
   router.rpc(
     AdminService.method.readTrail,
     calls.stream(async function* ({ trail, from, signedUntil }, context) {
-      if (!mayOperate(context.values.get(callerKey), readers)) throw forbidden("read the audit trail");
+      if (!mayOperate(context.values.get(callerKey), [...readers, ...archivers]))
+        throw forbidden("read the audit trail");
       const files = host.readTrail({ trail, from: Number(from) }, Number(signedUntil));
       if (!files) throw new ConnectError("no audit trail is kept here", Code.FailedPrecondition);
       const release = trailReaders.acquire(context.values.get(callerKey));

@@ -3,16 +3,18 @@
  * overloaded validator refuses most files, and buffering and decoding them all would take a tenth of the time available
  * for settlement.
  */
+
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { creditBundle, type MessageHeader, parseHeader } from "../../protocol/codec/payment-message.ts";
 import { SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type Caller, mayActFor, mayOperate } from "./authorization.ts";
 import { queueFull } from "./errors.ts";
+import type { Host } from "./host-process-interface.ts";
 import type { SettlementOptions } from "./settlement-service.ts";
 
 /** Throws RESOURCE_EXHAUSTED if the queue has no capacity for the `SubmitRequest` that begins with `first`. */
 export function shedSubmission(
-  { host, metrics, gateways }: Pick<SettlementOptions, "host" | "metrics" | "gateways">,
+  { host, metrics, gateways }: Pick<SettlementOptions, "metrics" | "gateways"> & { readonly host: Host },
   caller: Caller,
   first: Uint8Array,
 ): void {

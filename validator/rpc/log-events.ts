@@ -62,6 +62,12 @@ export const logEvents = {
     fields: ["error"],
     help: "The renewed certificate, key or authority is not valid; new connections still use the old ones. Correct the files before those expire.",
   },
+  archived: { level: "info", fields: ["height"], help: "The archiver has stored every block up to this height." },
+  "archive-failed": {
+    level: "error",
+    fields: ["error"],
+    help: "The archiver could not read a validator or use its store, or found a damaged object. It retries.",
+  },
   "volume-busy": {
     level: "fatal",
     fields: ["path"],

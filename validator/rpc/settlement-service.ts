@@ -1,4 +1,5 @@
 /** The settlement service for gateways and institutions (protocol/proto/validator/v1/validator.proto). */
+
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
 import { isZero } from "../../protocol/codec/binary-reader-writer.ts";
@@ -29,10 +30,11 @@ import {
   type PrivateResult,
   type SettledBlock,
   type SubmitResult,
+  type ValidatorServices,
+  type ValidatorStatus,
 } from "../driver/service-interfaces.ts";
-import { callerKey, mayActFor, mayOperate } from "./authorization.ts";
+import { callerKey, mayActFor, mayOperate, type Subjects } from "./authorization.ts";
 import { callerGone, forbidden, invalid, queueFull, retryLater } from "./errors.ts";
-import { type Host, requireServices } from "./host-process-interface.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Middleware } from "./middleware.ts";
 import type { Telemetry } from "./payment-tracing.ts";
@@ -40,11 +42,39 @@ import { settledBlockMessage } from "./settled-block-encoding.ts";
 import type { Watchers } from "./stream-limits.ts";
 import { accountsMessage, directoryMessage, messageStateMessage, paymentStateMessage } from "./to-proto.ts";
 
-export interface SettlementOptions {
-  readonly host: Host;
-  readonly calls: Middleware;
+/** The queries that validators and archivers both answer. */
+export interface ReadServices
+  extends Pick<
+    ValidatorServices,
+    | "message"
+    | "payment"
+    | "received"
+    | "pending"
+    | "horizon"
+    | "proof"
+    | "refreshProof"
+    | "privatePayload"
+    | "blockRange"
+  > {
+  /** May leave out blocks that have nothing for `institution`. */
+  settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
+  paidAt(institution: number, payments: readonly PaymentKeys[], signal?: AbortSignal): Promise<readonly number[]>;
+  directory(): Subjects;
+  status(): Pick<ValidatorStatus, "settledHeight">;
+}
+
+export interface SettlementOptions extends ReadOptions {
+  readonly services: () => ValidatorServices;
   readonly metrics: Metrics;
   readonly telemetry: Telemetry;
+}
+
+export interface ReadOptions {
+  /** Throws UNAVAILABLE while there is nothing to serve. */
+  readonly services: () => ReadServices;
+  readonly calls: Middleware;
+  /** Client subjects that may read block ranges. */
+  readonly readers: readonly string[];
   readonly watchers: Watchers;
   /** Client subjects that may read everything. */
   readonly operators: readonly string[];
@@ -59,10 +89,10 @@ const maxPrivateResponseBytes = 4 << 20;
 /** Stands for every institution in `WatchSettlements`. */
 export const allInstitutions = 0xffff_ffff;
 
-function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
+function createAccessChecks({ services, gateways, operators }: ReadOptions) {
   const actsForAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), gateways);
   const actsFor = (context: HandlerContext, institutions: readonly number[]): boolean =>
-    actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, requireServices(host).directory());
+    actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, services().directory());
   /** Returns whether the caller may submit the message. For a bundle it must act for the institution of every entry. */
   const maySubmit = (context: HandlerContext, { header, records }: PaymentMessage): boolean => {
     if (header.kind !== creditBundle) return actsFor(context, [header.institution]);
@@ -70,16 +100,16 @@ function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
   };
   const isOperator = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), operators);
   /** Returns whether the institution exists. Requests may contain any u32. */
-  const exists = (institution: number): boolean => institution < requireServices(host).directory().institutions.length;
+  const exists = (institution: number): boolean => institution < services().directory().institutions.length;
   /** Returns whether the caller may read a message's outcome: its sender, credited institutions, operators. */
   const mayRead = async (context: HandlerContext, institution: number, messageKey: Uint8Array): Promise<boolean> => {
     if (isOperator(context) || actsFor(context, [institution])) return true;
-    const state = await requireServices(host).message(institution, messageKey);
+    const state = await services().message(institution, messageKey);
     return state.kind === "settled" && state.outcome !== undefined && actsFor(context, state.outcome.creditors);
   };
   /** Returns a bundle's state to callers that may submit it. For others it does not exist. */
   const readBundle = async (context: HandlerContext, hash: Uint8Array): Promise<MessageState> => {
-    const state = await requireServices(host).message(multipleInstitutions, hash);
+    const state = await services().message(multipleInstitutions, hash);
     if (actsForAll(context)) return state;
     const { entries, codes } = (state.kind === "settled" && state.outcome) || {};
     const isOwn =
@@ -88,7 +118,7 @@ function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
   };
   /** Returns a payment's state. Throws PERMISSION_DENIED if the caller may not read its message. */
   const readPayment = async (context: HandlerContext, institution: number, keys: PaymentKeys) => {
-    const state = await requireServices(host).payment(institution, keys);
+    const state = await services().payment(institution, keys);
     if (!(await mayRead(context, institution, state.kind === "unknown" ? new Uint8Array(32) : state.messageKey)))
       throw forbidden("read this payment");
     return state;
@@ -97,14 +127,13 @@ function createAccessChecks({ host, gateways, operators }: SettlementOptions) {
 }
 
 export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
-  const { host, calls, metrics, telemetry } = options;
-  const { unary, stream } = calls;
-  const { actsForAll, actsFor, maySubmit, isOperator, exists } = createAccessChecks(options);
+  const { services, calls, metrics, telemetry } = options;
+  const { unary } = calls;
+  const { actsFor, maySubmit, isOperator, exists } = createAccessChecks(options);
 
   router.rpc(
     SettlementService.method.submit,
     unary(async (request, context) => {
-      const services = requireServices(host);
       if (request.message.length > maxPaymentMessageBytes)
         throw invalid("message", `at most ${maxPaymentMessageBytes} bytes`);
       const caller = context.values.get(callerKey);
@@ -120,7 +149,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       const started = performance.now();
       const span = telemetry.submission(request.traceparent);
       const content = request.private.length > 0 ? request.private : undefined;
-      const result = await services.submit(request.message, content, span.traceparent);
+      const result = await services().submit(request.message, content, span.traceparent);
       span.end(result.kind);
       metrics.count("ingress_messages_total", { outcome: result.kind });
       if (result.kind === "accepted")
@@ -128,6 +157,29 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       return toSubmitResponse(result);
     }),
   );
+
+  routeReads(router, options);
+
+  router.rpc(
+    SettlementService.method.getDirectory,
+    unary(() => directoryMessage(services().directory())),
+  );
+
+  router.rpc(
+    SettlementService.method.getAccounts,
+    unary(({ institution }, context) => {
+      if (!isOperator(context) && !(exists(institution) && actsFor(context, [institution])))
+        throw forbidden("read these accounts");
+      return accountsMessage(services().accounts(institution));
+    }),
+  );
+}
+
+/** Routes the calls that validators and archivers both serve. */
+export function routeReads(router: ConnectRouter, options: ReadOptions): void {
+  const { services } = options;
+  const { unary, stream } = options.calls;
+  const { actsForAll, actsFor, isOperator } = createAccessChecks(options);
 
   router.rpc(
     SettlementService.method.watchSettlements,
@@ -140,7 +192,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       const release = options.watchers.acquire(caller);
       try {
         const wanted = institution === allInstitutions ? undefined : institution;
-        const blocks = requireServices(host).settlements(safeNumber("from_height", fromHeight), context.signal);
+        const blocks = services().settlements(safeNumber("from_height", fromHeight), context.signal, wanted);
         // Up to 50 gateways of the swarm share one certificate, and all read the newest block at once.
         const readable = isPrivileged ? blocks : options.watchers.read(caller, whileAllowed(isAllowed, blocks));
         for await (const block of readable) yield settledBlockMessage(block, wanted);
@@ -163,10 +215,10 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       for (const message of messages) requireLength("messages", message, 32);
       const of = height === 0n ? undefined : toHeight(safeNumber("height", height));
       // A caller takes NOT_FOUND for a denial, and this validator will have the block's payloads.
-      if (of !== undefined && of > requireServices(host).status().settledHeight)
+      if (of !== undefined && of > services().status().settledHeight)
         throw retryLater(Code.Unavailable, `block ${of} has not settled here yet`, 1_000);
       return collectPrivatePayloads(messages, context.signal, async (message) => {
-        const found = await requireServices(host).privatePayload(message, of);
+        const found = await services().privatePayload(message, of);
         // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.
         const isTheirs = found.kind === "none" || actsFor(context, [found.institution, ...found.creditors]);
         return isTheirs ? found : { kind: "none", reason: "no private payload of this message for this caller" };
@@ -174,35 +226,41 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     }),
   );
 
-  router.rpc(
-    SettlementService.method.getDirectory,
-    unary(() => directoryMessage(requireServices(host).directory())),
-  );
+  routeRanges(router, options);
+}
 
+function routeRanges(router: ConnectRouter, { services, calls, readers, operators, gateways }: ReadOptions): void {
   router.rpc(
-    SettlementService.method.getAccounts,
-    unary(({ institution }, context) => {
-      if (!isOperator(context) && !(exists(institution) && actsFor(context, [institution])))
-        throw forbidden("read these accounts");
-      return accountsMessage(requireServices(host).accounts(institution));
+    SettlementService.method.getBlockRange,
+    calls.unary(async ({ fromHeight, fromEpoch, knownDirectory }, context) => {
+      if (!mayOperate(context.values.get(callerKey), [...readers, ...operators, ...gateways]))
+        throw forbidden("read block ranges");
+      requireProtobuf(context);
+      if (fromHeight === 0n) throw invalid("from_height", "must be at least 1");
+      const query = { first: safeNumber("from_height", fromHeight), fromEpoch: safeNumber("from_epoch", fromEpoch) };
+      try {
+        return (await services().blockRange({ ...query, knownDirectory })) ?? {};
+      } catch (error) {
+        throw error instanceof BlockPrunedError ? outOfRange(error) : error;
+      }
     }),
   );
 }
 
 /** Routes the queries for messages and payments. Each answer says which blocks it covers. */
-function routeLookups(router: ConnectRouter, options: SettlementOptions): void {
-  const { host, calls } = options;
+function routeLookups(router: ConnectRouter, options: ReadOptions): void {
+  const { services, calls } = options;
   const { actsFor, isOperator, exists, mayRead, readBundle, readPayment } = createAccessChecks(options);
 
   router.rpc(
     SettlementService.method.getMessage,
     calls.unary(({ institution, messageKey }, context) =>
-      withHorizon(host, async () => {
+      withHorizon(services, async () => {
         requireLength("message_key", messageKey, 32);
         if (institution === multipleInstitutions) return messageStateMessage(await readBundle(context, messageKey));
         if (!exists(institution)) return messageStateMessage({ kind: "unknown" });
         if (!(await mayRead(context, institution, messageKey))) throw forbidden("read this message");
-        return messageStateMessage(await requireServices(host).message(institution, messageKey));
+        return messageStateMessage(await services().message(institution, messageKey));
       }),
     ),
   );
@@ -210,7 +268,7 @@ function routeLookups(router: ConnectRouter, options: SettlementOptions): void {
   router.rpc(
     SettlementService.method.getPayment,
     calls.unary((request, context) =>
-      withHorizon(host, async () => {
+      withHorizon(services, async () => {
         const keys = parseKeys(request);
         if (!exists(request.institution)) return paymentStateMessage({ kind: "unknown" });
         return paymentStateMessage(await readPayment(context, request.institution, keys));
@@ -221,10 +279,10 @@ function routeLookups(router: ConnectRouter, options: SettlementOptions): void {
   router.rpc(
     SettlementService.method.getReceivedPayment,
     calls.unary(({ institution, sender, ...keys }, context) =>
-      withHorizon(host, async () => {
+      withHorizon(services, async () => {
         const query = { ...parseKeys(keys), sender };
         if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
-        const found = await requireServices(host).received(institution, query, context.signal);
+        const found = await services().received(institution, query, context.signal);
         // A search that was cut short does not show that there is no such payment.
         if (context.signal.aborted) throw callerGone();
         return found ? { ...paymentStateMessage(found.state), sender: found.sender } : { state: State.UNKNOWN };
@@ -235,25 +293,24 @@ function routeLookups(router: ConnectRouter, options: SettlementOptions): void {
   router.rpc(
     SettlementService.method.findPayments,
     calls.unary(({ institution, keys, withPending }, context) =>
-      withHorizon(host, async () => {
+      withHorizon(services, async () => {
         if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
-        const services = requireServices(host);
         const payments = parseKeyPairs(keys);
         // In this order, a payment that is executed meanwhile is found by one of the two searches.
-        const pending = withPending ? [...(await services.pending(institution, payments, context.signal))] : [];
+        const pending = withPending ? [...(await services().pending(institution, payments, context.signal))] : [];
         if (context.signal.aborted) throw callerGone();
-        const heights = await services.paidAt(institution, payments);
-        return { heights: heights.map(BigInt), pending, settledHeight: BigInt(services.status().settledHeight) };
+        const heights = await services().paidAt(institution, payments, context.signal);
+        return { heights: heights.map(BigInt), pending, settledHeight: BigInt(services().status().settledHeight) };
       }),
     ),
   );
 }
 
 /** Adds the blocks that were known throughout the search, during which others may be executed or forgotten. */
-async function withHorizon<T extends object>(host: Host, search: () => Promise<T>) {
-  const { height, time } = requireServices(host).horizon();
+async function withHorizon<T extends object>(services: ReadOptions["services"], search: () => Promise<T>) {
+  const { height, time } = services().horizon();
   const answer = await search();
-  const forgottenUntil = BigInt(requireServices(host).horizon().forgottenUntil);
+  const forgottenUntil = BigInt(services().horizon().forgottenUntil);
   return { ...answer, horizon: create(HorizonSchema, { forgottenUntil, height: BigInt(height), time: BigInt(time) }) };
 }
 
@@ -272,8 +329,8 @@ function parseKeyPairs(keys: Uint8Array): readonly PaymentKeys[] {
   return Array.from({ length: keys.length / 32 }, (_, i) => ({ uetr: keyAt(32 * i), reference: keyAt(32 * i + 16) }));
 }
 
-function routeProofs(router: ConnectRouter, options: SettlementOptions): void {
-  const { host } = options;
+function routeProofs(router: ConnectRouter, options: ReadOptions): void {
+  const { services } = options;
   const { unary } = options.calls;
   const { exists, readPayment } = createAccessChecks(options);
 
@@ -284,7 +341,7 @@ function routeProofs(router: ConnectRouter, options: SettlementOptions): void {
       const from = safeNumber("from_epoch", fromEpoch);
       if (!exists(institution)) throw new ConnectError("the chain has no such institution", Code.NotFound);
       await readPayment(context, institution, { uetr });
-      const proof = await requireServices(host).proof(institution, uetr, from);
+      const proof = await services().proof(institution, uetr, from);
       if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
       return { proof: proof.bytes };
     }),
@@ -297,7 +354,7 @@ function routeProofs(router: ConnectRouter, options: SettlementOptions): void {
       if (saved.kind === "refused") throw invalid("proof", saved.error.reason);
       const broken = checkPaths(saved.value);
       if (broken !== undefined) throw invalid("proof", broken);
-      const proof = await requireServices(host).refreshProof(saved.value, safeNumber("from_epoch", request.fromEpoch));
+      const proof = await services().refreshProof(saved.value, safeNumber("from_epoch", request.fromEpoch));
       if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
       return { proof: proof.bytes };
     }),
@@ -328,11 +385,13 @@ async function collectPrivatePayloads(
   const signed: Uint8Array[] = [];
   let bytes = 0;
   let reason = "";
+  let erased = 0;
   for (const message of messages) {
     if (signal.aborted) throw callerGone();
     const found = await find(message);
-    if (found.kind === "none") {
-      reason = found.reason;
+    if (found.kind !== "found") {
+      if (found.kind === "erased") erased += 1;
+      else reason = found.reason;
       continue;
     }
     bytes += found.content.length + found.signed.length;
@@ -340,6 +399,8 @@ async function collectPrivatePayloads(
     contents.push(found.content);
     signed.push(found.signed);
   }
+  if (signed.length === 0 && erased > 0)
+    throw new ConnectError("the personal data is erased, or has expired", Code.FailedPrecondition);
   if (signed.length === 0) throw new ConnectError(reason, Code.NotFound);
   return { contents, signed };
 }

@@ -3,9 +3,11 @@
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import type { ValidatorConfig } from "../config.ts";
 import { type AdminOptions, routeAdmin } from "./admin-service.ts";
+import { routeArchive } from "./archive-service.ts";
 import { type Caller, isKnownCaller } from "./authorization.ts";
 import { routeBackup } from "./backup-service.ts";
 import type { Host } from "./host-process-interface.ts";
+import { requireServices } from "./host-process-interface.ts";
 import { type RpcServer, startRpcServer, type TlsPems } from "./http2-server.ts";
 import { shedSubmission } from "./load-shedding.ts";
 import type { Log } from "./logging.ts";
@@ -38,13 +40,15 @@ const defaultMaxRequestBytes = 4 << 10;
 export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const { config, host, metrics, log, telemetry } = options;
   const watchers = createWatchers(config.limits.watchers);
-  const { operators, gateways, backups } = config.tls ?? { operators: [], gateways: [], backups: [] };
-  const named = [...operators, ...gateways, ...backups];
+  const { operators = [], gateways = [], backups = [], archivers = [], readers = [] } = config.tls ?? {};
+  const named = [...operators, ...gateways, ...backups, ...archivers, ...readers];
   const knows = (caller: Caller) => isKnownCaller(caller, named, () => host.services()?.directory());
   const calls = createMiddleware({ metrics, log, knows, note: host.note });
   const maxBytesByMethod: Readonly<Record<string, number>> = {
     Submit: maxPaymentMessageBytes + config.limits.privateBytes + framingBytes,
     RefreshProof: 1 << 20,
+    ReadPrivatePayloads: 4 << 20,
+    ReportArchive: 4 << 20,
     FindPayments: 32 * maxMessagePayments + framingBytes,
     ProvideGenesis: maxGenesisBytes,
     SubmitGovernance: maxGovernanceBytes,
@@ -63,8 +67,10 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     metrics,
     log,
     routes: (router) => {
-      routeSettlement(router, { host, calls, metrics, telemetry, watchers, operators, gateways });
-      routeBackup(router, { host, calls, readers: [...operators, ...backups] });
+      const roles = { operators, gateways, readers: [...readers, ...archivers] };
+      routeSettlement(router, { services: () => requireServices(host), calls, metrics, telemetry, watchers, ...roles });
+      routeArchive(router, { host, calls, readers: archivers });
+      routeBackup(router, { host, calls, readers: [...operators, ...backups] }, archivers);
       const { settlementLatency, release } = options;
       routeAdmin(router, { host, calls, log, watchers, operators, settlementLatency, release });
     },

@@ -161,5 +161,8 @@ export function statusMessage(
     blockView: BigInt(status.blockView),
     liveMembers: [...status.liveMembers],
     historyFrom: BigInt(status.historyFrom),
+    ...(status.archive && {
+      archive: { ...status.archive, height: BigInt(status.archive.height), time: BigInt(status.archive.time) },
+    }),
   };
 }

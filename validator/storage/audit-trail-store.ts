@@ -55,6 +55,8 @@ export interface TrailOptions {
   readonly auditorKey: string | undefined;
   /** Largest size of the trail on the volume. The oldest bundles go first. */
   readonly bytes: number;
+  /** Returns whether there is an archiver. What it lacks is then kept up to `unarchivedQuotaFactor` times `bytes`. */
+  readonly isArchived?: () => boolean;
   /** Returns ms since the Unix epoch. */
   readonly now: () => number;
   readonly random: (bytes: number) => Uint8Array;
@@ -83,12 +85,18 @@ export interface AuditTrail {
     readonly written: number;
     /** Approximate bytes of this trail that no archive has. */
     readonly unarchived: number;
-    /** Whether an archive has ever read the volume's trails. */
+    /** Whether an archive is expected, or has ever read the volume's trails. */
     readonly archiveSeen: boolean;
+    /** Size from which records are dropped although no archive has them. */
+    readonly limit: number;
+    /** When the last complete export began, ms since the Unix epoch; 0 if there was none since the start. */
+    readonly readAt: number;
     /** Number of entries dropped for space since the trail was opened. */
     readonly dropped: number;
   };
 }
+
+const unarchivedQuotaFactor = 2;
 
 /** Maximum size of entries buffered while the log accepts nothing. Further records are only counted. */
 const maxPendingBytes = 16 << 20;
@@ -144,7 +152,7 @@ export function createTrail(
   disk: Disk,
   folder: string,
   { trail, given, lowest, bytes, firstUnarchived, earlier }: Head & RetentionState,
-  { origin, signer, now, bytes: maxBytes }: TrailOptions,
+  { origin, signer, now, bytes: quota, isArchived }: TrailOptions,
 ): AuditTrail & { logAction(act: AuditAction): void } {
   const waiting = createPendingBuffer(now);
   const { logRecord, logAction } = waiting;
@@ -161,6 +169,8 @@ export function createTrail(
   /** Bundles below `below` and the trail `ended` go once this is recorded, after `once` entries were given. */
   let pendingRemoval: { readonly below: number; readonly ended?: string; readonly once: number } | undefined;
   let dropped = 0;
+  let readAt = 0;
+  const limit = () => (isArchived?.() ? unarchivedQuotaFactor * quota : quota);
   let written = 0;
   const [directory, name] = [folder.slice(0, folder.lastIndexOf("/")), folder.slice(folder.lastIndexOf("/") + 1)];
   let signed: TrailHead | undefined;
@@ -248,6 +258,8 @@ export function createTrail(
   function enforceQuota(): void {
     const kept = trail.bundles - lowest;
     if (pendingRemoval) return;
+    const archived = (firstUnarchived ?? 0) - lowest;
+    const maxBytes = archived > 0 ? quota : limit();
     const [oldest, ...later] = earlier;
     if (oldest && later.reduce((sum, each) => sum + each.bytes, bytes) > maxBytes) {
       logAction({ act: "trail-removed", trail: oldest.name });
@@ -256,7 +268,11 @@ export function createTrail(
     }
     if (bytes <= maxBytes || kept < 2) return;
     // A tenth more than necessary is removed, so that one record covers many bundles.
-    const count = Math.min(kept - 1, Math.ceil(((bytes - 0.9 * maxBytes) * kept) / bytes));
+    const count = Math.min(
+      kept - 1,
+      isArchived?.() && archived > 0 ? archived : kept,
+      Math.ceil(((bytes - 0.9 * maxBytes) * kept) / bytes),
+    );
     const below = lowest + count;
     logAction({ act: "trail-dropped", below, verifier: verifierKey(origin, signer.publicKey) });
     pendingRemoval = { below, once: taken + waiting.count };
@@ -270,10 +286,13 @@ export function createTrail(
     if (published.length === 0) return;
     while (unwritten.length > 0) await write();
     const { bundles } = trail;
+    const startedAt = now();
     const from = known.trail === name ? known.from : 0;
     await advanceCursor(from);
     yield* exportTrailFiles(disk, folder, { from, kept: lowest }, { bundles, ...publishTrail(trail, origin, signer) });
-    await advanceCursor(bundles);
+    // What was sent may not be durable yet. An archiver confirms it with its next call.
+    if (!isArchived?.()) await advanceCursor(bundles);
+    readAt = startedAt;
   }
 
   async function advanceCursor(from: number): Promise<void> {
@@ -298,7 +317,15 @@ export function createTrail(
     get status() {
       const lacking = trail.bundles - Math.max(lowest, firstUnarchived ?? 0);
       const unarchived = (bytes * lacking) / Math.max(1, trail.bundles - lowest);
-      return { bytes, written, unarchived, archiveSeen: firstUnarchived !== undefined, dropped };
+      return {
+        bytes,
+        written,
+        unarchived,
+        archiveSeen: firstUnarchived !== undefined || limit() > quota,
+        limit: limit(),
+        readAt,
+        dropped,
+      };
     },
   };
 }

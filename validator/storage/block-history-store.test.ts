@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { height } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
@@ -191,4 +191,43 @@ test("leaves outlive their blocks up to an eighth of the bound, and yield when t
   expect([ends.filter(history.hasLeaves), history.hasRoomForLeaves]).toEqual([[2, 3], false]);
   await history.reclaimSpace(disk.capacity);
   expect(ends.filter(history.hasLeaves)).toEqual([]);
+});
+
+async function openArchived(disk: SimDisk, historyBytes: number, blocks = 0): Promise<Store> {
+  const options = { ...small, random: bytesFrom(createRandom(blocks)), historyBytes, isArchived: true };
+  const store = unwrapStore(await openStore(disk, "/v", options));
+  for (let at = 1; at <= blocks; at++) {
+    await settle(store, at);
+    if (at % 10 === 0) await prune(store, at);
+  }
+  return store;
+}
+
+const report = { zone: "", zones: ["EU"], time: 0, height: 0, dropUpTo: 0, expiredBefore: "", erased: [], problem: "" };
+
+test("blocks that an archiver lacks stay beyond the bound, until the log needs their space", async () => {
+  const disk = createSimDisk(createRandom(1));
+  const store = await openArchived(disk, 16_384, 60);
+  await store.reportArchive({ ...report, height: 60 });
+  expect(await readBlock(store, 1)).toBe(1);
+  await store.reportArchive({ ...report, zone: "EU", height: 20 });
+  expect([await readBlock(store, 19), await readBlock(store, 21)]).toEqual([undefined, 21]);
+  expect(store.history.unarchivedBytes).toBeGreaterThan(16_384);
+  const full = store.history.bytes;
+  vi.spyOn(disk, "free").mockImplementation(async () => full - store.history.bytes);
+  await store.history.reclaimSpace(2_000);
+  expect([await readBlock(store, 21), await readBlock(store, 30)]).toEqual([undefined, 30]);
+});
+
+test("an erasure deletes archived history, and outlasts a restart and a failing archiver", async () => {
+  const disk = createSimDisk(createRandom(1));
+  const store = await openArchived(disk, 1 << 30, 30);
+  await store.reportArchive({ ...report, height: 30, dropUpTo: 5, erased: ["1970-01-01/QSWADEFFXXX"] });
+  expect(await readBlock(store, 5)).toBe(5);
+  await store.reportArchive({ ...report, zone: "EU", height: 30 });
+  expect(store.history.bytes).toBe(0);
+  await store.reportArchive({ ...report, problem: "no store" });
+  disk.crash(createRandom(2));
+  const { archive } = await openArchived(disk, 1 << 30);
+  expect([archive.isErased("QSWADEFFXXX", 0), archive.isErased("QSWADEFFXXX", 86_400_000)]).toEqual([true, false]);
 });

@@ -5,6 +5,7 @@
  * counts as missing and never as a fault.
  */
 
+import type { ArchiveProgress } from "./archive-progress.ts";
 import {
   type ArchivedBlock,
   beginRun,
@@ -43,7 +44,14 @@ export interface History {
    */
   add(block: ArchivedBlock, parts: AsyncIterable<Part>, step: 1 | -1): Promise<void>;
   flush(step: 1 | -1): Promise<void>;
-  /** Drops the oldest blocks until `free` bytes of the disk are free. Returns the free bytes. */
+  /** Drops archived blocks that exceed the bound or hold erased data. Only the caller that adds upwards may call it. */
+  trim(): Promise<void>;
+  /** Size of the files with blocks that an archiver still needs. */
+  readonly unarchivedBytes: number;
+  /**
+   * Drops the oldest blocks until `free` bytes of the disk are free, even unarchived ones, because settlement must
+   * continue. Returns the free bytes.
+   */
   reclaimSpace(free: number): Promise<number>;
   /** Free bytes of the disk plus those of the history, all of which the log can use, as of the last `reclaimSpace`. */
   readonly capacityBytes: number;
@@ -60,6 +68,8 @@ export interface History {
 export interface HistoryOptions {
   /** Maximum size of all files. Absent: half of `capacityBytes`. */
   readonly bytes?: number | undefined;
+  /** Blocks above its height are kept beyond `bytes`. */
+  readonly archive?: Pick<ArchiveProgress, "height" | "dropUpTo">;
 }
 
 const maxRunBytes = 64 << 20;
@@ -111,6 +121,8 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   /** Cache of the last head, because one answer takes several reads of the same block. */
   let last: { readonly run: Run; readonly head: Head } | undefined;
 
+  const isArchived = (run: Run) => highestOf(run) <= (options.archive?.height ?? Number.POSITIVE_INFINITY);
+  const isErased = (run: Run) => lowestOf(run) <= (options.archive?.dropUpTo ?? 0);
   const lowest = () => Math.min(...runs.map(lowestOf));
   const has = (height: number) => !damaged.has(height) && runs.some((run) => covers(run, height));
 
@@ -124,10 +136,10 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
     return Math.max(0, at, ...[...damaged].filter((each) => each < height));
   }
 
-  async function dropOldest(): Promise<boolean> {
+  async function dropOldest(mayDrop = (_: Run) => true): Promise<boolean> {
     const written = [...writers.values()].map(({ run }) => run);
     const [oldest] = runs.filter((run) => !written.includes(run)).sort((a, b) => lowestOf(a) - lowestOf(b));
-    if (!oldest) return false;
+    if (!oldest || !mayDrop(oldest)) return false;
     runs.splice(runs.indexOf(oldest), 1);
     version += 1;
     await removeRun(disk, oldest);
@@ -176,7 +188,9 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   const flush = (step: 1 | -1) =>
     runWrite(step, async () => {
       await writers.get(step)?.sync();
-      while (bytes() > maxBytes() && (await dropOldest()));
+      const open = writers.get(step);
+      if (open && isErased(open.run)) await closeWriter(step);
+      while (await dropOldest((run) => isArchived(run) && (isErased(run) || bytes() > maxBytes())));
     });
 
   /** Reads from the first undamaged copy. If there is none, the block counts as missing from now on. */
@@ -213,6 +227,10 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
     },
     get bytes() {
       return bytes();
+    },
+    trim: () => flush(1),
+    get unarchivedBytes() {
+      return runs.reduce((sum, run) => sum + (isArchived(run) ? 0 : run.bytes), 0);
     },
     get isFull() {
       return bytes() > fullShare * maxBytes();

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
+import { type ArchiveProgress, openArchiveProgress } from "./archive-progress.ts";
 import type { AuditTrail, TrailOptions } from "./audit-trail-store.ts";
 import { type History, openHistory } from "./block-history-store.ts";
 import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
@@ -46,11 +47,16 @@ export interface StoreOptions {
   readonly keysInMemory?: number;
   /** Largest size of settled blocks kept after the log dropped them, bytes. Default: half of what the log leaves. */
   readonly historyBytes?: number | undefined;
+  /** True if history and audit trail are kept for an archiver even before its first report. */
+  readonly isArchived?: boolean | undefined;
   /** Absent if no audit trail is kept. */
   readonly trail?: Omit<TrailOptions, "random"> | undefined;
   /** Returns secret random bytes. The simulator draws them from its seed. Default: the system's. */
   readonly random?: (bytes: number) => Uint8Array;
 }
+
+const defaultSegmentBytes = 64 << 20;
+export const defaultMinFreeBytes = 2 * defaultSegmentBytes;
 
 export type StoreOpening =
   | { readonly kind: "ok"; readonly store: Store }
@@ -70,7 +76,7 @@ export async function openStore(disk: Disk, directory: string, options: StoreOpt
 
 async function open(disk: Disk, directory: string, options: StoreOptions): Promise<Store> {
   const random = options.random ?? ((bytes: number) => randomBytes(bytes));
-  const segmentBytes = options.segmentBytes ?? 64 << 20;
+  const segmentBytes = options.segmentBytes ?? defaultSegmentBytes;
   const logDirectory = `${directory}/log`;
   const markerPath = `${directory}/boot`;
   const checkpointDirectory = `${directory}/checkpoints`;
@@ -83,8 +89,16 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   const vault = await openVault(disk, `${directory}/vault.key`, fresh, random);
   if (vault.kind === "fault") throw new StorageFaultError(vault.fault);
   const minFreeBytes = options.minFreeBytes ?? 2 * segmentBytes;
-  const history = await openHistory(disk, `${directory}/history`, { bytes: options.historyBytes });
-  const trail = options.trail && (await openTrail(disk, `${directory}/audit`, { ...options.trail, random }));
+
+  const archive = await openArchiveProgress(disk, `${directory}/archive.json`, options.isArchived === true);
+  const history = await openHistory(disk, `${directory}/history`, { bytes: options.historyBytes, archive });
+  const trail =
+    options.trail &&
+    (await openTrail(disk, `${directory}/audit`, {
+      ...options.trail,
+      random,
+      isArchived: () => Number.isFinite(archive.height),
+    }));
   const contents = createLogIndex();
   const opening = await openLog(
     disk,
@@ -125,6 +139,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     stageKeys: () => stageKeys(disk, `${directory}/keys-staged`, keyOptions, keys),
     markOutdated: (reason) => markOutdated(disk, directory, reason),
     vault: vault.vault,
+    archive,
     trail,
     grace: options.batchGrace ?? 1024,
   });
@@ -141,6 +156,7 @@ interface Parts {
   readonly stageKeys: Store["stageKeys"];
   readonly markOutdated: Store["retire"];
   readonly vault: Vault;
+  readonly archive: ArchiveProgress;
   readonly trail: AuditTrail | undefined;
   readonly grace: number;
 }
@@ -251,6 +267,8 @@ function createStore(parts: Parts): Store {
       return { log: log.bytes, left: history.capacityBytes };
     },
     history,
+    archive: parts.archive,
+    reportArchive: (report) => parts.archive.record(report).finally(() => pruneMutex(history.trim)),
     backfill: ({ block: past, finalization, outcome, batches, privates }) => {
       async function* parts() {
         for (const { digest, bytes } of batches) yield { key: digest, bytes };

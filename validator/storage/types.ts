@@ -1,6 +1,7 @@
 /** The driver's interface to its volume: append-only logs with checksums, read again at the next start. */
 
 import type { Ballot, Block, Certificate, Digest, Height, Proposal } from "../../protocol/consensus/types.ts";
+import type { ArchiveProgress, ArchiveReport } from "./archive-progress.ts";
 import type { AuditTrail } from "./audit-trail-store.ts";
 import type { History } from "./block-history-store.ts";
 import type { PartReader } from "./disk-interface.ts";
@@ -119,6 +120,9 @@ export interface Store {
   readonly space: { readonly log: number; readonly left: number };
   /** Older settled blocks. `finalBlock` and `outcome` also search here. */
   readonly history: History;
+  readonly archive: Omit<ArchiveProgress, "record">;
+  /** Records an archiver's report, and deletes the history that it releases. Rejects with the disk's error. */
+  reportArchive(report: ArchiveReport): Promise<void>;
   /**
    * Saves the state with the executed keys as of its height. Call it while the ledger is at that height or slightly
    * above, and again with the proof once it is known.

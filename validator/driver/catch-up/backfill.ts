@@ -63,8 +63,8 @@ type Step =
 /** `stop` resolves when no write is under way. */
 export function createBackfill(options: BackfillOptions): { stop(): Promise<void> } {
   const { clock, runCooperatively, store, guard, membership, ledger, limits } = options;
-  /** Blocks up to this height belong to the chain that this one was restored from, or their keys are forgotten. */
-  const floor = () => Math.max(baseHeight(options.chain), ledger().forgotten);
+  /** Blocks up to this height belong to the chain that this one was restored from, or are forgotten or erased. */
+  const floor = () => Math.max(baseHeight(options.chain), ledger().forgotten, store.archive.dropUpTo);
   let stopped = false;
   const ranking = createPeerRanking<PeerName>(clock);
   /** Peers that did not help since the last one that did. */
@@ -119,7 +119,11 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     const lowest = store.lowestHeight;
     if (!guard.healthy || lowest === 0 || lowest >= ledger().executed.height) return { kind: "early" };
     const next = peer === undefined ? undefined : await findMissingBlock();
-    if (!next || peer === undefined) return { kind: "nothing" };
+    if (!next || peer === undefined) {
+      // The file that was written last can be deleted only by a flush in its own direction.
+      if (store.archive.dropUpTo > 0) await store.history.flush(-1).catch(guard.report);
+      return { kind: "nothing" };
+    }
     const limit = Math.max(1, Math.min(blocksPerRequest, next.height - floor()));
     const done = await fetchRange(peer, next, limit);
     if (done.kind === "refused") refused.add(peer);

@@ -73,7 +73,8 @@ export function verifyOutcome(
   return { bytes: encodeOutcome(rebuilt) };
 }
 
-function rebuildOutcome(
+/** Returns the outcome that executing a message with these codes gave. */
+export function rebuildOutcome(
   message: PaymentMessage,
   messageHash: Uint8Array,
   codes: Uint8Array,

@@ -2,6 +2,7 @@
  * Tracks which final and executed blocks are settled, for streams, queries and latencies. Outcomes are kept in the log,
  * so a slow reader costs only a cursor.
  */
+
 import { createCache } from "../../../lib/cache.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
@@ -14,7 +15,7 @@ import type { Limits } from "../limits.ts";
 import { decidedFraction } from "../mempool/batch-waste-accounting.ts";
 import { type PendingSubmission, pendingKey, type SubmissionQueue } from "../mempool/submission-queue.ts";
 import type { DriverContext } from "../options.ts";
-import { BlockPrunedError, type SettledBlock } from "../service-interfaces.ts";
+import { BlockPrunedError, type SettledBlock, type ValidatorStatus } from "../service-interfaces.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import { baseHeight } from "./open-ledger.ts";
 
@@ -23,6 +24,7 @@ export interface Settlement {
   readonly height: Height;
   /** Lowest height whose payments this validator can still answer for. */
   readonly historyFrom: Height;
+  readonly archive: ValidatorStatus["archive"];
   /** Payments settled since genesis. */
   readonly payments: number;
   /** Records the height that the core reports as settled. Execution may still be behind it. */
@@ -48,7 +50,7 @@ export interface Settlement {
 export interface SettlementOptions extends Pick<DriverContext, "clock" | "store" | "observe" | "chain"> {
   readonly submissions: SubmissionQueue;
   readonly guard: Pick<DiskGuard, "persist">;
-  readonly ledger: () => Pick<SettlementLedger, "executed" | "state">;
+  readonly ledger: () => Pick<SettlementLedger, "executed" | "state" | "epochConfig">;
   readonly limits: Pick<Limits, "rememberedBlocks" | "rememberedPayments" | "rememberedMessages" | "rememberedBundles">;
 }
 
@@ -180,6 +182,9 @@ export function createSettlement(options: SettlementOptions): Settlement {
     get historyFrom() {
       return lowestQueryableHeight(store);
     },
+    get archive() {
+      return archiveStatusOf(options);
+    },
     get payments() {
       return payments;
     },
@@ -224,6 +229,14 @@ export function createSettlement(options: SettlementOptions): Settlement {
       wake();
     },
   };
+}
+
+function archiveStatusOf({ store, ledger, chain }: SettlementOptions): ValidatorStatus["archive"] {
+  const { height, time, problem } = store.archive;
+  if (!Number.isFinite(height)) return undefined;
+  const { anchor } = ledger().epochConfig;
+  const pending = height < anchor.height || (store.trail !== undefined && store.trail.status.readAt < anchor.time);
+  return { height, time: Math.max(time, chain.genesis.time), problem, pending };
 }
 
 /** Remembers the blocks of the newest executed messages. */

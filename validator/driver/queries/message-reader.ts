@@ -9,6 +9,8 @@ import type { BatchStore } from "../mempool/batch-store.ts";
 
 interface MessageWithPayload {
   readonly signed: PaymentMessage;
+  /** Time of its block, ms since the Unix epoch. */
+  readonly time: number;
   /** Undefined if this validator does not have it. */
   readonly content: Uint8Array | undefined;
   /** Items of a bundle, one for each entry; empty for other messages. */
@@ -28,30 +30,31 @@ const maxCachedBundles = 8;
 export function createMessageReader(store: Store, batches: BatchStore): MessageReader {
   const bundles = createCache<string, MessageWithPayload>(maxCachedBundles);
 
-  async function readSigned(height: Height, hash: Uint8Array): Promise<PaymentMessage | undefined> {
+  async function readSigned(height: Height, hash: Uint8Array) {
     const final = await store.finalBlock(height);
     for (const { digest } of final?.block.body.batches ?? []) {
       const stored = await batches.load(digest, height);
       const at = stored?.batch.hashes.findIndex((other) => bytesEqual(other, hash)) ?? -1;
-      if (stored && at >= 0) return stored.batch.messages[at];
+      const signed = stored?.batch.messages[at];
+      if (final && signed) return { signed, time: final.block.header.time };
     }
     return undefined;
   }
 
   return {
-    readSigned,
+    readSigned: async (height, hash) => (await readSigned(height, hash))?.signed,
     async readWithPayload(height, hash) {
       const name = toHex(hash);
-      const known = bundles.peek(name);
+      const known = bundles.peek(`${height} ${name}`);
       if (known) return known;
       const message = await readSigned(height, hash);
       if (!message) return undefined;
-      const fallback = hasPrivatePayload(message) ? undefined : new Uint8Array(0);
+      const fallback = hasPrivatePayload(message.signed) ? undefined : new Uint8Array(0);
       const content = (await store.privatePayload(name, height)) ?? fallback;
-      if (message.header.kind !== creditBundle || !content) return { signed: message, content, items: [] };
+      if (message.signed.header.kind !== creditBundle || !content) return { ...message, content, items: [] };
       const decoded = decodePrivatePayload(content);
-      const opened = { signed: message, content, items: decoded.kind === "ok" ? decoded.value : [] };
-      bundles.set(name, opened);
+      const opened = { ...message, content, items: decoded.kind === "ok" ? decoded.value : [] };
+      bundles.set(`${height} ${name}`, opened);
       return opened;
     },
   };

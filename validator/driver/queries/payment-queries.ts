@@ -141,6 +141,8 @@ export function createQueries(options: QueriesOptions): Queries {
     const { signed, content, items } = whole;
     if (!content) return { kind: "none", reason: "this validator is not of the message's zone, or keeps it no longer" };
     const { institution, creditors } = found.outcome;
+    const bic = options.chain.directory().institutions[institution]?.bic ?? "";
+    if (store.archive.isErased(bic, whole.time)) return { kind: "erased", institution, creditors };
     if (found.entry === undefined) return { kind: "found", content, signed: signed.bytes, institution, creditors };
     // A client that may read one entry may not read the others.
     const entry = signed.records.slice(found.entry * entryLength, (found.entry + 1) * entryLength);
@@ -205,7 +207,7 @@ interface FoundOutcome {
 }
 
 /** Finds a message by its institution and id, or by name: its hash, or an entry's. A bundle itself has no name. */
-function findOutcome(
+export function findOutcome(
   messages: readonly MessageOutcome[],
   query: { readonly institution?: number; readonly messageKey?: Uint8Array; readonly name?: Uint8Array },
 ): FoundOutcome | undefined {

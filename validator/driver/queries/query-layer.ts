@@ -4,12 +4,14 @@
  * In: their requests. Out: responses from the other components' state and from the volume, with proofs where the reader
  * needs them. Read-only: submissions and governance are delegated to the components that own them.
  */
+
 import type { Height } from "../../../protocol/consensus/types.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
 import type { ValidatorServices } from "../service-interfaces.ts";
 import type { Signing } from "../signing/consensus-messaging.ts";
+import { createRangeQueries } from "./block-ranges.ts";
 import { createChainReports, withKnownOutcome } from "./chain-report.ts";
 import { createBackups } from "./checkpoint-export.ts";
 import { createFinalityProver } from "./finality-proofs.ts";
@@ -49,6 +51,8 @@ export function createQueryLayer(options: QueryLayerOptions) {
   const queries = createQueries({ ...options, chain: view });
   const services: ValidatorServices = {
     ...queries,
+    ...createRangeQueries(options, proofs),
+    reportArchive: store.reportArchive,
     pending: createPendingLookup({ ...options, chain: view }),
     received: createReceivedPaymentLookup({ ...options, chain: view }, queries),
     proof: (institution, uetr, from = 0) => proofs.proof(institution, uetr, from),

@@ -2,12 +2,14 @@
  * Builds settlement proofs from this validator's data: the receipt, its block, and a newer header whose finalization
  * covers the payment's regions and that a trust anchor can verify.
  */
+
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { creditTransfer, readRecord } from "../../../protocol/codec/payment-message.ts";
 import type { Block, Certificate, Digest, Header } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { type BlockOutcome, createOutcomeMatcher } from "../../../protocol/ledger/block-outcome.ts";
+import type { RangeMessage } from "../../../protocol/ledger/block-range-codec.ts";
 import type { HistoryPath } from "../../../protocol/ledger/receipt-history-tree.ts";
 import { type GovernanceReceipt, type ReceiptSource, receiptSource } from "../../../protocol/ledger/receipt-tree.ts";
 import { checkPaths, proveReceipt, satisfiesCoverage } from "../../../protocol/ledger/settlement-proof.ts";
@@ -36,6 +38,8 @@ export interface Proofs {
   proof(institution: number, uetr: Uint8Array, from: number): Promise<ProofResult>;
   /** Returns a saved proof with a path to a recent root. It needs neither the payment's block nor its key. */
   refresh(saved: Proof, from: number): Promise<ProofResult>;
+  /** Returns the newest header that settles an executed root, with handovers from the set of epoch `from`. */
+  settledHeader(from: number): Pick<Proof, "header" | "finalization" | "handovers"> | undefined;
   /** Returns the newest final header with its finalization. */
   newest(): { readonly header: Header; readonly finalization: Certificate } | undefined;
   /**
@@ -54,7 +58,7 @@ export interface Proofs {
 }
 
 export interface ReceiptsOfBlock {
-  readonly messages: readonly ReceiptSource[];
+  readonly messages: readonly (ReceiptSource & RangeMessage)[];
   readonly governance: readonly GovernanceReceipt[];
 }
 
@@ -83,15 +87,15 @@ export function createProofs(options: ProofsOptions): Proofs {
   async function loadReceiptSources(
     block: Block,
     { messages }: BlockOutcome,
-  ): Promise<readonly ReceiptSource[] | undefined> {
-    const found: ReceiptSource[] = [];
+  ): Promise<ReceiptsOfBlock["messages"] | undefined> {
+    const found: (ReceiptSource & RangeMessage)[] = [];
     const next = createOutcomeMatcher(messages);
     for (const { digest } of block.body.batches) {
       const stored = await batches.load(digest, block.header.height);
       if (!stored) return undefined;
       for (const [i, message] of stored.batch.messages.entries()) {
         const outcome = next(stored.batch.hashes[i] as Uint8Array);
-        if (outcome) found.push(receiptSource(message, outcome.messageHash, outcome.codes));
+        if (outcome) found.push({ ...receiptSource(message, outcome.messageHash, outcome.codes), signed: message });
       }
     }
     return found.length === messages.length ? found : undefined;
@@ -162,9 +166,11 @@ export function createProofs(options: ProofsOptions): Proofs {
     return last && { header: last.block.header, finalization: last.finalization };
   }
 
-  const prove = createProver(options, () => [...headers.values()].reverse(), findHandovers);
+  const newestFirst = () => [...headers.values()].reverse();
+  const prove = createProver(options, newestFirst, findHandovers);
 
   return {
+    settledHeader: createHeaderFinder(options, newestFirst, findHandovers),
     newest,
     executedBlock,
     handoverPath(from, epoch = newest()?.header.epoch ?? 0) {
@@ -234,6 +240,26 @@ function createProver(
       return { kind: "proof", bytes: encodeProof(proof) };
     }
     return none("no settled block names a state root after it yet: ask again after the next block");
+  };
+}
+
+function createHeaderFinder(
+  ...[{ ledger, keys }, newestFirst, findHandovers]: Parameters<typeof createProver>
+): Proofs["settledHeader"] {
+  return (from) => {
+    const { config } = keys();
+    for (const {
+      block: { header },
+      finalization,
+    } of newestFirst()) {
+      // The epoch's set is under the roots from the anchor's height on.
+      if (header.epoch !== config.epoch || header.rootHeight < config.anchor.height || from > config.epoch) continue;
+      const state = ledger().stateProof(header.rootHeight, header.rootHeight);
+      if (!state || !satisfiesCoverage(config, state, finalization.signers)) continue;
+      const handovers = findHandovers(from, { ...state, header, finalization });
+      return handovers && { header, finalization, handovers };
+    }
+    return undefined;
   };
 }
 

@@ -143,6 +143,7 @@ export function createStatus(options: StatusOptions): Status {
         finalizedHeight: now.finalized.height,
         settledHeight: settlement.height,
         historyFrom: settlement.historyFrom,
+        archive: settlement.archive,
         executedHeight: height,
         stateRoot: root,
         role: isQuarantined() ? "quarantined" : self === undefined ? "learner" : "validator",

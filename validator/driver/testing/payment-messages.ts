@@ -31,6 +31,8 @@ export interface MessageOptions {
   readonly valueDate?: number;
   readonly payments?: number;
   readonly institution?: number;
+  /** Credited account; absent: the next one. */
+  readonly creditor?: number;
   /** Amount of each payment, minor units. */
   readonly amount?: number;
   /** Milliseconds from now; absent: `defaultLifetimeMs`. */
@@ -75,7 +77,7 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
         uetr: uetr(of.uetrsOf ?? id, i, institution),
         reference: reference(of.referencesOf ?? id, i, institution),
         debtor: institution,
-        creditor: (institution + 1) % 4,
+        creditor: of.creditor ?? (institution + 1) % 4,
         amount,
         currency: 978,
         purpose: 0,

@@ -260,6 +260,9 @@ export function scriptedServices(): Script {
         institution === 0
           ? { kind: "proof", bytes: Uint8Array.of(1, 2, 3) }
           : { kind: "none", reason: "no such payment" },
+      blockRange: async () => undefined,
+      async *privatePayloads() {},
+      reportArchive: async () => {},
       refreshProof: async () => ({ kind: "none", reason: "no such payment" }),
       privatePayload: async (hash) =>
         hash[0] === 2

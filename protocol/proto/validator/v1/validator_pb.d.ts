@@ -670,6 +670,75 @@ export declare type GetPrivateResponse = Message<"validator.v1.GetPrivateRespons
 export declare const GetPrivateResponseSchema: GenMessage<GetPrivateResponse>;
 
 /**
+ * @generated from message validator.v1.GetBlockRangeRequest
+ */
+export declare type GetBlockRangeRequest = Message<"validator.v1.GetBlockRangeRequest"> & {
+  /**
+   * At least 1.
+   *
+   * @generated from field: uint64 from_height = 1;
+   */
+  fromHeight: bigint;
+
+  /**
+   * As in GetProofRequest.
+   *
+   * @generated from field: uint64 from_epoch = 2;
+   */
+  fromEpoch: bigint;
+
+  /**
+   * Leaf of the directory that the reader has; empty if none.
+   *
+   * @generated from field: bytes known_directory = 3;
+   */
+  knownDirectory: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.GetBlockRangeRequest.
+ * Use `create(GetBlockRangeRequestSchema)` to create a new message.
+ */
+export declare const GetBlockRangeRequestSchema: GenMessage<GetBlockRangeRequest>;
+
+/**
+ * @generated from message validator.v1.GetBlockRangeResponse
+ */
+export declare type GetBlockRangeResponse = Message<"validator.v1.GetBlockRangeResponse"> & {
+  /**
+   * About 1 MiB, or up to the end of a larger block. Empty if the first block cannot be proven yet.
+   *
+   * @generated from field: bytes range = 1;
+   */
+  range: Uint8Array;
+
+  /**
+   * Handovers from the reader's validator set towards that of the range's header.
+   *
+   * @generated from field: repeated bytes handovers = 2;
+   */
+  handovers: Uint8Array[];
+
+  /**
+   * Institutions and owners of accounts under the header's root, empty if the reader has them, and their path.
+   *
+   * @generated from field: bytes directory = 3;
+   */
+  directory: Uint8Array;
+
+  /**
+   * @generated from field: bytes directory_path = 4;
+   */
+  directoryPath: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.GetBlockRangeResponse.
+ * Use `create(GetBlockRangeResponseSchema)` to create a new message.
+ */
+export declare const GetBlockRangeResponseSchema: GenMessage<GetBlockRangeResponse>;
+
+/**
  * @generated from message validator.v1.GetDirectoryRequest
  */
 export declare type GetDirectoryRequest = Message<"validator.v1.GetDirectoryRequest"> & {
@@ -1040,6 +1109,150 @@ export declare type AccountState = Message<"validator.v1.AccountState"> & {
  * Use `create(AccountStateSchema)` to create a new message.
  */
 export declare const AccountStateSchema: GenMessage<AccountState>;
+
+/**
+ * @generated from message validator.v1.ReadPrivatePayloadsRequest
+ */
+export declare type ReadPrivatePayloadsRequest = Message<"validator.v1.ReadPrivatePayloadsRequest"> & {
+  /**
+   * @generated from field: repeated validator.v1.ReadPrivatePayloadsRequest.Wanted messages = 1;
+   */
+  messages: ReadPrivatePayloadsRequest_Wanted[];
+};
+
+/**
+ * Describes the message validator.v1.ReadPrivatePayloadsRequest.
+ * Use `create(ReadPrivatePayloadsRequestSchema)` to create a new message.
+ */
+export declare const ReadPrivatePayloadsRequestSchema: GenMessage<ReadPrivatePayloadsRequest>;
+
+/**
+ * @generated from message validator.v1.ReadPrivatePayloadsRequest.Wanted
+ */
+export declare type ReadPrivatePayloadsRequest_Wanted = Message<"validator.v1.ReadPrivatePayloadsRequest.Wanted"> & {
+  /**
+   * @generated from field: uint64 height = 1;
+   */
+  height: bigint;
+
+  /**
+   * messageHash of a message or bundle.
+   *
+   * @generated from field: bytes message = 2;
+   */
+  message: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.ReadPrivatePayloadsRequest.Wanted.
+ * Use `create(ReadPrivatePayloadsRequest_WantedSchema)` to create a new message.
+ */
+export declare const ReadPrivatePayloadsRequest_WantedSchema: GenMessage<ReadPrivatePayloadsRequest_Wanted>;
+
+/**
+ * @generated from message validator.v1.MessagePayload
+ */
+export declare type MessagePayload = Message<"validator.v1.MessagePayload"> & {
+  /**
+   * @generated from field: bytes message = 1;
+   */
+  message: Uint8Array;
+
+  /**
+   * @generated from field: bytes content = 2;
+   */
+  content: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.MessagePayload.
+ * Use `create(MessagePayloadSchema)` to create a new message.
+ */
+export declare const MessagePayloadSchema: GenMessage<MessagePayload>;
+
+/**
+ * @generated from message validator.v1.ReportArchiveRequest
+ */
+export declare type ReportArchiveRequest = Message<"validator.v1.ReportArchiveRequest"> & {
+  /**
+   * @generated from field: bytes chain_id = 1;
+   */
+  chainId: Uint8Array;
+
+  /**
+   * Residency zone of the archiver; empty for the main one.
+   *
+   * @generated from field: string zone = 2;
+   */
+  zone: string;
+
+  /**
+   * Every block up to this height is durable in the archive.
+   *
+   * @generated from field: uint64 height = 3;
+   */
+  height: bigint;
+
+  /**
+   * Blocks up to this height may hold erased or expired personal data, and are to be deleted.
+   *
+   * @generated from field: uint64 drop_up_to = 4;
+   */
+  dropUpTo: bigint;
+
+  /**
+   * Personal data of UTC days (YYYY-MM-DD) before this one has expired.
+   *
+   * @generated from field: string expired_before = 5;
+   */
+  expiredBefore: string;
+
+  /**
+   * YYYY-MM-DD/BIC for each day on which a sender's personal data is erased.
+   *
+   * @generated from field: repeated string erased = 6;
+   */
+  erased: string[];
+
+  /**
+   * The archiver's current failure; empty if there is none.
+   *
+   * @generated from field: string problem = 7;
+   */
+  problem: string;
+
+  /**
+   * Blocks above `height` are later than this time, ms.
+   *
+   * @generated from field: uint64 time = 8;
+   */
+  time: bigint;
+
+  /**
+   * Zones that have archivers of their own, which validators wait for too.
+   *
+   * @generated from field: repeated string zones = 9;
+   */
+  zones: string[];
+};
+
+/**
+ * Describes the message validator.v1.ReportArchiveRequest.
+ * Use `create(ReportArchiveRequestSchema)` to create a new message.
+ */
+export declare const ReportArchiveRequestSchema: GenMessage<ReportArchiveRequest>;
+
+/**
+ * @generated from message validator.v1.ReportArchiveResponse
+ */
+export declare type ReportArchiveResponse = Message<"validator.v1.ReportArchiveResponse"> & {
+};
+
+/**
+ * Describes the message validator.v1.ReportArchiveResponse.
+ * Use `create(ReportArchiveResponseSchema)` to create a new message.
+ */
+export declare const ReportArchiveResponseSchema: GenMessage<ReportArchiveResponse>;
 
 /**
  * @generated from message validator.v1.ProvideStateRequest
@@ -1883,6 +2096,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: repeated validator.v1.ZoneStatus zones = 30;
    */
   zones: ZoneStatus[];
+
+  /**
+   * Absent if there is no archiver.
+   *
+   * @generated from field: validator.v1.ArchiveState archive = 40;
+   */
+  archive?: ArchiveState | undefined;
 };
 
 /**
@@ -1890,6 +2110,43 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
  * Use `create(GetStatusResponseSchema)` to create a new message.
  */
 export declare const GetStatusResponseSchema: GenMessage<GetStatusResponse>;
+
+/**
+ * @generated from message validator.v1.ArchiveState
+ */
+export declare type ArchiveState = Message<"validator.v1.ArchiveState"> & {
+  /**
+   * Height and block time (ms) that every archiver has reported.
+   *
+   * @generated from field: uint64 height = 1;
+   */
+  height: bigint;
+
+  /**
+   * @generated from field: uint64 time = 2;
+   */
+  time: bigint;
+
+  /**
+   * A failure that an archiver has reported; empty if there is none.
+   *
+   * @generated from field: string problem = 3;
+   */
+  problem: string;
+
+  /**
+   * True while blocks or this validator's audit trail of earlier epochs are not archived.
+   *
+   * @generated from field: bool pending = 4;
+   */
+  pending: boolean;
+};
+
+/**
+ * Describes the message validator.v1.ArchiveState.
+ * Use `create(ArchiveStateSchema)` to create a new message.
+ */
+export declare const ArchiveStateSchema: GenMessage<ArchiveState>;
 
 /**
  * @generated from message validator.v1.ZoneStatus
@@ -2113,7 +2370,8 @@ export declare const SettlementService: GenService<{
   },
   /**
    * Returns private payloads of settled messages to the gateway of an institution that is a party to them. Fails with
-   * NOT_FOUND when none is here, and with UNAVAILABLE when the block has not settled here yet.
+   * NOT_FOUND when none is here, with FAILED_PRECONDITION when they are erased or expired, and with UNAVAILABLE
+   * when the block has not settled here yet.
    *
    * @generated from rpc validator.v1.SettlementService.GetPrivate
    */
@@ -2141,6 +2399,17 @@ export declare const SettlementService: GenService<{
     methodKind: "unary";
     input: typeof GetAccountsRequestSchema;
     output: typeof GetAccountsResponseSchema;
+  },
+  /**
+   * Returns settled blocks from a height on, with the proof that nothing is changed or left out (docs/reference/formats.md,
+   * Block range), to readers, gateways and operators. Fails with OUT_OF_RANGE like WatchSettlements.
+   *
+   * @generated from rpc validator.v1.SettlementService.GetBlockRange
+   */
+  getBlockRange: {
+    methodKind: "unary";
+    input: typeof GetBlockRangeRequestSchema;
+    output: typeof GetBlockRangeResponseSchema;
   },
 }>;
 
@@ -2255,6 +2524,26 @@ export declare const AdminService: GenService<{
     methodKind: "unary";
     input: typeof ProvideStateRequestSchema;
     output: typeof ProvideStateResponseSchema;
+  },
+  /**
+   * Streams the private payloads of settled messages to an archiver. Those that are not kept here are left out.
+   *
+   * @generated from rpc validator.v1.AdminService.ReadPrivatePayloads
+   */
+  readPrivatePayloads: {
+    methodKind: "server_streaming";
+    input: typeof ReadPrivatePayloadsRequestSchema;
+    output: typeof MessagePayloadSchema;
+  },
+  /**
+   * Takes an archiver's progress. The validator keeps all later blocks.
+   *
+   * @generated from rpc validator.v1.AdminService.ReportArchive
+   */
+  reportArchive: {
+    methodKind: "unary";
+    input: typeof ReportArchiveRequestSchema;
+    output: typeof ReportArchiveResponseSchema;
   },
 }>;
 

@@ -1,0 +1,167 @@
+/** A chain with real certificates that serves block ranges, and can skip eras and months. Equal calls give equal bytes. */
+
+import { sha256 } from "@noble/hashes/sha2.js";
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
+import { toHex } from "../../codec/binary-reader-writer.ts";
+import { sealBlock } from "../../codec/block.ts";
+import { messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
+import { unwrap } from "../../codec/testing/unwrap.ts";
+import type { Body } from "../../consensus/types.ts";
+import { height, seatIndex, view } from "../../consensus/types.ts";
+import { type BlsSigner, blsSigner, memberKeys } from "../../crypto/bls.ts";
+import { assembleCertificate } from "../../crypto/quorum-certificate-verification.ts";
+import { signatureChecks } from "../../crypto/set-signature-checks.ts";
+import { createLedger, openLedger, type SettlementLedger } from "../block-execution.ts";
+import { createOutcomeMatcher } from "../block-outcome.ts";
+import { blockLeaf } from "../block-range.ts";
+import type { BlockRange, RangeBlock, RangeProof } from "../block-range-codec.ts";
+import { restoredState } from "../disaster-recovery.ts";
+import { canonicalJson } from "../genesis.ts";
+import { type ActionDocument, buildTransaction } from "../governance-transaction.ts";
+import { createMemoryKeys } from "../in-memory-executed-keys.ts";
+import { eraEndOf } from "../receipt-history-tree.ts";
+import { decodeSnapshot, type SnapshotContent } from "../snapshot-codec.ts";
+import { genesisAnchor } from "../validator-set-handover.ts";
+import { acceptingCrypto, batchOf, delegating, governor, testGenesis } from "./chain.ts";
+
+const signers = new Map<string, BlsSigner>();
+
+function memberNamed(id: string, i: number) {
+  const signer = blsSigner(sha256(utf8ToBytes(id)));
+  const peerKey = sha256(signer.publicKey);
+  const blsKey = toHex(signer.publicKey);
+  signers.set(blsKey, signer);
+  const proofOfPossession = toHex(signer.provePossession(peerKey));
+  return { id, power: 1, region: `region-${i}`, zones: ["EU"], blsKey, peerKey: toHex(peerKey), proofOfPossession };
+}
+
+const membersNamed = (name: string) => [0, 1, 2, 3].map((i) => memberNamed(`${name}-${i}`, i));
+
+function nextBlock(
+  { epochConfig, executed }: SettlementLedger,
+  time: number,
+  body: Partial<Body> = {},
+  closing = false,
+) {
+  const { chainId, epoch } = epochConfig;
+  const at = executed.height + 1;
+  const position = {
+    view: view(at),
+    height: height(at),
+    parentView: view(at - 1),
+    parent: chainId,
+    proposer: seatIndex(0),
+  };
+  const header = { chainId, epoch, ...position, time, closing, rootHeight: executed.height, root: executed.root };
+  return sealBlock(header, { batches: [], governance: [], coverage: [], ...body }, undefined);
+}
+
+/** Returns the proof of a height under a final header that names the newest root. */
+function proveHeight(ledger: SettlementLedger, at: number, time: number): RangeProof {
+  const config = ledger.epochConfig;
+  const { header, hash } = nextBlock(ledger, time + 1);
+  const ballot = { kind: "finalize", epoch: header.epoch, view: header.view, block: hash } as const;
+  const votes = config.members.map(({ blsKey }, seat) => ({
+    ...ballot,
+    signer: seatIndex(seat),
+    signature: signers.get(blsKey)!.signBallot(config, ballot),
+  }));
+  const made = assembleCertificate(memberKeys(config), ballot, votes);
+  if (made.kind === "bad") throw new Error("the votes do not verify");
+  return { ...ledger.stateProof(at, header.rootHeight)!, header, finalization: made.certificate };
+}
+
+/** Returns the arguments of `createSignedChain` for a chain that continues from the ledger's present state. */
+export function restorePoint(ledger: SettlementLedger) {
+  const content = unwrap(decodeSnapshot(ledger.snapshot()));
+  const { height, root: stateRoot } = ledger.executed;
+  const statement = {
+    action: "restore-chain",
+    chainId: ledger.state.chainId,
+    height,
+    stateRoot,
+    settledHeight: height,
+    chainName: "test",
+  } as const;
+  const restored = { statement, signatures: [{ key: 0, signature: "00".repeat(64) }] };
+  const chain = testGenesis({
+    members: membersNamed("restored"),
+    institutions: [],
+    accounts: [],
+    restored,
+    time: content.time,
+  });
+  const state = restoredState(content, chain.genesis, chain.chainId);
+  if (state.kind === "refused") throw new Error(state.reason);
+  return [chain, state.content] as const;
+}
+
+export type SignedChain = ReturnType<typeof createSignedChain>;
+
+export function createSignedChain(
+  { genesis, chainId } = testGenesis({ members: membersNamed("seat"), ...delegating() }),
+  restored?: SnapshotContent,
+) {
+  const options = { genesis, chainId, keys: createMemoryKeys(), crypto: acceptingCrypto };
+  let ledger = restored ? openLedger(options, restored) : createLedger(options);
+  let { time } = genesis;
+  const blocks: RangeBlock[] = [];
+
+  /** Executes one block, a second after the last. The messages must be of one zone. */
+  function execute(messages: readonly PaymentMessage[], actions: readonly ActionDocument[] = []): number {
+    time += 1_000;
+    const batches = messages.length > 0 ? [batchOf(...messages)] : [];
+    const governance = actions.map((action, i) =>
+      buildTransaction(chainId, ledger.state.governance.sequence + i, action, [governor]),
+    );
+    const references = batches.map(({ digest, payments, bytes }) => ({
+      digest,
+      payments,
+      bytes: bytes.length,
+      zone: "",
+    }));
+    ledger.begin(nextBlock(ledger, time, { batches: references, governance }, actions.length > 0));
+    for (const batch of batches) runToCompletion(ledger.apply(batch, () => true));
+    const done = ledger.end();
+    const outcomeOf = createOutcomeMatcher(done.messages);
+    const executed = messages.flatMap((signed) => {
+      const outcome = outcomeOf(messageHash(signed.bytes));
+      return outcome ? [{ signed, codes: outcome.codes }] : [];
+    });
+    const transactions = governance.map(({ bytes }, i) => ({
+      transaction: bytes,
+      granted: done.governance[i]!.granted,
+    }));
+    if (executed.length + transactions.length > 0)
+      blocks.push({ height: done.height, time, messages: executed, governance: transactions });
+    return done.height;
+  }
+
+  return {
+    genesis,
+    chainId,
+    anchor: genesisAnchor(genesis, chainId, signatureChecks),
+    ledger: () => ledger,
+    now: () => time,
+    execute,
+    /** Adds empty blocks, at least one, and lets days pass. */
+    skip(count: number, days = 0): void {
+      const content = unwrap(decodeSnapshot(ledger.snapshot()));
+      const { history } = ledger;
+      const empty = blockLeaf({ height: 0, time: 0, messages: [], governance: [] });
+      for (let i = 1; i < count; i++) history.append(empty);
+      ledger = openLedger(options, { ...content, history, height: history.count });
+      time += days * 86_400_000;
+      execute([]);
+    },
+    range: (first: number, last = Math.min(eraEndOf(first), ledger.executed.height)): BlockRange => ({
+      first,
+      last,
+      genesis: utf8ToBytes(first === (restored?.height ?? 0) + 1 ? canonicalJson(genesis) : ""),
+      blocks: blocks.filter((block) => first <= block.height && block.height <= last),
+      firstPath: ledger.history.path(first - 1, ledger.executed.height)!.era,
+      proof: proveHeight(ledger, last, time),
+    }),
+  };
+}

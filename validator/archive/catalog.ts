@@ -1,0 +1,92 @@
+/** Finds segments by height, time or institution: an append-only tree, whose right edge is in the head. */
+
+import type { BlobReader, BlobRef, Pack } from "./blobs.ts";
+
+/** Consecutive heights, and where their content is. */
+export interface HeightSpan {
+  readonly first: number;
+  readonly last: number;
+  /** Hexadecimal mask of `institutionBit` for each sender and receiver. */
+  readonly institutions: string;
+  readonly ref: BlobRef;
+}
+
+/** Refers to a `Segment` at level 0, otherwise to a list of entries. `time`: the head's, after `last`. */
+export interface CatalogEntry extends HeightSpan {
+  readonly level: number;
+  readonly time: number;
+}
+
+/** Encrypted private payloads of one sender and UTC day, from the blocks `first` to `last`. */
+export interface PrivateChunk extends Omit<HeightSpan, "institutions"> {
+  /** `YYYY-MM-DD/BIC`. */
+  readonly owner: string;
+}
+
+/** What one commit added. A segment never crosses the end of an era. */
+export interface Segment {
+  /** Number of the head that added it. */
+  readonly sequence: number;
+  readonly ranges: readonly HeightSpan[];
+  readonly privates: readonly PrivateChunk[];
+  /** The era's history leaves so far, from height `leavesFrom` on, after the path of that height within the era. */
+  readonly leaves: BlobRef;
+  readonly leavesFrom: number;
+  /** The last range's proof, and the root of the era under it, hexadecimal. */
+  readonly proof: BlobRef;
+  readonly eraRoot: string;
+}
+
+const fanout = 32;
+
+/** Institutions may share a bit, which only costs reads. */
+export const institutionBit = (institution: number): bigint => 1n << BigInt(institution % 1_024);
+const maskOf = ({ institutions }: Pick<HeightSpan, "institutions">): bigint => BigInt(`0x${institutions}`);
+
+/** Returns whether the span may have messages of the institution; undefined stands for any. */
+export const mayInvolve = (span: HeightSpan, institution: number | undefined): boolean =>
+  (maskOf(span) & (institution === undefined ? -1n : institutionBit(institution))) !== 0n;
+
+/** Returns the span of at least one consecutive part. */
+export const joinSpans = (parts: readonly HeightSpan[], ref: BlobRef): HeightSpan => ({
+  first: parts[0]!.first,
+  last: parts.at(-1)!.last,
+  institutions: parts.reduce((mask, part) => mask | maskOf(part), 0n).toString(16),
+  ref,
+});
+
+/** Appends an entry. Full nodes go into the pack, which therefore expires after all that they name. */
+export function appendToCatalog(
+  catalog: readonly CatalogEntry[],
+  entry: CatalogEntry,
+  pack: Pack,
+): readonly CatalogEntry[] {
+  const all = [...catalog, entry];
+  if (all.at(-fanout)?.level !== entry.level) return all;
+  const children = all.splice(-fanout);
+  return appendToCatalog(
+    all,
+    { ...entry, ...joinSpans(children, pack.addJson(children)), level: entry.level + 1 },
+    pack,
+  );
+}
+
+/** Cuts spans off above a height, as a restored chain does with those of the earlier one. */
+export const clipSpans = <Span extends HeightSpan>(spans: readonly Span[], last: number): Span[] =>
+  spans.filter(({ first }) => first <= last).map((span) => ({ ...span, last: Math.min(span.last, last) }));
+
+export type FoundSegment = CatalogEntry & Segment;
+
+/** Yields segments in ascending order, entering only the entries that match. Without `onError`, a failed read ends it. */
+export async function* walkCatalog(
+  blobs: BlobReader,
+  entries: readonly CatalogEntry[],
+  matches: (entry: CatalogEntry) => boolean,
+  onError?: (error: unknown) => undefined,
+): AsyncGenerator<FoundSegment, undefined> {
+  for (const entry of entries.filter(matches)) {
+    const node = await blobs.json<CatalogEntry[] | Segment>(entry.ref).catch(onError);
+    if (Array.isArray(node)) yield* walkCatalog(blobs, clipSpans(node, entry.last), matches, onError);
+    else if (node) yield { ...entry, ...node, ranges: clipSpans(node.ranges, entry.last) };
+  }
+}

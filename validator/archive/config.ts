@@ -1,0 +1,78 @@
+/** The archiver's configuration: one JSON file. It is read again for each round, except for stores, zone and port. */
+
+import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
+import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
+import { type Genesis, parseGenesis } from "../../protocol/ledger/genesis.ts";
+import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import { parseAnchor, type VerifierClock } from "../../protocol/ledger/trust-anchor.ts";
+import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
+import { destinationSchema } from "../checkpoint/config.ts";
+
+const path = z.string().min(1).max(4_096);
+const subjects = z.array(z.string().min(1)).default([]);
+const days = z.int().min(1).max(36_500);
+
+export const archiverSchema = z.strictObject({
+  /** Text of the genesis document. */
+  genesis: z.string(),
+  /** Text of a recent anchor file, so that retired keys forge nothing; "" if there is none. */
+  anchor: z.string().default(""),
+  /** Residency zone whose private payloads are stored; "" for those of no zone. */
+  zone: z.string().max(63).default(""),
+  /** Zones that have archivers of their own. The main archiver makes validators wait for them. */
+  zones: z.array(z.string().min(1).max(63)).max(32).default([]),
+  /** Without validators the archive is only served. */
+  validators: z
+    .array(z.strictObject({ identity: z.string().min(1).max(253), url: z.url({ protocol: /^https?$/ }) }))
+    .max(256),
+  listen: z
+    .strictObject({ host: z.string(), port: z.int().min(0).max(65_535) })
+    .default({ host: "127.0.0.1", port: 0 }),
+  /** PEM files, used as client and as server, and the subjects with a role as at validators. */
+  tls: z
+    .strictObject({ cert: path, key: path, ca: path, operators: subjects, gateways: subjects, readers: subjects })
+    .optional(),
+  destination: destinationSchema,
+  /** Store for the keys of personal data. Erasure deletes from it, so it must have no lock. */
+  keys: destinationSchema,
+  /** Store for the validators' audit trails; absent: they are not filed. */
+  trails: destinationSchema.optional(),
+  intervalSeconds: z.number().positive().max(3_600).default(60),
+  retentionDays: days.default(3_653),
+  personalData: z
+    .strictObject({
+      retentionDays: days.default(1_827),
+      erasures: z
+        .array(z.strictObject({ bic: z.string().regex(/^[A-Z0-9]{11}$/), day: z.string().regex(/^\d{4}-\d\d-\d\d$/) }))
+        .default([]),
+    })
+    .prefault({}),
+});
+
+export type ArchiverConfig = z.output<typeof archiverSchema>;
+export type ArchiverSettings = z.input<typeof archiverSchema>;
+
+export interface ArchivedChain {
+  readonly genesis: Genesis;
+  readonly chainId: Digest;
+  /** The newest validator set that is trusted without the store. */
+  readonly anchor: TrustAnchor;
+}
+
+/** Throws if the genesis document is invalid, or the anchor is not of its chain. */
+export function archivedChainOf(config: Pick<ArchiverConfig, "genesis" | "anchor">): ArchivedChain {
+  const parsed = parseGenesis(tryParseJson(config.genesis));
+  if (parsed.kind === "refused") throw new Error(parsed.reasons.join("; "));
+  const { genesis, chainId } = parsed;
+  const recent = parseAnchor(tryParseJson(config.anchor));
+  if (config.anchor !== "" && recent?.config.chainId !== chainId) throw new Error("anchor: it is not of this chain");
+  return { genesis, chainId, anchor: { ...genesisAnchor(genesis, chainId, signatureChecks), ...recent } };
+}
+
+/**
+ * The archiver does not let its anchor expire: it would stop, and validators would run out of space. Each reader
+ * checks the age of its own anchor.
+ */
+export const timelessClock: VerifierClock = { now: Number.MAX_SAFE_INTEGER, trustingPeriod: Number.POSITIVE_INFINITY };

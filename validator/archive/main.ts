@@ -1,0 +1,50 @@
+/** The archiver's process. It runs in a pod of its own, so that no validator has the credentials of a store. */
+
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { parseArgs } from "node:util";
+import { z } from "zod";
+import { createLog } from "../rpc/logging.ts";
+import { openArchiveStores, startArchiver } from "./archiver.ts";
+import { archivedChainOf, archiverSchema } from "./config.ts";
+import { resetIndex } from "./writer.ts";
+
+const help = `archiver [reindex] --config FILE
+
+Writes settled blocks, private payloads and audit trails to an object store, and serves them until SIGTERM or SIGINT.
+
+  reindex   discard the index and exit; the running archiver builds it again from the blocks
+
+docs/operations/archive.md describes FILE.
+`;
+
+async function main(): Promise<number> {
+  const { values, positionals } = parseArgs({
+    options: { config: { type: "string" }, help: { type: "boolean", short: "h" } },
+    allowPositionals: true,
+  });
+  const [file, command] = [values.config, positionals.join(" ")];
+  if (values.help || file === undefined || !["", "reindex"].includes(command)) {
+    process.stderr.write(help);
+    return values.help ? 0 : 2;
+  }
+  const settings = (): unknown => JSON.parse(readFileSync(file, "utf8"));
+  if (command === "reindex") {
+    const config = archiverSchema.parse(settings());
+    const { blobs, unlocked } = await openArchiveStores(config);
+    await resetIndex(blobs.store, unlocked, archivedChainOf(config).chainId);
+    return 0;
+  }
+  const stopped = Promise.race([once(process, "SIGTERM"), once(process, "SIGINT")]);
+  const archiver = await startArchiver(settings, createLog({ level: "info", seat: "archiver" }));
+  await stopped;
+  await archiver.stop();
+  return 0;
+}
+
+try {
+  process.exit(await main());
+} catch (error) {
+  process.stderr.write(`${error instanceof z.ZodError ? z.prettifyError(error) : String(error)}\n`);
+  process.exit(1);
+}

@@ -1,0 +1,258 @@
+/** Answers the read calls of the settlement service from a snapshot. */
+
+import { Code } from "@connectrpc/connect";
+import { bytesEqual, matchesAt } from "../../protocol/codec/binary-reader-writer.ts";
+import {
+  entryLength,
+  multipleInstitutions,
+  readRecord,
+  recordLength,
+  recordOffset,
+} from "../../protocol/codec/payment-message.ts";
+import {
+  encodePrivatePayload,
+  hasPrivatePayload,
+  type PrivateItem,
+  privateLeaf,
+} from "../../protocol/codec/private-payload.ts";
+import { height as toHeight, zeroDigest } from "../../protocol/consensus/types.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import { receiptsOf } from "../../protocol/ledger/block-range.ts";
+import { encodeRange, type RangeBlock } from "../../protocol/ledger/block-range-codec.ts";
+import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
+import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { receiptLeaves, receiptsRoot } from "../../protocol/ledger/receipt-tree.ts";
+import { checkPaths, encodeProof } from "../../protocol/ledger/settlement-proof.ts";
+import {
+  encodeHandover,
+  type Handover,
+  maxHandovers,
+  type ReceiptProof,
+} from "../../protocol/ledger/settlement-proof-codec.ts";
+import { mapConcurrently } from "../checkpoint/object-store.ts";
+import { findOutcome } from "../driver/queries/payment-queries.ts";
+import type { SettledBlock } from "../driver/service-interfaces.ts";
+import {
+  BlockPrunedError,
+  type MessageState,
+  type PrivateResult,
+  type ProofResult,
+  type RangeQuery,
+  type RangeResult,
+  type ReceivedQuery,
+} from "../driver/service-interfaces.ts";
+import { retryLater } from "../rpc/errors.ts";
+import { ArchiveDamageError } from "./blobs.ts";
+import { blockOutcomes, type DecidedPayment, decidedPayments, indexHash } from "./block-contents.ts";
+import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
+import type { ArchivedChain } from "./config.ts";
+import { searchIndex } from "./key-index.ts";
+import { type DataKeys, dataOwner, readPrivateChunk } from "./personal-data.ts";
+import { type ArchiveSnapshot, segmentAt } from "./snapshot.ts";
+
+const outcomeCache = new WeakMap<RangeBlock, ReturnType<typeof blockOutcomes>>();
+
+/** A gateway asks for the entries of one block one after another. */
+function cachedOutcomes(block: RangeBlock, { directory }: ArchiveSnapshot) {
+  const outcomes = outcomeCache.get(block) ?? blockOutcomes(block, directory);
+  outcomeCache.set(block, outcomes);
+  return outcomes;
+}
+
+/**
+ * Returns the first match in the blocks that the index names. A key may be used again after the duplicate window, so
+ * the order is: settled before rejected, then the newest, as at validators.
+ */
+async function search<Found>(
+  snapshot: ArchiveSnapshot,
+  hash: Uint8Array,
+  sender: number | undefined,
+  match: (block: RangeBlock, settled: boolean) => Found | undefined,
+) {
+  const { head, blobs } = snapshot;
+  if (head.indexed < head.height)
+    throw retryLater(
+      Code.Unavailable,
+      `the archive's index has reached block ${head.indexed} of ${head.height}`,
+      10_000,
+    );
+  const hits = (await searchIndex(blobs, head.index, hash)).filter(
+    (hit) => sender === undefined || hit.sender === (sender & 0xffff),
+  );
+  hits.sort((a, b) => Number(b.settled) - Number(a.settled) || b.height - a.height);
+  for (const { height, settled } of hits) {
+    const block = await snapshot.blockAt(height);
+    const found = block && match(block, settled);
+    if (block && found) return { ...found, block };
+  }
+  return undefined;
+}
+
+export async function findArchivedMessage(
+  snapshot: ArchiveSnapshot,
+  institution: number,
+  messageKey: Uint8Array,
+): Promise<MessageState> {
+  const found = await search(snapshot, indexHash("message", messageKey), institution, (block, settled) =>
+    cachedOutcomes(block, snapshot)
+      .values()
+      .flatMap((message) => (institution === multipleInstitutions ? [message] : outcomesOf(message)))
+      .find(
+        (each) =>
+          each.institution === institution && each.settled > 0 === settled && bytesEqual(each.messageKey, messageKey),
+      ),
+  );
+  if (!found) return { kind: "unknown" };
+  const { block, ...outcome } = found;
+  return { kind: "settled", height: toHeight(block.height), outcome, rejected: outcome.payments - outcome.settled };
+}
+
+/** Prefers a payment that settled, then one with the UETR. */
+export async function findArchivedPayment(snapshot: ArchiveSnapshot, query: ReceivedQuery, receiver?: number) {
+  const isTheirs = ({ sender, record }: DecidedPayment) =>
+    sender === (query.sender ?? sender) &&
+    (receiver === undefined || snapshot.directory.owners[readRecord(record, 0).creditor] === receiver);
+  const found = await mapConcurrently(["uetr", "reference"] as const, async (kind) => {
+    const key = query[kind];
+    if (!key) return undefined;
+    return search(snapshot, indexHash(kind, key), query.sender, (block, settled) =>
+      decidedPayments(block).find(
+        (each) =>
+          (each.code === 0) === settled && matchesAt(each.record, recordOffset[kind], key, 16) && isTheirs(each),
+      ),
+    );
+  });
+  const best = found.find((each) => each?.code === 0) ?? found.find((each) => each !== undefined);
+  return best && { ...best, kind: "settled" as const, height: toHeight(best.block.height) };
+}
+
+/** Returns the handovers for a reader who trusts the set of epoch `from`. */
+function handoversFrom({ handovers, newest }: ArchiveSnapshot, from: number): readonly Handover[] {
+  return handovers
+    .filter(({ header }) => header.epoch > from && header.epoch < newest.header.epoch)
+    .slice(-maxHandovers);
+}
+
+/** Links a receipt to the newest archived header. */
+export async function proveArchived(
+  snapshot: ArchiveSnapshot,
+  receipt: ReceiptProof | undefined,
+  from: number,
+): Promise<ProofResult> {
+  const { head, directory, directoryPath } = snapshot;
+  const none = {
+    kind: "none",
+    reason: `no such payment settled in the archived blocks ${head.from} to ${head.height}`,
+  } as const;
+  if (!receipt || receipt.height < head.from || receipt.height > head.height) return none;
+  const payment = readRecord(receipt.record, 0);
+  if (Math.max(payment.debtor, payment.creditor) >= directory.owners.length) return none;
+  const parties = { ...directory.parties(payment), path: directoryPath };
+  const proof = {
+    ...receipt,
+    ...(await snapshot.proofAt(receipt.height)),
+    parties,
+    handovers: handoversFrom(snapshot, from),
+  };
+  return checkPaths(proof) === undefined ? { kind: "proof", bytes: encodeProof(proof) } : none;
+}
+
+/** Returns the rest of the stored range with this height, under the newest archived header. */
+export async function readArchivedRange(
+  snapshot: ArchiveSnapshot,
+  { genesis }: ArchivedChain,
+  { first, fromEpoch, knownDirectory }: RangeQuery,
+): Promise<RangeResult | undefined> {
+  const { head, blobs, directory, directoryRef, directoryPath } = snapshot;
+  const start = (genesis.restored?.statement.height ?? 0) + 1;
+  if (first < Math.max(start, head.from)) throw new BlockPrunedError(Math.max(start, head.from));
+  if (first > head.height) return undefined;
+  const { range } = await segmentAt(snapshot, first);
+  return {
+    range: encodeRange({
+      first,
+      last: range.last,
+      genesis: Buffer.from(first === start ? canonicalJson(genesis) : ""),
+      blocks: (await snapshot.blocksOf(range)).filter(({ height }) => height >= first),
+      firstPath: (await snapshot.proofAt(first)).history.era,
+      proof: await snapshot.proofAt(range.last),
+    }),
+    handovers: handoversFrom(snapshot, fromEpoch).map(encodeHandover),
+    directory: bytesEqual(knownDirectory, directory.leaf) ? new Uint8Array(0) : await blobs.bytes(directoryRef),
+    directoryPath,
+  };
+}
+
+/** Yields the blocks that may concern the institution, and always the newest archived one. */
+export async function* archivedSettlements(
+  snapshot: ArchiveSnapshot,
+  fromHeight: number,
+  institution: number | undefined,
+): AsyncGenerator<SettledBlock> {
+  const { head, blobs, directory } = snapshot;
+  const from = fromHeight === 0 ? head.height : fromHeight;
+  if (from < head.from) throw new BlockPrunedError(head.from);
+  if (from > head.height) return;
+  const toSettled = (block: RangeBlock): SettledBlock => {
+    const { messages, governance, height, time } = receiptsOf(block);
+    const root = receiptsRoot(receiptLeaves(messages, governance, block));
+    return {
+      height: toHeight(height),
+      time,
+      view: 0,
+      epoch: 0,
+      block: zeroDigest,
+      receiptsRoot: root,
+      messages: blockOutcomes(block, directory),
+    };
+  };
+  const isWanted = (span: HeightSpan) => span.last >= from && mayInvolve(span, institution);
+  for await (const { ranges } of walkCatalog(blobs, head.catalog, isWanted))
+    for (const range of ranges.filter(isWanted))
+      for (const block of await snapshot.blocksOf(range))
+        if (block.height >= from && block.height < head.height) yield toSettled(block);
+  yield toSettled(
+    (await snapshot.blockAt(head.height)) ?? { height: head.height, time: head.time, messages: [], governance: [] },
+  );
+}
+
+/** `name`: the hash of a message or of a bundle's entry. */
+export async function readArchivedPrivate(
+  snapshot: ArchiveSnapshot,
+  openKey: DataKeys["open"],
+  name: Uint8Array,
+  height: number,
+): Promise<PrivateResult> {
+  const block = await snapshot.blockAt(height);
+  const outcomes = block ? cachedOutcomes(block, snapshot) : [];
+  const found = findOutcome(outcomes, { name });
+  if (!block || !found) return { kind: "none", reason: `the archive has no such message at height ${height}` };
+  const { institution, creditors, payments } = found.outcome;
+  const owner = dataOwner(block.time, institution, snapshot.directory);
+  if (owner < snapshot.head.expiredBefore) return { kind: "erased", institution, creditors };
+  const at = outcomes.indexOf(found.message);
+  const whole = block.messages[at]!.signed;
+  const offset = found.entry ?? 0;
+  const records = whole.records.subarray(offset * entryLength);
+  const signed = found.entry === undefined ? whole.bytes : records.subarray(0, entryLength);
+  if (!hasPrivatePayload(whole)) return { kind: "found", content: new Uint8Array(0), signed, institution, creditors };
+  const chunks = (await segmentAt(snapshot, height)).privates.filter(
+    (each) => each.owner === owner && each.first <= height && height <= each.last,
+  );
+  const absent = { kind: "none", reason: "its private payload is of another zone, or was never archived" } as const;
+  if (chunks.length === 0) return absent;
+  const vault = await openKey(owner);
+  if (!vault) return { kind: "erased", institution, creditors };
+  const first = outcomes.slice(0, at).reduce((sum, each) => sum + each.payments, offset);
+  const items: PrivateItem[] = [];
+  for (const chunk of chunks) {
+    for (const item of await readPrivateChunk(snapshot.blobs, vault, chunk)) {
+      if (item.height !== height || item.position !== first + items.length) continue;
+      if (!matchesAt(records, items.length * recordLength + recordOffset.commitment, privateLeaf(item, sha256), 24))
+        throw new ArchiveDamageError(chunk.ref.key, "does not match its payment's commitment");
+      if (items.push(item) === payments)
+        return { kind: "found", content: encodePrivatePayload(items), signed, institution, creditors };
+    }
+  }
+  return absent;
+}

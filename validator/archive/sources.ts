@@ -1,0 +1,195 @@
+/** Fetches ranges and private payloads from validators. Any of them may lie, lag or be down. */
+
+import type { SecureClientSessionOptions } from "node:http2";
+import type { Client } from "@connectrpc/connect";
+import { Code, ConnectError, createClient } from "@connectrpc/connect";
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import { createSession } from "../../lib/net/http2-session.ts";
+import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { messageHash } from "../../protocol/codec/payment-message.ts";
+import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import { type ProvenRange, verifyRange } from "../../protocol/ledger/block-range.ts";
+import { maxRangeBytes } from "../../protocol/ledger/block-range-codec.ts";
+import { decodeDirectory, type ProvenDirectory } from "../../protocol/ledger/proven-directory.ts";
+import { type TrustAnchor, verifySettledHeader } from "../../protocol/ledger/settlement-proof.ts";
+import { decodeHandover, type Handover } from "../../protocol/ledger/settlement-proof-codec.ts";
+import { provesComponent } from "../../protocol/ledger/state-root.ts";
+import { type TrustedSet, verifyHandover } from "../../protocol/ledger/validator-set-handover.ts";
+import {
+  AdminService,
+  type GetBlockRangeResponse,
+  SettlementService,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import { type TrailSource, trailReaderOf } from "../checkpoint/validator-checkpoint-reader.ts";
+import { decidedPayments } from "./block-contents.ts";
+import { timelessClock } from "./config.ts";
+import { dataOwner, type PrivateWriter } from "./personal-data.ts";
+
+export interface ArchiveSource extends TrailSource {
+  readonly settlement: Pick<Client<typeof SettlementService>, "getBlockRange">;
+  readonly admin: Pick<Client<typeof AdminService>, "readPrivatePayloads" | "reportArchive">;
+}
+
+/** No validator gave what the archive needs next. */
+export class NoSourceError extends Error {
+  /** The lowest later height that a validator keeps, if all of them have pruned the wanted one. */
+  readonly keptFrom: number | undefined;
+  constructor(message: string, keptFrom?: number) {
+    super(message);
+    this.keptFrom = keptFrom;
+  }
+}
+
+/** Time for one call, ms: enough for the largest block between continents. */
+const timeoutMs = 120_000;
+
+/** `tls` is called for each new connection, so that renewed certificates are used. */
+export function connectSource(
+  name: string,
+  url: string,
+  tls: () => SecureClientSessionOptions,
+): ArchiveSource & { close(): void } {
+  const session = createSession(url, tls);
+  const transport = createValidatorTransport(url, session, maxRangeBytes);
+  const admin = createClient(AdminService, transport);
+  return {
+    name,
+    admin,
+    settlement: createClient(SettlementService, transport),
+    readTrail: trailReaderOf(admin),
+    close: session.end,
+  };
+}
+
+/** What the archive knows after its newest range. */
+export interface FollowerState {
+  readonly height: number;
+  readonly trusted: TrustedSet;
+  /** From genesis up to and including `trusted`. */
+  readonly handovers: readonly Handover[];
+  readonly directory: ProvenDirectory | undefined;
+}
+
+export interface FetchedRange extends FollowerState, Omit<ProvenRange, "kind"> {
+  readonly directory: ProvenDirectory;
+  readonly response: GetBlockRangeResponse;
+}
+
+/** Returns the verified range, or the reason to refuse it. */
+function checkResponse(
+  response: GetBlockRangeResponse,
+  state: FollowerState,
+  anchor: TrustAnchor,
+): FetchedRange | string {
+  const handovers = [...state.handovers];
+  let { trusted } = state;
+  // Handovers are served to readers, so each must verify even if the anchor is newer.
+  for (const bytes of response.handovers) {
+    const handover = decodeHandover(bytes);
+    if (!handover) return "a handover has an invalid layout";
+    const next = verifyHandover(anchor, trusted.config, handover);
+    if (next.kind === "refused") return next.reason;
+    handovers.push(handover);
+    trusted = next;
+  }
+  const proven = verifyRange(response.range, [], { ...anchor, ...trusted }, timelessClock);
+  if (proven.kind === "refused") return proven.reason;
+  const { first, last, proof } = proven.range;
+  if (first !== state.height + 1) return `its range begins at ${first}`;
+  if (proof.header.epoch < trusted.config.epoch) return "its header is of an earlier epoch";
+  if (proof.header.epoch > trusted.config.epoch) handovers.push(proof);
+  const anchored = verifySettledHeader(proof, handovers, anchor, timelessClock);
+  if (anchored.kind === "refused") return anchored.reason;
+  const directory = response.directory.length > 0 ? decodeDirectory(response.directory) : state.directory;
+  if (
+    !directory ||
+    !provesComponent(hexToBytes(proof.header.root), "institutions", directory.leaf, response.directoryPath)
+  )
+    return "its directory is not under the header's root";
+  return { ...proven, height: last, handovers, directory, response };
+}
+
+/** Returns the next range; undefined if there is none yet. Rejects with `NoSourceError`. */
+export async function fetchNextRange(
+  sources: readonly ArchiveSource[],
+  state: FollowerState,
+  anchor: TrustAnchor,
+): Promise<FetchedRange | undefined> {
+  const first = state.height + 1;
+  const request = {
+    fromHeight: BigInt(first),
+    fromEpoch: BigInt(state.trusted.config.epoch),
+    knownDirectory: state.directory?.leaf ?? new Uint8Array(0),
+  };
+  const reasons: string[] = [];
+  const keptFrom: number[] = [];
+  for (const { name, settlement } of sources) {
+    try {
+      const response = await settlement.getBlockRange(request, { timeoutMs });
+      if (response.range.length === 0) continue;
+      const checked = checkResponse(response, state, anchor);
+      if (typeof checked !== "string") return checked;
+      reasons.push(`${name}: ${checked}`);
+    } catch (error) {
+      const { code, metadata, rawMessage } = ConnectError.from(error);
+      const kept = Number(metadata.get("kept-from"));
+      if (code === Code.OutOfRange && Number.isSafeInteger(kept) && kept > first) keptFrom.push(kept);
+      reasons.push(`${name}: ${rawMessage}`);
+    }
+  }
+  if (keptFrom.length === 0 && reasons.length < Math.max(1, sources.length)) return undefined;
+  const lowest = keptFrom.length === sources.length ? Math.min(...keptFrom) : undefined;
+  throw new NoSourceError(`no validator serves block ${first} (${reasons.join("; ")})`, lowest);
+}
+
+/**
+ * Stores the range's private payloads of a zone. Returns the number of messages whose payload every validator denies
+ * having. Rejects with `NoSourceError` if a validator that did not answer may have one.
+ */
+export async function fetchPrivatePayloads(
+  sources: readonly ArchiveSource[],
+  { range, directory }: FetchedRange,
+  zone: string,
+  writer: PrivateWriter,
+): Promise<number> {
+  const zoneIndex = ["", ...range.proof.zones].indexOf(zone);
+  // A bundle may be executed twice, and decide other entries each time.
+  const wanted = Map.groupBy(
+    range.blocks.flatMap((block) =>
+      [...Map.groupBy(decidedPayments(block), ({ message }) => message.signed)]
+        .filter(([signed]) => signed.header.zone === zoneIndex && hasPrivatePayload(signed))
+        .map(([signed, payments]) => ({ block, signed, payments })),
+    ),
+    ({ signed }) => toHex(messageHash(signed.bytes, sha256)),
+  );
+  const reasons: string[] = [];
+  for (const { name, admin } of sources) {
+    if (wanted.size === 0) break;
+    const messages = [...wanted].map(([hash, [use]]) => ({
+      height: BigInt(use!.block.height),
+      message: hexToBytes(hash),
+    }));
+    try {
+      for await (const { message, content } of admin.readPrivatePayloads({ messages }, { timeoutMs })) {
+        const uses = wanted.get(toHex(message));
+        const items = decodePrivatePayload(content);
+        if (!uses || items.kind === "refused" || !runToCompletion(matchesMessage(uses[0]!.signed, items.value, sha256)))
+          continue;
+        for (const { block, payments } of uses)
+          for (const { sender, position, offset } of payments)
+            await writer.add(dataOwner(block.time, sender, directory), block.height, position, items.value[offset]!);
+        wanted.delete(toHex(message));
+      }
+    } catch (error) {
+      if (!(error instanceof ConnectError)) throw error;
+      reasons.push(`${name}: ${error.rawMessage}`);
+    }
+  }
+  if (wanted.size === 0 || reasons.length === 0) return wanted.size;
+  throw new NoSourceError(
+    `no validator serves private payloads of blocks ${range.first} to ${range.last} (${reasons.join("; ")})`,
+  );
+}

@@ -1,0 +1,127 @@
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { Code } from "@connectrpc/connect";
+import { expect, onTestFinished, test } from "vitest";
+import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
+import { verifyRange } from "../../protocol/ledger/block-range.ts";
+import { bookRange } from "../../protocol/ledger/bookings.ts";
+import { verifyProof } from "../../protocol/ledger/settlement-proof.ts";
+import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
+import { createSwarm, type Swarm } from "../driver/testing/swarm.ts";
+import { allSettled } from "../driver/testing/swarm-helpers.ts";
+import { createClients, scriptedHost, startTestServer } from "../rpc/testing/servers.ts";
+import { utcDayOf } from "../storage/archive-progress.ts";
+import { timelessClock } from "./config.ts";
+import { runArchiver, settingsFor, temporaryFolder } from "./testing/archive-fixture.ts";
+
+/** Serves a simulated swarm's validators, and runs its virtual time while the test waits for sockets. */
+async function serveSwarm(swarm: Swarm) {
+  const servers = await Promise.all(
+    swarm.nodes.map(({ store }, i) =>
+      startTestServer({ ...scriptedHost(swarm.driver(i).services), readTrail: (known) => store?.trail?.read(known) }),
+    ),
+  );
+  let isRunning = true;
+  const running = (async () => {
+    while (isRunning) {
+      const until = swarm.nodes[0]!.clock.now().monotonic + 5;
+      swarm.nodes[0]!.clock.after(5, () => {});
+      await swarm.until(() => swarm.nodes[0]!.clock.now().monotonic >= until, 10_000);
+      await delay(2);
+    }
+  })();
+  onTestFinished(async () => {
+    isRunning = false;
+    await Promise.all([running, ...servers.map(({ rpc }) => rpc.close())]);
+  });
+  return servers.map(({ url }) => url);
+}
+
+test("validators of every region serve all bookings, and each archiver stores only its zone's personal data", async () => {
+  const swarm = createSwarm({ seed: 1, zones: [["EU"], [], [], ["EU"]], trails: true });
+  await swarm.startAll();
+  const { genesis, chainId } = swarm.chain;
+  const { services } = swarm.driver(1);
+  const bic = genesis.institutions[0]!.bic;
+  const inZone = { id: "zone", zone: 1, private: "IBAN in the EU" };
+  const signed = swarm.message(inZone);
+  swarm.submit(0, signed, swarm.privateOf(inZone));
+  const entries = [0, 1].map((institution) => ({ id: "entry", institution, private: `IBAN ${institution}` }));
+  const bundled = swarm.bundle(entries);
+  swarm.submit(1, bundled.message, bundled.private);
+  await swarm.until(allSettled(swarm, 3), 60_000);
+  const actions = [
+    { kind: "fund", institution: bic, currency: "EUR", amount: 100_000_000 },
+    { kind: "set-parameters", parameters: { checkpointInterval: 50 } },
+  ] as const;
+  for (const [i, action] of actions.entries()) {
+    await services.submitGovernance(swarm.governance(i, action).bytes);
+    const until = swarm.status(1).settledHeight + 10;
+    await swarm.until(() => swarm.status(1).settledHeight > until, 60_000);
+  }
+  expect(swarm.status(1).epoch).toBeGreaterThan(0);
+  const urls = await serveSwarm(swarm);
+
+  const outside = createClients(urls[1]!).settlement;
+  const anchor = genesisAnchor(genesis, chainId, signatureChecks);
+  const { range } = await outside.getBlockRange({ fromHeight: 1n });
+  expect(Buffer.from(range).includes("IBAN")).toBe(false);
+  const proven = verifyRange(range, [], anchor, timelessClock);
+  const booked = proven.kind === "refused" ? proven : bookRange(undefined, proven.range);
+  if (booked.kind === "refused") throw new Error(booked.reason);
+  expect(booked.bookings.filter(({ kind }) => kind !== "opening").map(({ kind }) => kind)).toEqual([
+    "payment",
+    "payment",
+    "payment",
+    "fund",
+  ]);
+  for (const { index, balance } of services.directory().accounts)
+    expect(
+      booked.bookings.reduce(
+        (sum, { debit, credit, amount }) => sum + amount * (Number(credit === index) - Number(debit === index)),
+        0,
+      ),
+    ).toBe(Number(balance));
+
+  const folder = temporaryFolder();
+  const main = await runArchiver({
+    ...settingsFor(genesis, urls, folder),
+    zones: ["EU"],
+    trails: { directory: folder },
+  });
+  await main.sync();
+  expect(readdirSync(join(folder, "audit", chainId))).toHaveLength(4);
+  expect(swarm.status(1).archive).toMatchObject({ height: 0, problem: "", pending: true });
+  const zone = await runArchiver({ ...settingsFor(genesis, urls, temporaryFolder()), zone: "EU" });
+  await zone.sync();
+  expect(swarm.status(1).archive?.height).toBeGreaterThan(15);
+  expect(swarm.status(1).archive?.pending).toBe(false);
+
+  const locate = async (institution: number, id: string) => {
+    const { height, outcome } = await main.client.getMessage({ institution, messageKey: messageKey(id) });
+    return { height, messages: [outcome!.message] };
+  };
+  const [ofZone, first, second] = [await locate(0, "zone"), await locate(0, "entry"), await locate(1, "entry")];
+  expect(await zone.client.getPrivate(ofZone)).toEqual(await createClients(urls[0]!).settlement.getPrivate(ofZone));
+  await expect(main.client.getPrivate(ofZone)).rejects.toMatchObject({ code: Code.NotFound });
+  for (const entry of [first, second])
+    expect(await main.client.getPrivate(entry)).toEqual(await outside.getPrivate(entry));
+  const { proof } = await main.client.getProof({ institution: 1, uetr: swarm.uetr("entry", 0, 1) });
+  expect(verifyProof((await main.client.refreshProof({ proof })).proof, anchor, timelessClock).kind).toBe("settled");
+
+  const erased = [`${utcDayOf(booked.bookings.at(-2)!.time)}/${bic}`];
+  await services.reportArchive({
+    zone: "",
+    zones: [],
+    time: 0,
+    height: 1,
+    dropUpTo: 0,
+    expiredBefore: "",
+    erased,
+    problem: "",
+  });
+  await expect(outside.getPrivate(first)).rejects.toMatchObject({ code: Code.FailedPrecondition });
+  expect((await outside.getPrivate(second)).contents).toHaveLength(1);
+});

@@ -1,0 +1,84 @@
+/** Reads a whole archive, and names every object that is changed, missing or truncated. */
+
+import { countRejected } from "../../protocol/ledger/receipt-tree.ts";
+import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import type { VerifierClock } from "../../protocol/ledger/trust-anchor.ts";
+import { mapConcurrently, type ObjectStore, storeConcurrency } from "../checkpoint/object-store.ts";
+import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.ts";
+import { walkCatalog } from "./catalog.ts";
+import { loadHead } from "./head.ts";
+import { checkIndex } from "./key-index.ts";
+import { checkTrust, openSnapshot } from "./snapshot.ts";
+
+export interface ArchiveVerdict {
+  /** Heights that the archive covers. */
+  readonly from: number;
+  readonly height: number;
+  /** Settled payments in the blocks that verified. */
+  readonly payments: number;
+  /** One sentence for each fault, at most `maxFaults`. */
+  readonly faults: readonly string[];
+}
+
+export interface ArchiveVerification {
+  readonly store: ObjectStore;
+  readonly anchor: TrustAnchor;
+  readonly clock: VerifierClock;
+  readonly onProgress?: (height: number, last: number) => void;
+}
+
+const maxFaults = 1_000;
+/** Attempts to read the index while a running archiver replaces parts of it. */
+const maxIndexScans = 8;
+
+/** Needs no data key. Returns undefined if the chain has no archive. Rejects with `StoreError`. */
+export async function verifyArchive({
+  store,
+  anchor,
+  clock,
+  onProgress,
+}: ArchiveVerification): Promise<ArchiveVerdict | undefined> {
+  const faults = new Set<string>();
+  const note = (error: unknown): undefined => {
+    if (!(error instanceof ArchiveDamageError)) throw error;
+    if (faults.size < maxFaults) faults.add(error.message);
+  };
+  const { chainId } = anchor.config;
+  const blobs = createBlobReader(store);
+  const head = await loadHead(store, chainId).catch(note);
+  const snapshot = head && (await openSnapshot(blobs, head).catch(note));
+  if (!snapshot) return faults.size > 0 ? { from: 0, height: 0, payments: 0, faults: [...faults] } : undefined;
+  const untrusted = checkTrust(snapshot, anchor, clock);
+  if (untrusted !== undefined) faults.add(`the newest header is not trusted: ${untrusted}`);
+  let payments = 0;
+  let next = head.from;
+  for await (const segment of walkCatalog(blobs, head.catalog, ({ last }) => last >= head.from, note)) {
+    for (const range of segment.ranges) {
+      if (range.first !== next && faults.size === 0)
+        faults.add(`blocks ${next} to ${range.first - 1} are in no object`);
+      next = range.last + 1;
+      for (const { messages } of (await snapshot.blocksOf(range).catch(note)) ?? [])
+        for (const { codes } of messages) payments += codes.length - countRejected(codes);
+    }
+    const others = [segment.leaves, segment.proof, ...segment.privates.map(({ ref }) => ref)];
+    while (others.length > 0)
+      await mapConcurrently(others.splice(0, storeConcurrency), (ref) => blobs.raw(ref).catch(note));
+    onProgress?.(segment.last, head.height);
+  }
+  for (const error of await findIndexDamage(blobs, chainId)) note(error);
+  return { from: head.from, height: head.height, payments, faults: [...faults] };
+}
+
+/** An object that a merge deleted during the scan is no damage: only what a later head still names is. */
+async function findIndexDamage(blobs: BlobReader, chainId: string): Promise<readonly unknown[]> {
+  const intact = new Set<string>();
+  let errors: unknown[] = [];
+  for (let scans = 0, sequence = -1; scans < maxIndexScans; scans++) {
+    const head = await loadHead(blobs.store, chainId);
+    if (!head || head.sequence === sequence) break;
+    ({ sequence } = head);
+    errors = [];
+    if (await checkIndex(blobs, head.index, intact, (error) => void errors.push(error))) break;
+  }
+  return errors;
+}

@@ -1,0 +1,77 @@
+/** Serves settled blocks as verifiable ranges, and their private payloads to archivers. */
+
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+import { createMutex } from "../../../lib/async/mutex.ts";
+import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { decodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { encodedLength, encodeRange, type RangeBlock } from "../../../protocol/ledger/block-range-codec.ts";
+import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
+import { eraEndOf } from "../../../protocol/ledger/receipt-history-tree.ts";
+import { encodeHandover } from "../../../protocol/ledger/settlement-proof-codec.ts";
+import { baseHeight } from "../execution/open-ledger.ts";
+import { readEraLeaves } from "../execution/receipt-history-store.ts";
+import type { DriverContext } from "../options.ts";
+import { BlockPrunedError, type RangeQuery, type RangeResult, type ValidatorServices } from "../service-interfaces.ts";
+import type { Proofs, ProofsOptions } from "./settlement-proofs.ts";
+
+/** A range ends with the block that brings it to this size, bytes. */
+const targetRangeBytes = 1 << 20;
+
+export function createRangeQueries(
+  options: ProofsOptions & Pick<DriverContext, "clock">,
+  proofs: Proofs,
+): Pick<ValidatorServices, "blockRange" | "privatePayloads"> {
+  const { clock, store, settlement, ledger, chain } = options;
+
+  async function readSettled(at: number): Promise<RangeBlock> {
+    await clock.yield();
+    const final = await store.finalBlock(toHeight(at));
+    const executed = final && (await proofs.executedBlock(final.block));
+    if (!executed) throw new BlockPrunedError(Math.max(at + 1, settlement.historyFrom));
+    const { header, body } = final.block;
+    const governance = body.governance.map(({ bytes }, i) => ({
+      transaction: bytes,
+      granted: executed.governance[i]?.granted === true,
+    }));
+    return { height: at, time: header.time, messages: executed.messages, governance };
+  }
+
+  async function blockRange({ first, fromEpoch, knownDirectory }: RangeQuery): Promise<RangeResult | undefined> {
+    const end = Math.min(eraEndOf(first), settlement.height, proofs.settledHeader(fromEpoch)?.header.rootHeight ?? 0);
+    if (end < first) return undefined;
+    const blocks: RangeBlock[] = [];
+    let last = first - 1;
+    for (let bytes = 0; last < end && bytes < targetRangeBytes; ) {
+      const block = await readSettled(++last);
+      if (block.messages.length + block.governance.length > 0) blocks.push(block);
+      bytes += encodedLength(block);
+    }
+    const era = await readEraLeaves(store, toHeight(first));
+    // The earlier header's state may have left memory while the blocks were read.
+    const signed = proofs.settledHeader(fromEpoch);
+    if (!signed || signed.header.rootHeight < last) return undefined;
+    const { rootHeight } = signed.header;
+    const state = ledger().stateProof(last, rootHeight, era);
+    const firstPath = ledger().history.path(first - 1, rootHeight, era)?.era;
+    const directory = ledger().directoryProof(rootHeight, knownDirectory);
+    if (!state || !firstPath || !directory) throw new BlockPrunedError(eraEndOf(first) + 1);
+    const genesis = utf8ToBytes(first === baseHeight(chain) + 1 ? canonicalJson(chain.genesis) : "");
+    const range = encodeRange({ first, last, genesis, blocks, firstPath, proof: { ...state, ...signed } });
+    return { range, handovers: signed.handovers.map(encodeHandover), ...directory };
+  }
+
+  // One range at a time bounds memory, and the time taken from consensus.
+  const ranges = createMutex();
+  return {
+    blockRange: (query) => ranges(() => blockRange(query)),
+    async *privatePayloads(wanted) {
+      for (const { height, message } of wanted) {
+        await clock.yield();
+        // The store keeps audit entries and evidence under such names, too.
+        const content = await store.privatePayload(toHex(message), toHeight(height));
+        if (content && decodePrivatePayload(content).kind === "ok") yield { message, content };
+      }
+    },
+  };
+}

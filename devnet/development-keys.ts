@@ -13,7 +13,7 @@ import {
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { secrets } from "../operator/kube/kinds.ts";
 import { isRecord, type JsonRecord, pathOf, type StoredObject } from "../operator/kube/object-types-and-accessors.ts";
-import { institutionKeys, operatorKeySecret, swarmLabels } from "../operator/objects/names.ts";
+import { delegateKey, institutionKeys, operatorKeySecret, swarmLabels } from "../operator/objects/names.ts";
 
 const deadlineMs = 10_000;
 
@@ -33,7 +33,7 @@ export function createDevelopmentKeys(api: ApiClient, signal: AbortSignal): Keys
     const data = found.kind === "ok" ? decodeSecretData(found.body["data"]) : {};
     const lacking = names.filter((each) => data[each] === undefined);
     if (lacking.length === 0) return { kind: "ok", data };
-    const generated = Object.fromEntries(lacking.map((each) => [each, `${randomBytes(32).toString("hex")}\n`]));
+    const generated = Object.fromEntries(lacking.map((each) => [each, newSecret(each)]));
     const encoded = Object.fromEntries(
       Object.entries(generated).map(([key, text]) => [key, Buffer.from(text).toString("base64")]),
     );
@@ -73,7 +73,11 @@ export function createDevelopmentKeys(api: ApiClient, signal: AbortSignal): Keys
     },
     async institutions(swarm, bics): Promise<InstitutionKeys> {
       const secret = institutionKeys(swarm.metadata.name);
-      const found = await ensureSeeds(swarm, secret, bics.map(fileOf));
+      const found = await ensureSeeds(
+        swarm,
+        secret,
+        bics.flatMap((bic) => [fileOf(bic), ...(bic === delegateKey ? [] : [`${bic}.webhook`])]),
+      );
       if (found.kind === "missing") return found;
       const keys = new Map(bics.map((bic) => [bic, readSeed(found.data[fileOf(bic)] ?? "")?.publicKey ?? ""]));
       const wrong = bics.find((bic) => keys.get(bic) === "");
@@ -82,6 +86,8 @@ export function createDevelopmentKeys(api: ApiClient, signal: AbortSignal): Keys
   };
 }
 
+const newSecret = (name: string) =>
+  name.endsWith(".webhook") ? `whsec_${randomBytes(32).toString("base64")}\n` : `${randomBytes(32).toString("hex")}\n`;
 const fileOf = (bic: string) => `${bic}.hex`;
 const missing = (reason: string) => ({ kind: "missing", reason }) as const;
 const invalidSeedMessage = (secret: string, key: string) =>

@@ -137,7 +137,7 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
   kubelet.failed.catch(fatal.reject);
 
   const metrics = createMetrics();
-  const operatorOptions = { namespace, addresses, direct, metrics, auditorKey, onAction };
+  const operatorOptions = { namespace, addresses, direct, metrics, auditorKey, onAction, kubeconfig };
   const operator = operated
     ? await startDevnetOperator({ ...operatorOptions, api: server.client(operatorName) })
     : undefined;

@@ -24,6 +24,8 @@ export interface DevnetOperatorOptions {
   readonly onAction?: OperatorOptions["onAction"];
   /** Auditor of swarms that name none: a public RSA key in PEM. */
   readonly auditorKey?: string | undefined;
+  /** Absolute path of the kubeconfig with which gateways reach their Lease. */
+  readonly kubeconfig?: string;
   /** Interval between two rounds of chain reports, ms. Default 1,000. */
   readonly roundEveryMs?: number;
 }
@@ -66,7 +68,12 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
     identity: `operator-${randomUUID()}`,
     lease: { namespace, name: operatorName, times: lease },
     uniqueId: randomUUID,
-    platform: { ...createDevnetPlatform(addresses, direct), auditorKey: options.auditorKey, localUser: userName() },
+    platform: {
+      ...createDevnetPlatform(addresses, direct),
+      auditorKey: options.auditorKey,
+      kubeconfig: options.kubeconfig,
+      localUser: userName(),
+    },
     validators,
     keys: createDevelopmentKeys(api, stop.signal),
     ...(onAction ? { onAction } : {}),

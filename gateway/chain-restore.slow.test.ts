@@ -2,7 +2,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { lastCursorOfBlock } from "./delivery/feed.ts";
+import { startArchive } from "./testing/fake-archive.ts";
 import { startSwarm } from "./testing/fake-swarm.ts";
 import { harness, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
@@ -55,7 +55,7 @@ test("a payment that the restored ledger has is refused as a duplicate, under it
   expect(await it.statusOf("OTHER")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU03" } }] });
 });
 
-test("a cursor from before the restore skips no payment, and the response says where to resume and what was lost", async () => {
+test("a cursor from before the restore skips no payment, and the response says where to resume", async () => {
   await pay(1, 1);
   await pay(2, 2);
   await pay(3, 3);
@@ -69,36 +69,23 @@ test("a cursor from before the restore skips no payment, and the response says w
   expect(uetrsOf(next)).toEqual([uetrAt(4)]);
   expect(await it.feedOf(receiver, `?from=${next[0]!.cursor}`)).toEqual([]);
   expect(await problemOf(`?from=${second}`)).toMatchObject({ status: 410, from, restoredHeight: 1 });
-  expect(await problemOf(`?from=${first}`)).toMatchObject({ status: 410, from });
-  expect(uetrsOf(await it.feedOf(receiver, "?lost=true"))).toEqual([uetrAt(2), uetrAt(3)]);
-  expect(uetrsOf(await it.feedOf(receiver, `?lost=true&from=${second}`))).toEqual([uetrAt(3)]);
-  expect(uetrsOf(await it.feedOf("QSWADEFFXXX", "?lost=true", "reports"))).toEqual([uetrAt(2), uetrAt(3)]);
+  expect(await problemOf(`?from=${first}`)).toMatchObject({ status: 410, restoredHeight: 1 });
 });
 
-test("a lagging reader first gets what settled before the checkpoint, then is redirected to the new chain", async () => {
+test("a lagging reader gets what settled before the checkpoint from the archive, or learns that it is missing", async () => {
+  await it.post(fileOf(0));
   await pay(1, 1);
+  const { settings } = await startArchive(it.swarm);
   await pay(2, 2);
-  await restore();
-  await pay(3, 2);
-  const before = await it.feedOf(receiver, "?from=1");
-  expect(uetrsOf(before)).toEqual([uetrAt(1)]);
-  const { status, from } = await problemOf(`?from=${before[0]!.cursor}`);
-  expect(status).toBe(410);
-  expect(uetrsOf(await it.feedOf(receiver, `?from=${from}`))).toEqual([uetrAt(3)]);
-});
-
-test("a gateway without records of the old chain responds the same, but cannot list what was lost", async () => {
-  await pay(1, 1);
-  await pay(2, 2);
-  const [first, second] = await it.feedOf(receiver);
+  const [first] = await it.feedOf(receiver);
   await restore({ dataDir: join(it.folder, "other") });
   await pay(3, 2);
-  const { status, from } = await problemOf(`?from=${second!.cursor}`);
-  expect(status).toBe(410);
-  expect(uetrsOf(await it.feedOf(receiver, `?from=${from}`))).toEqual([uetrAt(3)]);
-  expect((await problemOf("?lost=true")).status).toBe(404);
-  const behind = await problemOf(`?from=${Number(first!.cursor) - 1}`);
-  expect(behind).toMatchObject({ status: 410, from, detail: expect.stringContaining("not in this feed") });
+  const { from } = await problemOf(`?from=${first!.cursor}`);
+  const gap = await problemOf(`?from=${from}`);
+  expect(gap).toMatchObject({ status: 410, detail: expect.stringContaining("not in this feed") });
+  expect(uetrsOf(await it.feedOf(receiver, `?from=${gap.from}`))).toEqual([uetrAt(3)]);
+  await it.restart(settings);
+  expect(uetrsOf(await it.feedOf(receiver, `?from=${from}`))).toEqual([uetrAt(1), uetrAt(3)]);
 });
 
 test("a webhook gets what had settled before the checkpoint, nothing that was lost, and the new payments", async () => {
@@ -110,13 +97,13 @@ test("a webhook gets what had settled before the checkpoint, nothing that was lo
   });
   await it.restart({}, url);
   await pay(1, 1);
+  const { settings } = await startArchive(it.swarm);
   await pay(2, 2);
-  const [old] = await it.feedOf(receiver);
-  await restore({}, url);
+  await restore(settings, url);
   await pay(3, 2);
   isOpen = true;
   await until(() => cursors.length === 2);
-  expect(cursors).toEqual([old!.cursor, (await it.feedOf(receiver))[0]!.cursor]);
+  expect(cursors).toEqual((await it.feedOf(receiver)).map(({ cursor }) => cursor));
   close();
 });
 
@@ -143,39 +130,23 @@ test("a reader is notified of pruned blocks before it gets later entries", async
   expect(uetrsOf(await it.feedOf(receiver))).toEqual([uetrAt(3)]);
 });
 
-test("records of an earlier chain are removed in time, but never those of the chain that the present one continues", async () => {
+test("records of an earlier chain are removed after a week", async () => {
   await pay(1, 1);
   await restore();
   await pay(2, 2);
-  await restore();
-  const restart = (days: number) =>
-    it.restart({ earlierChainDays: 30 }, undefined, () => Date.now() + days * 86_400_000);
-  const retainedBytes = async () => {
-    const { body } = await it.gateway.metrics.scrape();
-    return Number(/^gateway_previous_chains_bytes (\d+)$/m.exec(body)?.[1]);
-  };
-  const folders = async () => (await readdir(join(it.folder, "data"))).sort();
-
-  await restart(29);
-  await expect.poll(retainedBytes).toBeGreaterThan(0);
-  expect(await folders()).toEqual(expect.arrayContaining(["feeds", "store", "reports"]));
-  await restart(31);
-  await expect.poll(folders).toEqual(["04".repeat(8), "05".repeat(8), "chains.json", "format"]);
-  await expect.poll(retainedBytes).toBeGreaterThan(0);
-  expect(uetrsOf(await it.feedOf(receiver, "?lost=true"))).toEqual([uetrAt(2)]);
+  const stores = async () => (await readdir(join(it.folder, "data"))).filter((name) => name.endsWith(".sqlite"));
+  expect(await stores()).toHaveLength(2);
+  it.swarm.pass(Date.now() + 8 * 86_400_000);
+  await expect.poll(stores).toEqual([`${"04".repeat(8)}.sqlite`]);
 });
 
 test("a cursor from before the swarm was recreated skips no payment", async () => {
-  const old = `?from=${lastCursorOfBlock(5_000)}`;
-  expect(await it.feedOf(receiver, old)).toEqual([]);
+  await pay(1, 1);
+  const old = `?from=${(await it.feedOf(receiver))[0]?.cursor}`;
   const other = await startSwarm();
   Object.assign(other, { chain: { chainId: new Uint8Array(32).fill(9) } });
   await it.restart({ validators: other.validators });
   expect(await problemOf(old)).toMatchObject({ status: 410, from: "0" });
-  expect(await it.feedOf(receiver, `?from=${lastCursorOfBlock(500)}`)).toEqual([]);
-  // A gateway that is far behind the new chain does not send its readers back to the beginning.
-  other.scriptAll({ accounts: () => ({ height: 5_000n }) });
-  expect(await it.feedOf(receiver, old)).toEqual([]);
   await other.close();
 });
 
@@ -185,7 +156,7 @@ test("a chain that the validators come back to has its records again", async () 
   other.restore(0);
   await it.restart({ validators: other.validators });
   expect((await it.get("/messages/FILE-1")).status).toBe(404);
-  await it.restart({ earlierChainDays: 1 }, undefined, () => Date.now() + 2 * 86_400_000);
+  await it.restart({}, undefined, () => Date.now() + 2 * 86_400_000);
   expect(await it.statusOf("FILE-1")).toMatchObject({ status: "ACSC" });
   await other.close();
 });

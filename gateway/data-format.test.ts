@@ -7,8 +7,8 @@ import { openGateway } from "./gateway.ts";
 import { parseConfig } from "./runtime/config.ts";
 
 test.each([
-  ["an unnumbered format", "served.json", '["QSWBFRPPXXX"]'],
-  ["format 2", "format", "2\n"],
+  ["an unnumbered format", "feeds", '["QSWBFRPPXXX"]'],
+  ["format 1", "format", "1\n"],
   ["an unknown format", "format", "two"],
 ])("a data directory of %s is refused and left untouched", async (found, file, content) => {
   const dataDir = await mkdtemp(join(tmpdir(), "gateway-"));
@@ -24,7 +24,7 @@ test.each([
   if (parsed.kind === "invalid") throw new Error(parsed.message);
   expect(await openGateway(parsed.config, pino({ level: "silent" }))).toEqual({
     kind: "invalid",
-    message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 1`),
+    message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 2`),
   });
   expect((await readdir(dataDir, { recursive: true })).sort()).toEqual([file, "intake"].sort());
   expect(await readFile(join(dataDir, file), "utf8")).toBe(content);

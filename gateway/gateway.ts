@@ -4,25 +4,31 @@ import { join } from "node:path";
 import type { Logger } from "pino";
 import { sleep } from "../lib/async/sleep.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
-import { createKeyring, type Keyring } from "../lib/keys/keyring.ts";
+import { createKeyring } from "../lib/keys/keyring.ts";
+import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { ALL_INSTITUTIONS, followSettlements } from "./chain/block-follower.ts";
+import { readSettledHeight } from "./chain/block-history.ts";
 import { type Keys, watchKeyFile } from "./chain/institution-keys.ts";
+import type { Directory } from "./chain/participant-directory.ts";
 import { watchDirectory } from "./chain/participant-directory-poller.ts";
+import { RecentBlocks } from "./chain/recent-blocks.ts";
 import { type Connections, connectValidators } from "./chain/validator-client.ts";
-import { findNewInstitutions, startBackfill } from "./delivery/feed-backfill.ts";
-import { completeDelayedMessages, createDispatcher, type DispatcherOptions } from "./delivery/feed-dispatcher.ts";
-import { openFeeds, pushFeeds } from "./delivery/institution-feeds.ts";
-import type { GatewayContext, Institution } from "./http/handler-context.ts";
-import type { GatewayConfig } from "./runtime/config.ts";
+import { createFeedReader, type FeedName } from "./delivery/feed.ts";
+import { pushFeed } from "./delivery/webhook.ts";
+import { type Cursors, sendWhileLeader, sendWithLocalCursors } from "./delivery/webhook-cursors.ts";
+import type { GatewayContext } from "./http/handler-context.ts";
+import { type GatewayConfig, outsideZoneError } from "./runtime/config.ts";
 import { runAsInstitution } from "./runtime/fair-cpu-scheduler.ts";
-import { createMetrics, type Metrics } from "./runtime/metrics.ts";
-import { type ChainFolders, openChainFolders } from "./store/chain-folders.ts";
-import type { Store } from "./store/idempotency-store.ts";
-import { openStore } from "./store/journal-store.ts";
-import { runRetention } from "./store/old-chain-retention.ts";
+import { createLeaseClient } from "./runtime/lease-client.ts";
+import { createMetrics } from "./runtime/metrics.ts";
+import { Store } from "./store/idempotency-store.ts";
+import { createOutbox } from "./store/outbox.ts";
+import { openTables } from "./store/tables.ts";
+import { applyBlock } from "./submission/apply-block.ts";
 import { createBundles } from "./submission/payment-bundler.ts";
+import type { ClientInstitution } from "./submission/pre-signing-checks.ts";
 import { createResubmitter } from "./submission/resubmission.ts";
-import { createFileSubmitter, type FileSubmitter } from "./submission/submit.ts";
+import { createFileSubmitter } from "./submission/submit.ts";
 
 export interface Gateway extends GatewayContext {
   /** Replaces the gateway's validators after a membership change. */
@@ -32,7 +38,7 @@ export interface Gateway extends GatewayContext {
    * serving: it must be closed, and opens the right records next time.
    */
   readonly outdated: Promise<void>;
-  /** Rejects when following the chain has failed permanently, because of a bug or a full disk. */
+  /** Rejects when following the chain has failed permanently, because of a bug. */
   readonly failed: Promise<never>;
   close(): Promise<void>;
 }
@@ -42,38 +48,119 @@ export type OpenResult =
   | { readonly kind: "ok"; readonly gateway: Gateway }
   | { readonly kind: "invalid"; readonly message: string };
 
-const STREAM_RETRY_MS = 500;
-
 /** Format of the data directory. Raised with every change of its files that another release would misread. */
-const DATA_FORMAT = 1;
+const DATA_FORMAT = 2;
+/** How long a gateway with open files waits for blocks that validators may still be fetching, ms. */
+const GAP_DEADLINE_MS = 600_000;
 
-/** Reads keys and records, opens the feeds and starts to follow the chain. Data of another format is left untouched. */
-export async function openGateway(baseConfig: GatewayConfig, log: Logger, now = Date.now): Promise<OpenResult> {
-  const message = await claimDirectory(baseConfig.dataDir, DATA_FORMAT, ["chains.json", "served.json", "feeds"]);
+const claimDataDir = ({ dataDir }: GatewayConfig) => claimDirectory(dataDir, DATA_FORMAT, ["feeds"]);
+
+interface GatewayKeys {
+  readonly institutions: ReadonlyMap<string, ClientInstitution>;
+  readonly delegate: Keys | undefined;
+  readonly close: () => void;
+}
+
+/** Reads the keys and starts to follow the chain. Data of another format is left untouched. */
+export async function openGateway(config: GatewayConfig, log: Logger, now = Date.now): Promise<OpenResult> {
+  // `openStore` reports and retries a failing volume.
+  const message = await claimDataDir(config).catch(() => "");
   if (message !== "") return { kind: "invalid", message };
-  const records = await openChainFolders(baseConfig.dataDir, now);
-  const config = { ...baseConfig, dataDir: records.folder };
-  const institutions = new Map<string, Institution>();
+  const institutions = new Map<string, ClientInstitution>();
   const keyring = createKeyring();
-  const bics = config.institutions.map(({ bic }) => bic);
-  const newBics = await findNewInstitutions(config.dataDir, bics);
-  for (const { bic, keyFile, zone, webhook, secondReference } of config.institutions) {
+  let delegate: Keys | undefined;
+  const close = () => {
+    for (const each of [delegate, ...institutions.values().map(({ keys }) => keys), keyring]) each?.close();
+  };
+  for (const { bic, keyFile, zone, secondReference } of config.institutions) {
     const watched = await watchKeyFile(keyFile, keyring, log);
     if (watched.kind === "invalid") {
-      closeKeys(institutions, keyring);
+      close();
       return watched;
     }
-    const feeds = await openFeeds(records, bic, config.limits.feedBytes);
-    const isNew = newBics.includes(bic);
-    institutions.set(bic, { ...feeds, bic, keys: watched.keys, zone, webhook, secondReference, isNew });
+    institutions.set(bic, { bic, keys: watched.keys, zone, secondReference });
   }
-  const delegateKeys = config.delegateKeyFile ? await watchKeyFile(config.delegateKeyFile, keyring, log) : undefined;
+  const watched = config.delegateKeyFile ? await watchKeyFile(config.delegateKeyFile, keyring, log) : undefined;
   // An invalid delegate key stops no payments: each institution's own key signs them instead.
-  if (delegateKeys?.kind === "invalid")
-    log.warn({ reason: delegateKeys.message }, "single payments are signed one by one");
-  const delegate = delegateKeys?.kind === "ok" ? delegateKeys.keys : undefined;
-  const store = await openStore(join(config.dataDir, "store"), config.limits.maxRetainedPayments);
-  return { kind: "ok", gateway: assembleGateway(config, log, records, institutions, delegate, keyring, store, now) };
+  if (watched?.kind === "invalid") log.warn({ reason: watched.message }, "single payments are signed one by one");
+  else delegate = watched?.keys;
+  return { kind: "ok", gateway: assembleGateway(config, log, { institutions, delegate, close }, now) };
+}
+
+/** A gateway with what its background tasks share. */
+interface Running extends Gateway, Pick<Connections, "archives"> {
+  readonly log: Logger;
+  readonly now: () => number;
+  readonly signal: AbortSignal;
+  readonly submitTimeoutMs: number;
+  /** See `applyBlock`. */
+  includedUpTo: number;
+}
+
+function assembleGateway(config: GatewayConfig, log: Logger, keys: GatewayKeys, now: () => number): Gateway {
+  const { submitTimeoutMs: timeoutMs, messageLifetimeMs } = config;
+  const { institutions } = keys;
+  const [metrics, store, recent] = [createMetrics(), new Store(), new RecentBlocks()];
+  const { validators, archives, use: useValidators, close: disconnect } = connectValidators(config, log, metrics);
+  const stop = new AbortController();
+  const { signal } = stop;
+  const hooks = { prepare: (found: Directory) => openStore(gateway, found), onPoll: () => void measure(gateway) };
+  const watch = watchDirectory({ validators, log, timeoutMs, signal, ...hooks });
+  void watch.outdated.then(() => stop.abort());
+  const directory = () => watch.served;
+  const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
+  const common = {
+    validators,
+    archives,
+    directory,
+    scopeOf,
+    store,
+    recent,
+    metrics,
+    log,
+    now,
+    signal,
+    submitTimeoutMs: timeoutMs,
+  };
+  // No institution has this index, so these keys are independent of all salts.
+  const outbox = createOutbox(store, (owner, hash) =>
+    institutions
+      .get(owner)
+      ?.keys.all()
+      .map(({ salts }) => salts.for(ALL_INSTITUTIONS, hash, 2)),
+  );
+  const resubmitter = createResubmitter({ ...common, outbox, includedUpTo: () => gateway.includedUpTo });
+  const bundles = createBundles({ keys: keys.delegate, directory, resubmitter, now });
+  const whenReady = async (task: (running: Running) => Promise<unknown>): Promise<void> => {
+    while (watch.newest === undefined && !signal.aborted) await sleep(10, signal);
+    if (!signal.aborted) await task(gateway);
+  };
+  const tasks = [watch.running, whenReady(followChain), whenReady(sendWebhooks)];
+  const gateway: Running = {
+    ...common,
+    config,
+    institutions,
+    useValidators,
+    includedUpTo: 0,
+    files: createFileSubmitter({ ...common, bundles, resubmitter, messageLifetimeMs }),
+    readFeed: createFeedReader(common),
+    notReady: () => {
+      if (directory() === undefined)
+        return store.failure ?? "the gateway does not know the participants yet; try again";
+      return watch.isReachable ? undefined : "too few validators answer to confirm an outcome";
+    },
+    outdated: watch.outdated,
+    withoutKey: () => [...institutions.values()].flatMap((each) => (each.keys.usable() ? [] : [each.bic])),
+    failed: firstFailure(tasks, signal),
+    async close() {
+      stop.abort();
+      await Promise.allSettled(tasks);
+      disconnect();
+      keys.close();
+      await store.close();
+    },
+  };
+  return gateway;
 }
 
 /** Rejects when one of the tasks fails before the signal aborts. */
@@ -86,110 +173,95 @@ function firstFailure(tasks: readonly Promise<unknown>[], signal: AbortSignal): 
   return failed;
 }
 
-function closeKeys(institutions: ReadonlyMap<string, Institution>, keyring: Keyring): void {
-  for (const { keys } of institutions.values()) keys.close();
-  keyring.close();
+/** Opens the chain's store. Returns false if that must be retried: a restart would not free a full volume. */
+async function openStore(
+  { config, scopeOf, store, recent, log, now }: Running,
+  directory: Directory,
+): Promise<boolean> {
+  const [institution = 0] = config.institutions.flatMap(({ bic }) => directory.institution(bic) ?? []);
+  const head = await readSettledHeight({ ...scopeOf(institution), directory, timeoutMs: 2_000 });
+  if (head === undefined) return false;
+  try {
+    const refusal = await claimDataDir(config);
+    if (refusal !== "") throw new Error(refusal);
+    await store.open(
+      await openTables(config.dataDir, toHex(directory.chainId).slice(0, 16), config.limits.storeBytes),
+      head,
+    );
+    store.failure = undefined;
+  } catch (error) {
+    const failure = `the store in ${config.dataDir} cannot be opened: ${error instanceof Error ? error.message : error}`;
+    if (failure !== store.failure) log.error(failure);
+    store.failure = failure;
+    await store.close();
+    return false;
+  }
+  recent.skipTo(store.height, now());
+  return true;
 }
 
-async function measureVolume(dataDir: string, { volumeFree }: Metrics): Promise<void> {
-  const found = await statfs(dataDir).catch(() => undefined);
-  if (found) volumeFree.set(found.bavail / found.blocks);
+async function measure({ config, institutions, metrics, store, log }: Running): Promise<void> {
+  for (const { bic, keys } of institutions.values()) metrics.keyUsable.set({ bic }, keys.usable() ? 1 : 0);
+  const [before] = (await metrics.storeWritable.get()).values;
+  if (store.failure && before?.value === 1) log.error({ reason: store.failure }, "files cannot be recorded");
+  metrics.storeWritable.set(store.failure ? 0 : 1);
+  const found = await statfs(config.dataDir).catch(() => undefined);
+  if (found) metrics.volumeFree.set(found.bavail / found.blocks);
 }
 
-/** Options shared by all chain followers once the directory is known. */
-function streamOptionsOf({ validators, institutions, directory, log }: Omit<DispatcherOptions, "pendingReports">) {
-  const [only] = institutions.keys();
-  return {
-    validators,
-    institution: institutions.size === 1 ? (directory()?.institution(only!) ?? ALL_INSTITUTIONS) : ALL_INSTITUTIONS,
-    directory: () => directory()!,
-    onWarning: (seat: string, message: string) => log.warn({ seat, reason: message }, "settlements cannot be followed"),
-    retryMs: STREAM_RETRY_MS,
+async function followChain(gateway: Running): Promise<void> {
+  const { institutions, files, store, recent, metrics, log } = gateway;
+  await files.resume(institutions);
+  const directory = () => gateway.scopeOf(0).directory;
+  const [only = ""] = institutions.size === 1 ? institutions.keys() : [];
+  const options = { ...gateway, files: () => files };
+  let isAfterGap = false;
+  await followSettlements({
+    ...gateway,
+    directory,
+    institution: directory().institution(only) ?? ALL_INSTITUTIONS,
+    height: store.height,
+    async onBlock(block) {
+      gateway.includedUpTo = await applyBlock(options, block, isAfterGap);
+      isAfterGap = false;
+    },
+    onStream: (seat, open) => metrics.streams.set({ seat }, open ? 1 : 0),
+    onWarning: (seat, reason) => log.warn({ seat, reason }, "settlements cannot be followed"),
+    gapDeadlineMs: () => (store.hasOpen() && store.height > 0 && gateway.archives.length === 0 ? GAP_DEADLINE_MS : 0),
+    onGap(first, last) {
+      log.warn({ first, last }, "no validator keeps these blocks: the outcomes of open files are looked up one by one");
+      recent.skipTo(last, gateway.now());
+      isAfterGap = true;
+    },
+  });
+}
+
+/** The Lease's holder pushes what is on the chain. Every gateway pushes the reports that only it has. */
+async function sendWebhooks(gateway: Running): Promise<unknown> {
+  const { config, store, signal } = gateway;
+  const receivers = config.institutions.flatMap(({ bic, zone, webhook }) =>
+    webhook && !outsideZoneError(config, zone) ? { bic, webhook } : [],
+  );
+  if (receivers.length === 0) return;
+  const startHeight = store.height;
+  const send = (names: readonly FeedName[]) => (cursors: Cursors, until: AbortSignal) => {
+    const feeds = receivers.flatMap((each) =>
+      names.map((name) => ({ ...gateway, ...each, name, startHeight, cursors })),
+    );
+    return Promise.all(
+      feeds.map((feed) =>
+        runAsInstitution(`${feed.bic} feeds`, () => pushFeed({ ...feed, signal: AbortSignal.any([until]) })),
+      ),
+    );
   };
-}
-
-function assembleGateway(
-  config: GatewayConfig,
-  log: Logger,
-  records: ChainFolders,
-  institutions: ReadonlyMap<string, Institution>,
-  delegate: Keys | undefined,
-  keyring: Keyring,
-  store: Store,
-  now: () => number,
-): Gateway {
-  const { dataDir, submitTimeoutMs, messageLifetimeMs } = config;
-  const metrics = createMetrics();
-  const { validators, use: useValidators, close: disconnect } = connectValidators(config, log, metrics);
-  const stop = new AbortController();
-  const { signal } = stop;
-  const onPoll = () => {
-    for (const { bic, keys } of institutions.values()) metrics.keyUsable.set({ bic }, keys.usable() ? 1 : 0);
-    void measureVolume(dataDir, metrics);
-  };
-  const watch = watchDirectory({ validators, records, log, timeoutMs: submitTimeoutMs, signal, onPoll });
-  void watch.outdated.then(() => stop.abort());
-  const served = () => watch.served;
-
-  const common = { validators, store, metrics, submitTimeoutMs, signal };
-  const dispatchOptions = { ...common, institutions, directory: () => watch.newest, log, files: () => files };
-  const streamOptions = () => streamOptionsOf(dispatchOptions);
-  const { caughtUp, ...backfill } = startBackfill(dataDir, dispatchOptions, streamOptions);
-  const dispatcher = createDispatcher({ ...dispatchOptions, ...backfill });
-  const submitOptions = { ...common, directory: served, now };
-  const resubmitter = createResubmitter({ ...submitOptions, dataDir, includedUpTo: dispatcher.includedUpTo });
-  const bundles = createBundles({ keys: delegate, directory: served, resubmitter, now });
-  const files: FileSubmitter = createFileSubmitter({ ...submitOptions, bundles, resubmitter, messageLifetimeMs });
-  const followChain = async (): Promise<void> => {
-    while (watch.newest === undefined && !signal.aborted) await sleep(50, signal);
-    if (watch.newest === undefined) return;
-    await files.resume(institutions);
-    const retention = runRetention({ records, days: config.earlierChainDays, metrics, log, now, signal });
-    await followSettlements({
-      ...streamOptions(),
-      height: store.height,
-      onBlock: dispatcher.dispatchBlock,
-      onStream: (seat, open) => metrics.streams.set({ seat }, open ? 1 : 0),
-      async onGap(first, last) {
-        log.error({ first, last }, "no validator keeps these blocks: their payments are in no feed");
-        dispatcher.markGap();
-        await records.recordGap(first, last);
-      },
+  const shared = ["feed", "chain-reports"] as const;
+  const client = config.webhookLease && createLeaseClient(config.webhookLease);
+  return Promise.all([
+    client && sendWhileLeader({ ...gateway, client }, send(shared)),
+    sendWithLocalCursors(
+      join(config.dataDir, "webhook-cursors.json"),
+      send(["local-reports", ...(client ? [] : shared)]),
       signal,
-    });
-    await retention;
-  };
-  const pushed = [...institutions.values()].filter(({ webhook }) => webhook !== undefined);
-  const webhooks = pushed.map((each) => runAsInstitution(each.bic, () => pushFeeds({ ...common, log, records }, each)));
-  const delayed = completeDelayedMessages({ ...backfill, ...dispatchOptions });
-  const running = [watch.running, followChain(), caughtUp, ...webhooks, ...delayed];
-
-  return {
-    config,
-    metrics,
-    files,
-    store,
-    validators,
-    useValidators,
-    institutions,
-    directory: served,
-    notReady: () => {
-      if (served() === undefined) return "the gateway does not know the participants yet; try again";
-      return watch.isReachable ? undefined : "too few validators answer to confirm an outcome";
-    },
-    records,
-    outdated: watch.outdated,
-    withoutKey: () => [...institutions.values()].flatMap(({ bic, keys }) => (keys.usable() ? [] : [bic])),
-    failed: firstFailure([...running, dispatcher.failed], signal),
-    async close() {
-      stop.abort();
-      await Promise.allSettled(running);
-      await dispatcher.awaitIdle();
-      disconnect();
-      delegate?.close();
-      closeKeys(institutions, keyring);
-      for (const feeds of institutions.values()) await feeds.close();
-      await store.close();
-    },
-  };
+    ),
+  ]);
 }

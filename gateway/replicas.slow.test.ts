@@ -8,6 +8,8 @@ import { harness, until } from "./testing/harness.ts";
 import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
 
 const it = harness();
+/** A gateway does not look up a file that was created after its start, unless it saw the id in a block. */
+const createdNow = () => ({ creationTime: new Date().toISOString() });
 
 test("another gateway with the same keys builds the same messages for a file whose response was lost", async () => {
   const file = writeFile({ creationTime: new Date().toISOString() });
@@ -41,10 +43,7 @@ test("a file that another gateway has settled with the same messages gets that o
     await it.stop();
   }
   await it.start();
-  // Submissions: one by the first gateway, the two other files, and one to each validator by the gateway that had to
-  // ask.
-  expect(it.swarm.submissions).toHaveLength(7);
-  expect(it.swarm.submissions[0]!.message).toEqual(it.swarm.submissions.at(-1)!.message);
+  expect(it.swarm.submissions).toHaveLength(3);
 });
 
 test("payments that were rejected through another gateway are not made when their file comes here, after a restart too", async () => {
@@ -95,12 +94,11 @@ test("rejected payments that settle later, through a gateway unaware of the reje
 });
 
 test("an evicted file gets the same response, and settles when another gateway makes its payment", async () => {
-  const smallCache = { limits: { maxRetainedPayments: 1 } };
-  await it.restart(smallCache);
   const first = await (await it.post(writeFile())).text();
   it.swarm.settle(() => 9);
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
   await it.settle();
+  await it.restart();
   expect(await (await it.post(writeFile())).text()).toBe(first);
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
   await it.stop();
@@ -108,7 +106,7 @@ test("an evicted file gets the same response, and settles when another gateway m
   await it.start({ dataDir: join(it.folder, "new") });
   await it.post(writeFile());
   await it.settle();
-  await it.restart(smallCache);
+  await it.restart();
   await until(() => it.settledHeight() === 3);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
@@ -327,22 +325,22 @@ async function settleElsewhere(byzantine: number): Promise<void> {
 
 test("a single validator that accepts a settled file as new does not hide its outcome", async () => {
   await settleElsewhere(3);
-  expect((await it.post(writeFile())).status).toBe(202);
+  expect((await it.post(writeFile(createdNow()))).status).toBe(202);
   expect(it.swarm.submissions.at(-1)?.seat).toBe(it.swarm.validators[3]!.seat);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
-  const reused = await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(3) }] }));
+  const reused = await it.post(writeFile({ ...createdNow(), messageId: "FILE-2", payments: [{ uetr: uetrAt(3) }] }));
   expect(await reused.text()).toContain("<Cd>DU01</Cd>");
 });
 
 test("if that validator is the first one asked, the outcome is adopted when the file goes to another one", async () => {
   await settleElsewhere(0);
-  expect((await it.post(writeFile())).status).toBe(202);
+  expect((await it.post(writeFile(createdNow()))).status).toBe(202);
   expect(await it.statusOf()).not.toMatchObject({ status: "ACSC" });
   it.swarm.pass(Date.now() + 20_000);
   await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_000 }).toBe("ACSC");
 });
 
-test("a new gateway starts at the oldest block that validators retain", async () => {
+test("a new gateway needs no block that validators have pruned", async () => {
   await it.post(writeFile());
   it.swarm.settle();
   await it.stop();

@@ -69,7 +69,7 @@ spec:
     resources:
       requests: { cpu: 500m, memory: 512Mi }
       limits: { memory: 1Gi }
-    # Gateways are spread over zones and nodes by default.
+    # They serve banks of the EU, so the operator runs them only in its four regions, spread over zones and nodes.
     nodeSelector: { bank.example/pool: settlement }
     tolerations: *settlement
     tls:

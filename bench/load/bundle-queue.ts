@@ -3,7 +3,7 @@
  * previous response. Entries have no promise each, because the generator shares its cores with the validators and a
  * million entries queue up under overload.
  */
-import { createBatcher } from "../../gateway/submission/batcher.ts";
+import { createBatcher } from "../../gateway/runtime/batcher.ts";
 import { createWriter, type Writer } from "../../protocol/codec/binary-reader-writer.ts";
 import { maxBundleEntries } from "../../protocol/codec/payment-message.ts";
 

@@ -67,7 +67,14 @@ const volume = z.object({
   emptyDir: z.object({}).optional(),
 });
 
+const requirement = z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).default([]) });
+const requiredNodes = z.object({
+  nodeSelectorTerms: z.array(z.object({ matchExpressions: z.array(requirement).default([]) })),
+});
+const nodeAffinity = z.object({ requiredDuringSchedulingIgnoredDuringExecution: requiredNodes.optional() });
+
 const schema = z.object({
+  affinity: z.object({ nodeAffinity: nodeAffinity.optional() }).optional(),
   nodeName: z.string().default(""),
   nodeSelector: z.record(z.string(), z.string()).default({}),
   terminationGracePeriodSeconds: z.int().min(0).max(86_400).default(30),

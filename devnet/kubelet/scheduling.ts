@@ -10,13 +10,22 @@ export type SchedulingResult =
 
 /** Returns the matching node with the fewest pods, the first by name among equals. */
 export function selectNode(
-  plan: Pick<PodPlan, "nodeSelector">,
+  plan: Pick<PodPlan, "nodeSelector" | "affinity">,
   nodes: readonly StoredObject[],
   podsOn: (node: string) => number,
 ): SchedulingResult {
   const matching = nodes.filter(({ metadata }) => hasLabels(metadata.labels ?? {}, plan.nodeSelector));
   const open = matching.filter((node) => !isCordoned(node));
-  const [best] = open
+  // These nodes lack most labels of a real cluster, so a required affinity that none of them meets is ignored.
+  const terms = plan.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
+  const wanted = open.filter(({ metadata: { labels } }) =>
+    terms.some((term) =>
+      term.matchExpressions.every(
+        ({ key, operator, values }) => operator !== "In" || values.includes(labels?.[key] ?? ""),
+      ),
+    ),
+  );
+  const [best] = (wanted.length > 0 ? wanted : open)
     .map(({ metadata }) => ({ name: metadata.name, pods: podsOn(metadata.name) }))
     .sort((a, b) => a.pods - b.pods || (a.name < b.name ? -1 : 1));
   if (best) return { kind: "node", name: best.name };

@@ -260,7 +260,7 @@ tests:
         eval_time: 13m
         exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: The volume of ann of b/q fills up, description: "It has room for 400B more, and then stops voting. The other volumes hold the same blocks.", runbook_url: /d/swarm-runbooks#volumefillingup } }]
 
-  - name: a gateway's volume fills up with records of earlier chains
+  - name: a gateway's volume fills up
     interval: 30s
     input_series:
       - { series: 'gateway_volume_free_ratio{swarm="b/q",pod="q-gateway-0"}', values: 0.17x9 0.05x20 }
@@ -269,7 +269,28 @@ tests:
       - { alertname: GatewayVolumeFillingUp, eval_time: 9m30s }
       - alertname: GatewayVolumeFillingUp
         eval_time: 10m
-        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "5% of its capacity is free. A gateway with a full volume takes no payments, and the others hold much the same records.", runbook_url: /d/swarm-runbooks#gatewayvolumefillingup } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "5% of its capacity is free. A gateway with a full volume takes no payments.", runbook_url: /d/swarm-runbooks#gatewayvolumefillingup } }]
+
+  - name: a gateway cannot record files, and webhooks stall
+    interval: 30s
+    input_series:
+      - { series: 'gateway_store_writable{swarm="b/q",pod="q-gateway-0"}', values: 1x9 0x30 }
+      - { series: 'gateway_webhook_lag_blocks{swarm="b/q",bic="QSWADEFFXXX"}', values: 0x9 900x30 }
+      - { series: 'gateway_webhook_sender{swarm="b/q",pod="q-gateway-0"}', values: 1x9 0x30 }
+      - { series: 'gateway_webhook_sender{swarm="b/q",pod="q-gateway-1"}', values: 0x40 }
+    alert_rule_test:
+      - { alertname: GatewayStoreUnwritable, eval_time: 6m }
+      - alertname: GatewayStoreUnwritable
+        eval_time: 8m
+        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: q-gateway-0 of b/q cannot record files, description: "It answers new files with 503. Its volume is full or failing.", runbook_url: /d/swarm-runbooks#gatewaystoreunwritable } }]
+      - { alertname: WebhookStalled, eval_time: 14m }
+      - alertname: WebhookStalled
+        eval_time: 16m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, severity: warning }, exp_annotations: { summary: The webhook of QSWADEFFXXX at b/q is behind, description: "The bank learns of settled payments late, unless it reads its feeds.", runbook_url: /d/swarm-runbooks#webhookstalled } }]
+      - { alertname: WebhookSenderMissing, eval_time: 9m }
+      - alertname: WebhookSenderMissing
+        eval_time: 11m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: No gateway of b/q sends webhooks, description: "The gateways cannot use their Lease.", runbook_url: /d/swarm-runbooks#webhooksendermissing } }]
 
   - name: one payment in fifty takes ten seconds
     interval: 30s

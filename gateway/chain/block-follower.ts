@@ -1,12 +1,8 @@
-/**
- * Follows the chain through all validators and processes a block once a quorum agrees on it: feed deliveries first,
- * then the outcome in the store. Each step is idempotent, so a crash between them loses nothing.
- */
+/** Follows the chain through all validators, and passes each block on once a quorum agrees on it. */
 import { createHash } from "node:crypto";
-import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { sleep } from "../../lib/async/sleep.ts";
-import { type SettledBlock, SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
 import type { Directory } from "./participant-directory.ts";
 import type { Validator } from "./validator-client.ts";
@@ -21,13 +17,13 @@ export interface FollowOptions {
   readonly directory: () => Directory;
   /** Acts on an agreed block and is awaited before the next. A rejection stops the follower. */
   readonly onBlock: (block: SettledBlock) => Promise<void>;
-  readonly onStream: (seat: string, open: boolean) => void;
+  readonly onStream?: (seat: string, open: boolean) => void;
   /** Reports, for the log, that a validator's settlements cannot be followed. */
-  readonly onWarning: (seat: string, message: string) => void;
-  /** Reports blocks that no validator has any more: their payments are in no feed of this gateway. */
-  readonly onGap: (first: number, last: number) => Promise<void>;
-  /** Delay before a lost stream is opened again, ms. */
-  readonly retryMs: number;
+  readonly onWarning?: (seat: string, message: string) => void;
+  /** Reports blocks that too few validators keep, before they are skipped. */
+  readonly onGap: (first: number, last: number) => void;
+  /** Returns how long a gap may stay the same before that, ms: validators may still be fetching its blocks. */
+  readonly gapDeadlineMs: () => number;
   readonly signal: AbortSignal;
 }
 
@@ -37,8 +33,8 @@ const MAX_AHEAD_BLOCKS = 512;
 /** Interval between checks of the validators and their powers while nothing settles, ms. */
 const REFRESH_INTERVAL_MS = 1_000;
 
-/** How long a gap in the validators' blocks may stay the same before the gateway continues without them, ms. */
-const GAP_DEADLINE_MS = 600_000;
+/** Delay before a lost stream is opened again, ms. */
+const RETRY_MS = 500;
 
 /** Value of `WatchSettlementsRequest.institution` that asks for every settlement. */
 export const ALL_INSTITUTIONS = 0xffff_ffff;
@@ -64,9 +60,8 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
       const changed = changes.next();
       const last = quorum.missingUpTo();
       if (last !== missing.last) missing = { last, since: performance.now() };
-      // A new gateway needs no earlier blocks. For others, validators may still be fetching the missing ones.
-      if (last !== undefined && (quorum.height === 0 || performance.now() - missing.since > GAP_DEADLINE_MS)) {
-        await options.onGap(quorum.height + 1, last);
+      if (last !== undefined && performance.now() - missing.since >= options.gapDeadlineMs()) {
+        options.onGap(quorum.height + 1, last);
         quorum.skipTo(last);
       }
       for (let block = quorum.next(); block !== undefined && !signal.aborted; block = quorum.next()) {
@@ -98,7 +93,7 @@ async function streamFromValidator(
         signal,
         onHeader: () => {
           quorum.setRetainedFrom(seat, 0);
-          options.onStream(seat, true);
+          options.onStream?.(seat, true);
         },
       })) {
         const height = Number(block.height);
@@ -113,21 +108,27 @@ async function streamFromValidator(
       if (failure.code === Code.OutOfRange) {
         quorum.setRetainedFrom(seat, Number(failure.metadata.get("kept-from") ?? 0));
         changes.notify();
-        options.onWarning(seat, "it no longer keeps the blocks this gateway needs next");
+        options.onWarning?.(seat, "it no longer keeps the blocks this gateway needs next");
       } else if (failure.code !== Code.Unavailable && failure.code !== Code.Aborted && failure.code !== Code.Canceled) {
-        options.onWarning(seat, failure.message);
+        options.onWarning?.(seat, failure.message);
       }
     }
-    options.onStream(seat, false);
-    await sleep(options.retryMs, signal);
+    options.onStream?.(seat, false);
+    await sleep(RETRY_MS, signal);
   }
-  options.onStream(seat, false);
+  options.onStream?.(seat, false);
 }
 
 /** Returns a digest of all report fields that the gateway relies on. */
 function identityOf({ height, time, block, receiptsRoot, messages }: SettledBlock): string {
-  const trusted = create(SettledBlockSchema, { height, time, block, receiptsRoot, messages });
-  return createHash("sha256").update(toBinary(SettledBlockSchema, trusted)).digest("base64");
+  const bytes = [block, receiptsRoot];
+  const numbers = [Number(height), Number(time), block.length, receiptsRoot.length, messages.length];
+  for (const { institution, messageKey, message, settled, rejected, reasons, creditors } of messages) {
+    bytes.push(messageKey, message, reasons);
+    numbers.push(institution, settled, rejected, messageKey.length, message.length, reasons.length, creditors.length);
+    for (const creditor of creditors) numbers.push(creditor);
+  }
+  return createHash("sha256").update(new Float64Array(numbers)).update(Buffer.concat(bytes)).digest("base64");
 }
 
 interface Notifier {

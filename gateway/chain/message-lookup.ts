@@ -1,6 +1,7 @@
 /** Quorum reads of messages that another gateway of the institution submitted, to replay their outcome. */
 
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { messageHeaderLength, readRecord } from "../../protocol/codec/payment-message.ts";
 import {
   type MessageOutcome,
   GetMessageResponse_State as State,
@@ -9,7 +10,7 @@ import type { Directory } from "./participant-directory.ts";
 import { fetchMessage } from "./private-payload-fetcher.ts";
 import { oncePerValidator, quorumRead } from "./quorum-read.ts";
 import { paymentsDigest, type UnsignedMessage } from "./signed-message-builder.ts";
-import type { Validator } from "./validator-client.ts";
+import type { Archive, Validator } from "./validator-client.ts";
 
 /** The validators to query, and the institution whose messages are looked up. */
 export interface LookupScope {
@@ -17,12 +18,39 @@ export interface LookupScope {
   readonly directory: Directory;
   readonly institution: number;
   readonly timeoutMs: number;
+  /** Asked for what validators no longer keep. */
+  readonly archives?: readonly Archive[];
+}
+
+/** Returns the scope in which the archive alone is a quorum: it has verified what it serves. Undefined without one. */
+export function archiveScope(scope: LookupScope): LookupScope | undefined {
+  const archive = scope.archives?.find(({ zone }) => zone === undefined);
+  if (archive === undefined) return undefined;
+  const directory = { ...scope.directory, powers: new Map([[archive.seat, 1]]), faultPower: 0 };
+  return { ...scope, validators: [archive], directory, archives: scope.archives?.filter(({ zone }) => zone) ?? [] };
+}
+
+export const payloadSources = ({ validators, archives = [] }: Pick<LookupScope, "validators" | "archives">) => [
+  ...validators,
+  ...archives,
+];
+
+/**
+ * True if the archive has this message's payments under its id. Ids and references may be used again after the
+ * duplicate window, so the settlement date must be the same too.
+ */
+export async function isArchived(scope: LookupScope, { key, paid, message }: UnsignedMessage): Promise<boolean> {
+  const archive = archiveScope(scope);
+  const prior = archive && (await findPriorSubmission(archive, { key, paid }));
+  return (
+    prior?.kind === "settled" && prior.valueDate === readRecord(message.subarray(messageHeaderLength), 0).valueDate
+  );
 }
 
 /** State of a message id on the chain. */
 type PriorSubmission =
   /** The same payments, with one reason byte for each; empty when all settled. */
-  | { readonly kind: "settled"; readonly height: number; readonly reasons: Uint8Array }
+  | { readonly kind: "settled"; readonly height: number; readonly reasons: Uint8Array; readonly valueDate: number }
   | { readonly kind: "other" }
   /** Something settled under the id, and validators no longer serve it. */
   | { readonly kind: "forgotten" }
@@ -38,20 +66,28 @@ export async function findPriorSubmission(
   { key, paid }: Pick<UnsignedMessage, "key" | "paid">,
   acceptedHash?: Uint8Array,
 ): Promise<PriorSubmission> {
-  const { validators, timeoutMs } = scope;
-  const agreed = await readMessageOutcome(scope, key);
-  if (agreed === undefined) return { kind: (await readPrunedMessage(scope, key)) ? "forgotten" : "unknown" };
+  const agreed = await readSettledMessage(scope, key);
+  if (agreed === undefined || !("outcome" in agreed)) return { kind: agreed ? "forgotten" : "unknown" };
   const { height, outcome } = agreed;
   // A fully rejected message leaves its id free for another, which may still settle.
   if (acceptedHash && outcome.settled === 0 && !bytesEqual(outcome.message, acceptedHash)) return { kind: "unknown" };
-  const opened = await fetchMessage(validators, outcome, height, timeoutMs);
+  const opened = await fetchMessage(payloadSources(scope), outcome, height, scope.timeoutMs);
   if (opened === undefined) return { kind: outcome.settled > 0 ? "forgotten" : "unknown" };
   const isSame = paymentsDigest(opened.message.records, opened.items) === paid;
-  return isSame ? { kind: "settled", height: Number(height), reasons: outcome.reasons } : { kind: "other" };
+  const { valueDate } = readRecord(opened.message.records, 0);
+  return isSame ? { kind: "settled", height: Number(height), reasons: outcome.reasons, valueDate } : { kind: "other" };
+}
+
+/** Reads a settled message that validators know. If its block is gone, only the archive has its outcome. */
+export async function readSettledMessage(scope: LookupScope, key: Uint8Array) {
+  const known = (await readMessageOutcome(scope, key)) ?? (await readPrunedMessage(scope, key));
+  const archive = known && !("outcome" in known) ? archiveScope(scope) : undefined;
+  const archived = archive && (await readMessageOutcome(archive, key));
+  return archived?.height === known?.height ? archived : known;
 }
 
 /** Quorum read of a message whose block is gone: at least one of its payments settled, and `rejected` did not. */
-export function readPrunedMessage(
+function readPrunedMessage(
   { validators, directory, institution, timeoutMs }: LookupScope,
   messageKey: Uint8Array,
 ): Promise<{ readonly height: bigint; readonly rejected: number } | undefined> {

@@ -1,7 +1,7 @@
 /** Polls validators for the chain's directory, and detects when they have moved to another chain. */
 import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
-import type { ChainFolders } from "../store/chain-folders.ts";
+import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Directory } from "./participant-directory.ts";
 import { fetchDirectory, type Validator } from "./validator-client.ts";
 
@@ -19,7 +19,8 @@ export interface DirectoryWatch {
 
 export interface DirectoryWatchOptions {
   readonly validators: readonly Validator[];
-  readonly records: Pick<ChainFolders, "accept">;
+  /** Prepares the gateway for its chain. It is called again until it returns true. */
+  readonly prepare: (directory: Directory) => Promise<boolean>;
   readonly log: Logger;
   /** Timeout of one request, ms. */
   readonly timeoutMs: number;
@@ -32,15 +33,16 @@ const POLL_INTERVAL_MS = 5_000;
 const RETRY_DELAY_MS = 300;
 
 export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
-  const { validators, records, log, timeoutMs, signal } = options;
+  const { validators, prepare, log, timeoutMs, signal } = options;
   const outdated = Promise.withResolvers<void>();
   let newest: Directory | undefined;
   let isReachable = false;
   let isOutdated = false;
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
-      const found = await fetchDirectory(validators, timeoutMs);
-      if (found && !(await records.accept(found))) {
+      const agreed = await fetchDirectory(validators, timeoutMs);
+      const found = agreed && (newest || (await prepare(agreed))) ? agreed : undefined;
+      if (found && newest && !bytesEqual(found.chainId, newest.chainId)) {
         log.warn(
           { restored: found.restored?.height },
           "the validators are on a different chain than the records in use",

@@ -4,7 +4,7 @@ import { GetMessageResponse_State as State } from "../../protocol/proto/validato
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { LookupScope } from "./message-lookup.ts";
+import { archiveScope, type LookupScope } from "./message-lookup.ts";
 import { oncePerValidator, quorumRead } from "./quorum-read.ts";
 import type { Validator } from "./validator-client.ts";
 
@@ -76,11 +76,13 @@ export interface AgreedPayment {
  * reference. Returns undefined only if validators that have executed block `minHeight` agree that none has settled.
  */
 export async function readPayment(
-  { validators, directory, institution, timeoutMs }: LookupScope,
+  scope: LookupScope,
   side: "sent" | "received",
   { uetr, reference = "" }: PaymentKeys,
   minHeight: number,
 ): Promise<AgreedPayment | "no-quorum" | undefined> {
+  const { validators, directory, institution, timeoutMs } = scope;
+  let mayBeForgotten = false;
   const key = uetr === undefined ? { reference: uuidToBytes(reference) } : { uetr: uuidToBytes(uetr) };
   const method = side === "sent" ? "getPayment" : "getReceivedPayment";
   const ask = oncePerValidator((client) =>
@@ -94,11 +96,18 @@ export async function readPayment(
   };
   const denies = async (client: Validator["client"]) => {
     const { state, reason, horizon } = (await ask(client)) ?? {};
+    mayBeForgotten ||= (horizon?.forgottenUntil ?? 0) > 0;
     const mayBePaid = state === State.ORDERED || (state === State.SETTLED && reason === 0);
     return !mayBePaid && horizon !== undefined && horizon.height >= minHeight ? true : undefined;
   };
   const agreed = await quorumRead(validators, directory, executed, (one) =>
     [one.sender, one.height, one.reason].join("/"),
   );
-  return agreed ?? ((await quorumRead(validators, directory, denies, String)) ? undefined : "no-quorum");
+  if (agreed === undefined && !(await quorumRead(validators, directory, denies, String))) return "no-quorum";
+  // A second reference may be used again after the duplicate window, so only a UETR identifies an older payment.
+  const archive = uetr === undefined ? undefined : archiveScope(scope);
+  if (archive === undefined || (agreed && (side === "received" || agreed.messageKey.some(Boolean)))) return agreed;
+  const archived = await readPayment(archive, side, { uetr }, 0);
+  if (archived === "no-quorum") return agreed ?? (mayBeForgotten ? archived : undefined);
+  return agreed && archived?.height !== agreed.height ? agreed : archived;
 }

@@ -63,7 +63,7 @@ export async function fetchMessages(
       }
     } catch (error) {
       const { code } = ConnectError.from(error);
-      isAbsent = code === Code.NotFound;
+      isAbsent = code === Code.NotFound || code === Code.FailedPrecondition;
       if (code === Code.DeadlineExceeded) markUnresponsive(validator);
     }
     (isAbsent ? absentAt : othersAt).add(seat);

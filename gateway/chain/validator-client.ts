@@ -25,12 +25,18 @@ export interface Validator extends FailoverTarget {
   readonly client: Client<typeof SettlementService>;
 }
 
+/** An archiver serves the same reads. One with a zone is asked only for private payloads. */
+export interface Archive extends Validator {
+  readonly zone?: string | undefined;
+}
+
 /** Validators as the configuration names them. */
 type Targets = Readonly<GatewayConfig["validators"]>;
 
 export interface Connections {
   /** A live array: always the same object, whose entries change. */
   readonly validators: readonly Validator[];
+  readonly archives: readonly Archive[];
   /** Replaces the validators. Those that stay keep their connection, also when their power has changed. */
   readonly use: (targets: Targets) => void;
   readonly close: () => void;
@@ -41,7 +47,7 @@ const MAX_RESPONSE_BYTES = 160 * 1024 * 1024;
 
 /** Opens HTTP/2 clients. They connect when first used, and reconnect with the certificate that is current then. */
 export function connectValidators(
-  { validators: first, validatorTls: tls }: Pick<GatewayConfig, "validators" | "validatorTls">,
+  { validators: first, validatorTls: tls, archives }: Pick<GatewayConfig, "archives" | "validators" | "validatorTls">,
   log: Logger,
   { overdue }: Pick<Metrics, "overdue">,
 ): Connections {
@@ -78,12 +84,15 @@ export function connectValidators(
     for (const [name, { validator, end }] of open) if (!now.includes(validator) && open.delete(name)) end();
   };
   use(first);
+  const archivers = archives.map(({ url, zone }) => ({ zone, ...connect({ seat: `archive ${zone ?? ""}`, url }) }));
   return {
+    archives: archivers.map(({ validator, zone }) => ({ ...validator, zone })),
     validators,
     use,
     close() {
       stopWatching();
       use([]);
+      for (const { end } of archivers) end();
     },
   };
 }

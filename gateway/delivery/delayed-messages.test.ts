@@ -7,21 +7,26 @@ import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
 
 const it = harness();
-const bothFeeds = async () => [await it.feedOf("QSWDSESSXXX"), await it.feedOf("QSWADEFFXXX", "", "reports")];
+const bothFeeds = async () =>
+  Promise.all([it.feedOf("QSWDSESSXXX", "?wait=5"), it.feedOf("QSWADEFFXXX", "?wait=5", "reports")]);
 
 test("feeds go on past a payment whose zone is down, and have it under its cursor once the zone is back", async () => {
-  await it.post(writeFile());
-  await it.settle();
-  await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2), after: "" }] }));
-  await it.settle();
-  const whole = await bothFeeds();
-  const [first, second] = whole[0]!.map(({ cursor }) => `${cursor} pacs.008.001.08`);
   const pushed = new Set<string>();
   const { url, close } = await startWebhookServer(({ headers }) => {
     pushed.add(`${headers["x-feed-cursor"]} ${headers["x-message-name"]}`);
     return 204;
   });
   onTestFinished(() => void close());
+  const other = { dataDir: join(it.folder, "other") };
+  await it.restart(other, url);
+  await expect.poll(async () => (await it.get("/metrics")).text()).toContain("gateway_webhook_lag_blocks{");
+  await it.restart();
+  await it.post(writeFile());
+  await it.settle();
+  await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2), after: "" }] }));
+  await it.settle();
+  const whole = await bothFeeds();
+  const [first, second] = whole[0]!.map(({ cursor }) => `${cursor} pacs.008.001.08`);
 
   // Another gateway comes to these blocks when seat d, the zone's only member, is down.
   it.swarm.forgePrivate = (content, seat) => {
@@ -29,7 +34,6 @@ test("feeds go on past a payment whose zone is down, and have it under its curso
     if (Buffer.from(content).includes("Invoice 7")) throw new ConnectError("not here", Code.NotFound);
     return content;
   };
-  const other = { dataDir: join(it.folder, "other") };
   await it.restart(other, url);
   await expect.poll(() => it.settledHeight(), { timeout: 15_000 }).toBe(2);
   expect(await bothFeeds()).toMatchObject(

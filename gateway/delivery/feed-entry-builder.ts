@@ -1,22 +1,62 @@
-/** Turns a settled message into a feed entry: the payments credited to one institution, as a pacs.008 of its own. */
+/** Feed entries: the payments that a message credited to one institution, or the final report to its sender. */
 import { createHash } from "node:crypto";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
-import type { MessageOutcome, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import { agentName } from "../iso20022/field-validation.ts";
+import { reportVersionFor, type StatusReport, writeStatusReport } from "../iso20022/pacs002-status-writer.ts";
 import { messageNameOf } from "../iso20022/pacs008-types.ts";
 import { type SettledPayment, writeDelivery } from "../iso20022/pacs008-writer.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
-import type { FeedEntry } from "./feed.ts";
+import type { FileRecord } from "../store/file-record.ts";
 
-/** A message's position in the chain. */
 export interface ChainPosition {
-  readonly block: Pick<SettledBlock, "height" | "time">;
-  /** Position of the message in its block; expiries caused by the block's time come after its messages. */
+  readonly height: number;
+  /** Block time, ms. */
+  readonly time: number;
+  /** Position among the block's messages that the institution sent or received, so it is the same from any source. */
   readonly position: number;
+}
+
+/** The fields are described in `http/schemas.ts`. */
+export interface FeedEntry extends Omit<ChainPosition, "time"> {
+  readonly kind: "pacs.008" | "pacs.002" | "delayed" | "erased";
+  readonly name: string;
+  readonly messageId: string;
+  readonly from: string;
+  readonly settled: string;
+  readonly uetrs: readonly string[];
+  /** Pieces of whole elements, which are generated as they are read, once. */
+  readonly xml: Iterable<string>;
+}
+
+/** Builds an entry without content. */
+export function buildNotice(
+  kind: FeedEntry["kind"],
+  sender: number,
+  { height, position, time }: ChainPosition,
+  directory: Directory,
+): FeedEntry {
+  const [from, settled] = [bicOf(directory, sender), new Date(time).toISOString()];
+  return { kind, height, position, name: "", messageId: "", from, settled, uetrs: [], xml: [] };
+}
+
+export function buildReportEntry(
+  file: FileRecord,
+  report: StatusReport,
+  at: ChainPosition,
+  directory: Directory,
+): FeedEntry {
+  return {
+    ...buildNotice("pacs.002", file.institution, at, directory),
+    name: reportVersionFor(file.version),
+    messageId: report.messageId,
+    uetrs: file.payments.flatMap(({ uetr }) => uetr ?? []),
+    xml: writeStatusReport(report),
+  };
 }
 
 /** Makes the feed entry of one credited institution, in the version of pacs.008 that the payments came in. */
@@ -31,16 +71,11 @@ export function* buildDeliveryEntry(
   if (payments.length === 0) return undefined;
   const messageId = deliveryId(outcome.message, creditor);
   const version = payments[0]?.fields?.version ?? 8;
-  const time = Number(location.block.time);
-  const xml = writeDelivery({ messageId, time, version, payments });
+  const xml = writeDelivery({ messageId, time: location.time, version, payments });
   return {
-    kind: "pacs.008",
-    height: Number(location.block.height),
-    position: location.position,
+    ...buildNotice("pacs.008", outcome.institution, location, directory),
     name: messageNameOf(version),
     messageId,
-    from: bicOf(directory, outcome.institution),
-    settled: new Date(time).toISOString(),
     uetrs: payments.map(({ uetr }) => uetr),
     xml,
   };

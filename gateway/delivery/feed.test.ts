@@ -1,202 +1,127 @@
-import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { createServer, request } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
+/** A bank that is added to an existing gateway, or returns to it, misses no payment. */
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { serveFeed } from "../http/feed-handler.ts";
-import type { Journal } from "../store/journal.ts";
-import { startWebhookServer } from "../testing/webhook-server.ts";
-import { openDelayableFeed } from "./delayed-messages.ts";
-import { type Feed, lastCursorOfBlock } from "./feed.ts";
-import { resolveCursor } from "./feed-cursor.ts";
-import { runWebhook } from "./webhook.ts";
+import { Code } from "@connectrpc/connect";
+import { expect, test, vi } from "vitest";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { parseStoredMessage } from "../testing/fake-ledger.ts";
+import { BANKS, failWith } from "../testing/fake-swarm.ts";
+import { harness, until } from "../testing/harness.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+import { cursorOf, formatCursor, heightAfter, parseCursor } from "./feed-cursor.ts";
 
-const head = { kind: "pacs.008", name: "pacs.008.001.08", messageId: "D", from: "QSWADEFFXXX", settled: "" } as const;
+const it = harness();
+const newcomer = "QSWDSESSXXX";
+const others = BANKS.filter((bic) => bic !== newcomer);
 
-let folder: string;
-beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "feed-"));
-});
-afterEach(() => rmSync(folder, { recursive: true }));
+const unavailable = failWith("not now", Code.Unavailable);
 
-async function append(feed: Feed, height: number, xml: string): Promise<void> {
-  await feed.add({ ...head, height, position: 0, uetrs: [], xml: [xml] });
-  await feed.flush();
+const serve = (bics: readonly string[]) => it.serve(bics, { dataDir: join(it.folder, "other") });
+
+const heights = async (bic: string, feed?: "reports") => (await it.feedOf(bic, "", feed)).map(({ height }) => height);
+
+/** Pays the new bank in a block of its own, which is processed at once. */
+async function pay(height: number): Promise<void> {
+  const file = writeFile({ messageId: `FILE-${height}`, payments: [{ uetr: uetrAt(height) }] });
+  expect((await it.post(file)).status).toBe(202);
+  it.swarm.settle();
+  await until(() => it.settledHeight() === height);
 }
 
-const webhookDefaults = { cursorText: String, onResult() {}, onStuck() {}, onLost() {} };
-
-test("a long feed opens without a full scan, appends after its last entry, and finds every entry", async () => {
-  const add = (feed: Feed, height: number) =>
-    feed.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(2 ** 14)] });
-  const first = await openDelayableFeed(folder, 2 ** 20);
-  for (let height = 1; height <= 60; height++) {
-    await add(first, height);
-    await first.flush();
-  }
-  await first.close();
-  // Each segment has sixteen entries: this one those from 33 to 48, and the newest the others.
-  const path = join(folder, readdirSync(folder).sort().at(-2)!);
-  const bytes = readFileSync(path);
-  // Only a read of this entry can detect it.
-  writeFileSync(path, bytes.fill("X", bytes.length - 100, bytes.length - 50));
-  const feed = await openDelayableFeed(folder, 2 ** 20);
-  expect(await add(feed, 60)).toBe(false);
-  expect(await add(feed, 61)).toBe(true);
-  await feed.flush();
-  const found = async (height: number) => {
-    const [next] = (await feed.read(await feed.offsetAfter(lastCursorOfBlock(height - 1)), 1)) ?? [];
-    return next?.cursor;
-  };
-  for (const height of [2, 17, 20, 32, 50, 60, 61])
-    expect(await found(height)).toBe(lastCursorOfBlock(height - 1) + 1n);
-  await feed.close();
-});
-
-test("entries of one block keep their own cursors at any height", async () => {
-  const feed = await openDelayableFeed(folder, 2 ** 20);
-  for (const position of [0, 1, 2])
-    expect(await feed.add({ ...head, height: 2 ** 40, position, uetrs: [], xml: ["x"] })).toBe(true);
-  await feed.flush();
-  const cursor = 2n ** 60n + 1n;
-  expect(await resolveCursor(`${cursor}`, { feed, chain: undefined }, async () => undefined)).toMatchObject({ cursor });
-  expect(await feed.read(await feed.offsetAfter(cursor), 1)).toMatchObject([{ cursor: cursor + 1n }]);
-  await feed.close();
-});
-
-test("a reader that is far behind needs few disk reads, also after a restart", async () => {
-  const first = await openDelayableFeed(folder, 2 ** 20);
-  for (let height = 1; height <= 800; height++) {
-    await first.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(900)] });
-    if (height % 20 === 0) await first.flush();
-  }
-  await first.close();
-  const feed = await openDelayableFeed(folder, 2 ** 20);
-  const read = vi.spyOn((feed as unknown as { journal: Journal }).journal, "read");
-  // The last entries of the first segment, which has 256 KiB.
-  const offset = await feed.offsetAfter(lastCursorOfBlock(200));
-  expect(read.mock.calls.length).toBeLessThan(8);
-  expect((await feed.read(offset, 1))?.[0]?.cursor).toBe(lastCursorOfBlock(200) + 1n);
-  await feed.close();
-});
-
-test("a feed exceeds its retention size by at most a quarter, however small that is", async () => {
-  const [kept, entry] = [2 ** 20, 2 ** 16];
-  const feed = await openDelayableFeed(folder, kept);
-  for (let height = 1; height <= (4 * kept) / entry; height++) await append(feed, height, "x".repeat(entry));
-  await feed.close();
-  const bytes = readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
-  expect(bytes).toBeGreaterThanOrEqual(kept);
-  expect(bytes).toBeLessThan(1.25 * kept + 2 * entry);
-});
-
-test("a client that disconnects before its feed is opened leaks no stream", async () => {
-  const feed = await openDelayableFeed(folder, 2 ** 20);
-  const served = Promise.withResolvers<void>();
-  const server = createServer(async (_, response) => {
-    await once(response, "close");
-    const parameters = { from: "0", limit: 1000, wait: 0, follow: "true" } as const;
-    const { signal } = new AbortController();
-    served.resolve(serveFeed({ feed, chain: undefined }, async () => undefined, parameters, response, signal));
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const reader = request({ port: (server.address() as AddressInfo).port }).end();
-  reader.on("error", () => {});
-  await once(server, "request");
-  reader.destroy();
-  await expect(served.promise).resolves.toBeUndefined();
-  server.close();
-  await feed.close();
-});
-
-test("a webhook that times out on an entry gets a longer timeout, and then the next entry", async () => {
-  const feed = await openDelayableFeed(join(folder, "feed"), 2 ** 20);
-  for (const height of [1, 2]) await append(feed, height, "<a/>");
-  const server = createServer((entry, response) => {
-    entry.resume();
-    setTimeout(() => response.end(), 20);
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const lags: number[] = [];
-  await runWebhook({
-    ...webhookDefaults,
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    feed,
-    last: lastCursorOfBlock(2),
-    offsetFile: join(folder, "offset"),
-    signal: new AbortController().signal,
-    retry: { first: 1, last: 60_000 },
-    timeout: 1,
-    onResult: (result, lag) => void (result === "delivered" && lags.push(lag)),
-  });
-  expect(lags).toEqual([expect.any(Number), 0]);
-  server.close();
-  server.closeAllConnections();
-  await feed.close();
-});
-
-test("entries deleted before the webhook acknowledged them are reported", async () => {
-  const feed = await openDelayableFeed(join(folder, "feed"), 2 ** 20);
-  for (let height = 1; feed.start === 0; height++) await append(feed, height, "x".repeat(2 ** 16));
-  writeFileSync(join(folder, "offset"), "1");
-  const lost: number[] = [];
-  const stop = new AbortController();
-  await runWebhook({
-    ...webhookDefaults,
-    url: "",
-    feed,
-    offsetFile: join(folder, "offset"),
-    signal: stop.signal,
-    retry: { first: 1, last: 1 },
-    timeout: 1,
-    onLost(bytes) {
-      lost.push(bytes);
-      stop.abort();
-    },
-  });
-  expect(lost).toEqual([feed.start - 1]);
-  await feed.close();
-});
-
-/** Pushes an entry to a webhook at this address; returns the reason if delivery fails. */
-async function push(url: string): Promise<unknown> {
-  const feed = await openDelayableFeed(join(folder, "feed"), 2 ** 20);
-  await append(feed, 1, "<a/>");
-  const stop = new AbortController();
-  let reason: unknown;
-  await runWebhook({
-    ...webhookDefaults,
-    url,
-    feed,
-    last: lastCursorOfBlock(1),
-    offsetFile: join(folder, "offset"),
-    signal: stop.signal,
-    retry: { first: 1, last: 2 },
-    timeout: 10_000,
-    onStuck(error) {
-      reason = error;
-      stop.abort();
-    },
-  });
-  await feed.close();
-  return reason;
+/** Has the new bank send a file that validators accept and no block ever includes. */
+async function sendDroppedFile(): Promise<void> {
+  const isTheirs = (message: Uint8Array) => BANKS[parseStoredMessage(message).header.institution] === newcomer;
+  it.swarm.scriptAll({ submit: (message) => (isTheirs(message) ? { outcome: Outcome.ACCEPTED, message } : undefined) });
+  const payments = [{ uetr: uetrAt(0), debtorAgent: newcomer, creditorAgent: "QSWCSGSGXXX" }];
+  const file = writeFile({ messageId: "IN-VAIN", instructingAgent: newcomer, payments });
+  expect((await it.post(file, { "x-institution": newcomer })).status).toBe(202);
 }
 
-test("the reason for a failed webhook delivery is reported", async () => {
-  const { url, close } = await startWebhookServer(() => 404);
-  expect(await push(url)).toEqual(new Error("the answer is 404"));
-  close();
+/** Adds a block without messages in which everything that was sent before has expired. */
+async function expire(height: number): Promise<void> {
+  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await until(() => it.settledHeight() === height);
+}
+
+test("a new bank gets earlier payments once and in order, and the others get no duplicates", async () => {
+  await serve(others);
+  await pay(1);
+  await serve(BANKS);
+  await pay(2);
+  await serve(others);
+  await pay(3);
+  await serve(BANKS);
+  await pay(4);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 3, 4]);
+  expect(await heights("QSWADEFFXXX", "reports")).toEqual([1, 2, 3, 4]);
 });
 
-test("a webhook gets the credentials from its URL", async () => {
-  const seen: unknown[] = [];
-  const { url, close } = await startWebhookServer(({ headers }) => {
-    seen.push(headers.authorization);
-    return 204;
-  });
-  expect(await push(url.replace("//", "//bank:s%40fe@"))).toBeUndefined();
-  expect(seen).toEqual([`Basic ${btoa("bank:s@fe")}`]);
-  close();
+test("a stalled feed blocks no other bank, and later delivers payments and gateway-local reports", async () => {
+  await serve(others);
+  await pay(1);
+  it.swarm.forgePrivate = unavailable;
+  await serve(BANKS);
+  await pay(2);
+  await sendDroppedFile();
+  await expire(3);
+  expect(await heights("QSWADEFFXXX", "reports")).toEqual([1, 2]);
+  it.swarm.forgePrivate = undefined;
+  await serve(BANKS);
+  await pay(4);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 4]);
+  await pay(5);
+  await expect.poll(() => heights(newcomer)).toEqual([1, 2, 4, 5]);
+  expect(await heights(newcomer, "reports")).toEqual([3]);
+});
+
+test("a returning bank is notified of a gap if no validator has all the blocks since", async () => {
+  await serve(BANKS);
+  await pay(1);
+  const [last] = await it.feedOf(newcomer);
+  await serve(others);
+  await pay(2);
+  await pay(3);
+  it.swarm.keptFrom = 3;
+  await serve(BANKS);
+  const readOn = () => it.get(`/institutions/${newcomer}/feed?from=${last!.cursor}`, newcomer);
+  await expect.poll(async () => (await readOn()).status).toBe(410);
+  // The feed knows it after a restart, too.
+  await serve(BANKS);
+  const problem: { readonly detail: string; readonly from: string } = JSON.parse(await (await readOn()).text());
+  expect(problem.detail).toContain("to 2 are no longer kept");
+  expect(await it.feedOf(newcomer, `?from=${problem.from}`)).toMatchObject([{ height: 3 }]);
+});
+
+test("a returning bank gets reports for files that expired meanwhile", async () => {
+  await serve(BANKS);
+  await sendDroppedFile();
+  await serve(others);
+  await expire(1);
+  await serve(BANKS);
+  await expect.poll(() => heights(newcomer, "reports")).toEqual([1]);
+});
+
+test("entries of one block keep their own cursors at any height", () => {
+  const chain = it.gateway.directory()!;
+  const cursor = cursorOf({ height: 2 ** 40, position: 1 });
+  expect(parseCursor(chain, formatCursor(chain, cursor))).toEqual({ kind: "ok", cursor: 2n ** 63n + 1n });
+  expect(heightAfter(cursor)).toBe(2 ** 40);
+});
+
+test("a bank that polls with an old cursor has the blocks after it read once", async () => {
+  await pay(1);
+  for (let block = 0; block < 50; block++) it.swarm.pass(Date.now());
+  await serve(BANKS);
+  const [last] = await it.feedOf(newcomer);
+  const streams = it.gateway.validators.map(({ client }) => vi.spyOn(client, "watchSettlements"));
+  expect(await it.feedOf(newcomer, `?from=${last?.cursor}`)).toEqual([]);
+  for (const stream of streams) expect(stream).not.toHaveBeenCalled();
+});
+
+test("a reader that disconnects frees its place", async () => {
+  await it.restart({ limits: { maxWaiting: 1 } });
+  const read = (query = "") => it.get(`/institutions/${newcomer}/feed${query}`, newcomer);
+  const stream = await read("?follow=true");
+  expect((await read()).status).toBe(429);
+  await stream.body?.cancel();
+  await expect.poll(async () => (await read()).status).toBe(200);
 });

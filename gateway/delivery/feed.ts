@@ -1,261 +1,185 @@
+/** An institution's feeds. Nothing of them is stored: entries are derived from the chain when they are read. */
+import { sleep } from "../../lib/async/sleep.ts";
+import { createCache } from "../../lib/cache.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { type HistoryPage, readHistory } from "../chain/block-history.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import type { LocalReport, Store } from "../store/idempotency-store.ts";
+import { reviewReport } from "../submission/idempotency.ts";
+import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
+import { buildStatusReport } from "../submission/status-report-builder.ts";
+import { cursorOf, type Gone, heightAfter, lastCursorOfBlock } from "./feed-cursor.ts";
+import {
+  buildDeliveryEntry,
+  buildNotice,
+  buildReportEntry,
+  type ChainPosition,
+  type FeedEntry,
+} from "./feed-entry-builder.ts";
+import { fetchSettled, groupMessages } from "./message-fetcher.ts";
+
 /**
- * One institution's feed: its settlements in chain order, each message once. A cursor is an entry's position in the
- * chain, so a reader can resume at any gateway without gaps or duplicates.
+ * `feed`: payments to the institution. `reports`: final reports on those that it sent, which are the `chain-reports`
+ * that every gateway has, and the `local-reports` on messages of this gateway that no block included.
  */
-import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
-import { z } from "zod";
-import { replaceFile } from "../../lib/fs/durable-files.ts";
-import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { type Journal, linesFrom, openJournal, SEGMENT_BYTES } from "../store/journal.ts";
+export type FeedName = "feed" | "reports" | "chain-reports" | "local-reports";
 
-const headSchema = z.object({
-  /**
-   * `pacs.008`: payments to this institution settled. `pacs.002`: the final status of a file it sent. `delayed`: a
-   * notice in the place of either (`delayed-messages.ts`).
-   */
-  kind: z.enum(["pacs.008", "pacs.002", "delayed"]),
-  /** Height of the block, and the message's position in it: they identify the entry, so that it is added once. */
-  height: z.int(),
-  position: z.int(),
-  /** Name and version of the XML, e.g. `pacs.008.001.08`. */
-  name: z.string(),
-  /** MsgId of the XML. */
-  messageId: z.string(),
-  /** BIC of the instructing institution (of a pacs.002: the institution itself). */
-  from: z.string(),
-  /** Block time, ISO 8601. */
-  settled: z.string(),
-});
-
-type FeedHead = z.infer<typeof headSchema>;
-
-/** An entry to add. Its long parts are generated while they are written, and not at all if the feed has it already. */
-export interface FeedEntry extends FeedHead {
-  /** UETR of every payment of the XML in order, with derived ones for versions that cannot carry any. */
-  readonly uetrs: Iterable<string>;
-  /** The XML in pieces, each of whole elements. */
-  readonly xml: Iterable<string>;
+export interface FeedSources {
+  readonly scopeOf: (institution: number) => LookupScope;
+  readonly recent: RecentBlocks;
+  readonly store: Store;
+  readonly metrics: Metrics;
 }
 
-/** An entry as read. */
-export interface FeedItem {
-  /** The entry's cursor: the same at every gateway, and above those of all earlier entries. */
-  readonly cursor: bigint;
-  /** Offset after the entry, in this gateway's own feed. */
-  readonly next: number;
-  /** JSON object in UTF-8: the fields of `FeedHead`, then `uetrs` and `xml`. */
-  readonly json: Buffer;
-}
+/** `progress`: all entries up to the cursor were yielded. `isCurrent`: it is at the newest block. */
+export type FeedEvent =
+  | FeedEntry
+  | Gone
+  | { readonly kind: "progress"; readonly cursor: bigint; readonly isCurrent: boolean };
 
-export interface Feed {
-  /** Offset of the oldest entry kept, and the offset after the newest. */
-  readonly start: number;
-  readonly end: number;
-  /** Cursor of the newest entry, written or not; 0 if there is none. */
-  readonly newest: bigint;
-  /** First and last heights of blocks that this feed lacks, though others here may have them. */
-  readonly gaps: Gaps;
-  /** Records such a gap. */
-  recordGap(first: number, last: number): Promise<void>;
-  /** Adds an entry, in chain order. Idempotent: returns false if the feed has already reached its position. */
-  add(entry: FeedEntry): Promise<boolean>;
-  /** Resolves once all added entries are durable, which is when readers see them. */
-  flush(): Promise<void>;
-  /** Reads about `maxBytes` of entries from an offset on; undefined when none begins there, or it is no longer kept. */
-  read(offset: number, maxBytes: number): Promise<readonly FeedItem[] | undefined>;
-  /** Returns the offset of the first entry after a cursor. */
-  offsetAfter(cursor: bigint): Promise<number>;
-  /** Returns the lowest cursor after which no entry is missing. */
-  oldestCursor(): Promise<bigint>;
-  /** Resolves when there is an entry at the offset, or the signal aborts. */
-  waitForAppend(offset: number, signal: AbortSignal): Promise<void>;
-  close(): Promise<void>;
-}
+/** Yields what follows a cursor, until a gap or until the signal aborts. It waits for sources that do not answer. */
+export type ReadFeed = (
+  institution: number,
+  name: FeedName,
+  after: bigint,
+  signal: AbortSignal,
+) => AsyncGenerator<FeedEvent>;
 
-const gapsSchema = z.array(z.tuple([z.int(), z.int()])).readonly();
-type Gaps = z.infer<typeof gapsSchema>;
+const RETRY_MS = 250;
+/** Groups of messages that are fetched at once, and their payments: a round trip may take longer than a block. */
+const READ_AHEAD = { groups: 16, payments: 4_000 };
 
-/** Cursors per height: enough for a block's messages and for the expiries caused by its time. */
-const CURSORS_PER_BLOCK = 2n ** 20n;
-
-/** Returns the last cursor that an entry of this block can have. */
-export const lastCursorOfBlock = (height: number): bigint => BigInt(height + 1) * CURSORS_PER_BLOCK - 1n;
-
-/** Above the cursor of every entry. */
-export const END_OF_FEED = lastCursorOfBlock(Number.MAX_SAFE_INTEGER);
-
-/** A `number` would give several entries one cursor from height 2^33 on. */
-const cursorOf = ({ height, position }: Pick<FeedHead, "height" | "position">) =>
-  BigInt(height) * CURSORS_PER_BLOCK + BigInt(position);
-
-/** Sparse index entry, one for every `INDEX_INTERVAL_BYTES` of the feed. */
-interface IndexEntry {
-  readonly cursor: bigint;
-  readonly offset: number;
-}
-const INDEX_INTERVAL_BYTES = 16 * 1024;
-
-/** Entries are written together, and searched together, up to this many bytes. */
-const WRITE_BYTES = 1024 * 1024;
-
-/** Opens the feed of one institution in a folder and keeps `keepBytes` of it, and up to a quarter more. */
-export async function openFeed(folder: string, keepBytes: number): Promise<Feed> {
-  const journal = await openJournal(folder, Math.min(SEGMENT_BYTES, keepBytes / 4));
-  const gapsFile = join(folder, "gaps.json");
-  const gaps = existsSync(gapsFile) ? gapsSchema.parse(JSON.parse(await readFile(gapsFile, "utf8"))) : [];
-  const feed = new JournalledFeed(journal, keepBytes, gapsFile, gaps);
-  // Startup waits for the feeds, which may be many gigabytes. So only the first entry of each older segment is read,
-  // and `offsetAfter` scans from there. The last segment may be empty.
-  const newest = journal.starts.findLastIndex((start) => start < journal.end);
-  const older = journal.starts.slice(0, Math.max(newest, 0));
-  for (const start of older) {
-    const [first] = (await journal.read(start, 1)) ?? [];
-    if (first) feed.indexExisting(cursorOf(headOf(first.json)), start);
-  }
-  for await (const { json, position } of linesFrom(journal, journal.starts[older.length]!))
-    feed.indexExisting(cursorOf(headOf(json)), position);
-  return feed;
-}
-
-/** Separators in front of the long parts. No value can contain them, because JSON escapes the quotes in strings. */
-const UETRS = ',"uetrs":[';
-const XML = '],"xml":"';
-
-function headOf(json: Buffer): FeedHead {
-  return headSchema.parse(JSON.parse(`${json.toString("utf8", 0, json.indexOf(UETRS))}}`));
-}
-
-export const isDelayNotice = ({ json }: FeedItem): boolean => headOf(json).kind === "delayed";
-
-function* serializeEntry({ uetrs, xml, ...head }: FeedEntry): Generator<string> {
-  yield `${JSON.stringify(head).slice(0, -1)}${UETRS}`;
-  let comma = "";
-  for (const uetr of uetrs) {
-    yield `${comma}${JSON.stringify(uetr)}`;
-    comma = ",";
-  }
-  yield XML;
-  for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
-  yield '"}';
-}
-
-/** Bytes of an entry's XML that are read at once, extended to the next tag. */
-const CHUNK_BYTES = 64 * 1024;
-
-type FeedMessage = Pick<FeedHead, "name" | "messageId"> & { readonly xml: readonly Buffer<ArrayBuffer>[] };
-
-/** Returns an entry's message: its name and id, and its XML in pieces of UTF-8. */
-export function* extractMessage(json: Buffer): Generator<void, FeedMessage> {
-  const { name, messageId } = headOf(json);
-  const xml: Buffer<ArrayBuffer>[] = [];
-  const end = json.length - 2;
-  for (let from = json.indexOf(XML) + XML.length; from < end; ) {
-    // Cutting before a `<` never splits an escape sequence, since none contains one.
-    const tag = json.indexOf("<", from + CHUNK_BYTES);
-    const to = tag < 0 ? end : tag;
-    const text: string = JSON.parse(`"${json.toString("utf8", from, to)}"`);
-    xml.push(Buffer.from(text));
-    from = to;
-    yield;
-  }
-  return { name, messageId, xml };
-}
-
-class JournalledFeed implements Feed {
-  private readonly journal: Journal;
-  private readonly keepBytes: number;
-  private readonly gapsFile: string;
-  gaps: Gaps;
-  newest = 0n;
-  private buffered: { readonly cursor: bigint; readonly json: readonly Buffer[] }[] = [];
-  private bufferedBytes = 0;
-  /** Oldest first. */
-  private index: IndexEntry[] = [];
-
-  constructor(journal: Journal, keepBytes: number, gapsFile: string, gaps: Gaps) {
-    this.journal = journal;
-    this.keepBytes = keepBytes;
-    this.gapsFile = gapsFile;
-    this.gaps = gaps;
-  }
-
-  get start(): number {
-    return this.journal.start;
-  }
-
-  get end(): number {
-    return this.journal.end;
-  }
-
-  async recordGap(first: number, last: number): Promise<void> {
-    this.gaps = [...this.gaps, [first, last]];
-    await replaceFile(this.gapsFile, JSON.stringify(this.gaps));
-  }
-
-  /** Indexes an entry that was in the journal at the start. */
-  indexExisting(cursor: bigint, offset: number): void {
-    this.newest = cursor;
-    this.addToIndex(cursor, offset);
-  }
-
-  private addToIndex(cursor: bigint, offset: number): void {
-    if (offset >= (this.index.at(-1)?.offset ?? -INDEX_INTERVAL_BYTES) + INDEX_INTERVAL_BYTES)
-      this.index.push({ cursor, offset });
-  }
-
-  async add(entry: FeedEntry): Promise<boolean> {
-    const cursor = cursorOf(entry);
-    if (cursor <= this.newest) return false;
-    this.newest = cursor;
-    const json = await runCooperatively(encodeChunks(serializeEntry(entry)));
-    this.buffered.push({ cursor, json });
-    this.bufferedBytes += json.reduce((sum, { length }) => sum + length, 0);
-    if (this.bufferedBytes >= WRITE_BYTES) await this.flush();
-    return true;
-  }
-
-  async flush(): Promise<void> {
-    const [first, ...others] = this.buffered;
-    if (first === undefined) return;
-    this.buffered = [];
-    this.bufferedBytes = 0;
-    const { start } = this.journal;
-    this.addToIndex(first.cursor, await this.journal.append([first, ...others].map(({ json }) => json)));
-    await this.journal.dropBefore(this.journal.end - this.keepBytes);
-    if (this.journal.start > start) this.index = this.index.filter(({ offset }) => offset >= this.journal.start);
-  }
-
-  async read(offset: number, maxBytes: number): Promise<readonly FeedItem[] | undefined> {
-    const lines = await this.journal.read(offset, maxBytes);
-    return lines?.map(({ json, next }) => ({ cursor: cursorOf(headOf(json)), next, json }));
-  }
-
-  async offsetAfter(cursor: bigint): Promise<number> {
-    let offset = this.index.findLast((mark) => mark.cursor <= cursor)?.offset ?? this.start;
-    // The index entry may be far away: after a restart an older segment has only one.
-    for (let bytes = INDEX_INTERVAL_BYTES; ; bytes = Math.min(2 * bytes, WRITE_BYTES)) {
-      const items = (await this.read(offset, bytes)) ?? [];
-      for (const item of items) {
-        if (item.cursor > cursor) return offset;
-        offset = item.next;
+export function createFeedReader(sources: FeedSources): ReadFeed {
+  const { recent, scopeOf } = sources;
+  /** The first height that may have an entry after a cursor, so that a quiet bank's polls read each block once. */
+  const searched = createCache<string, number>(20_000);
+  return async function* (institution, name, after, signal) {
+    let cursor = after;
+    const memo = () => `${institution}/${name}/${cursor}`;
+    for (let from = searched.get(memo()) ?? heightAfter(cursor); !signal.aborted; ) {
+      const isCurrent = from > recent.height;
+      yield { kind: "progress", cursor: lastCursorOfBlock(from - 1), isCurrent };
+      if (isCurrent) {
+        await recent.waitFor(from, signal);
+        continue;
       }
-      if (items.length === 0) return offset;
+      const page: HistoryPage =
+        name === "local-reports"
+          ? { blocks: [], last: recent.height }
+          : await readHistory(scopeOf(institution), recent, from, signal);
+      if (page.isGap && cursor > 0n) {
+        const detail = `blocks ${from} to ${page.last} are no longer kept: their payments are not in this feed`;
+        return yield { kind: "gone", detail, cursor: lastCursorOfBlock(page.last) };
+      }
+      if (page.last < from) await sleep(RETRY_MS, signal);
+      const reader = { ...sources, institution, name, signal };
+      for await (const entry of runSteps(await planPage(reader, page, from, cursor), signal)) {
+        cursor = cursorOf(entry);
+        sources.metrics.deliveries.inc({ kind: entry.kind });
+        yield entry;
+      }
+      from = page.last + 1;
+      if (!signal.aborted) searched.set(memo(), from);
     }
-  }
+  };
+}
 
-  async oldestCursor(): Promise<bigint> {
-    if (this.start === 0) return 0n;
-    const [first] = (await this.read(this.start, 1)) ?? [];
-    return first === undefined ? this.newest : first.cursor - 1n;
-  }
+interface Reader extends FeedSources {
+  readonly institution: number;
+  readonly name: FeedName;
+  readonly signal: AbortSignal;
+}
 
-  waitForAppend(offset: number, signal: AbortSignal): Promise<void> {
-    return this.journal.waitForAppend(offset, signal);
-  }
+interface Placed extends ChainPosition {
+  readonly outcome: MessageOutcome;
+}
 
-  close(): Promise<void> {
-    return this.journal.close();
+/** Work that makes consecutive entries. Its result is incomplete if the reader's signal has aborted. */
+interface Step extends ChainPosition {
+  readonly payments: number;
+  readonly run: () => Promise<readonly FeedEntry[]>;
+}
+
+async function planPage(reader: Reader, { blocks, last }: HistoryPage, first: number, after: bigint) {
+  const { institution, name, store } = reader;
+  const isWanted = (one: Placed) =>
+    cursorOf(one) > after &&
+    (name === "feed" ? one.outcome.creditors.includes(institution) : one.outcome.institution === institution);
+  const steps: Step[] = [];
+  for (const block of blocks) {
+    const [height, time] = [Number(block.height), Number(block.time)];
+    const placed = block.messages.map((outcome, position) => ({ height, time, position, outcome }));
+    for (const { group, payments } of groupMessages(placed.filter(isWanted)))
+      steps.push({ ...group[0]!, payments, run: () => buildEntries(reader, group) });
   }
+  const hasLocal = name === "reports" || name === "local-reports";
+  for (const report of hasLocal ? await store.reportsBetween(institution, first, last) : [])
+    if (cursorOf(report) > after) steps.push({ ...report, payments: 1, run: () => buildLocalReport(reader, report) });
+  return steps.sort((a, b) => a.height - b.height || a.position - b.position);
+}
+
+async function* runSteps(steps: readonly Step[], signal: AbortSignal): AsyncGenerator<FeedEntry> {
+  const running: ReturnType<Step["run"]>[] = [];
+  let [next, payments] = [0, 0];
+  for (const step of steps) {
+    for (; next < steps.length && running.length < READ_AHEAD.groups && payments < READ_AHEAD.payments; next++) {
+      payments += steps[next]!.payments;
+      running.push(steps[next]!.run());
+      // The reader gets the error when it reaches this step.
+      running.at(-1)?.catch(() => {});
+    }
+    const entries = await running.shift()!;
+    if (signal.aborted) return;
+    yield* entries;
+    payments -= step.payments;
+  }
+}
+
+/** Builds the entries of messages of one block. A report on a file of this gateway needs no private payload. */
+async function buildEntries(reader: Reader, group: readonly Placed[]): Promise<readonly FeedEntry[]> {
+  const { institution, name, store, scopeOf, signal } = reader;
+  const findOwn = async ({ outcome }: Placed) => {
+    const part = await store.part(institution, toHex(outcome.messageKey));
+    return part?.hash === toHex(outcome.message) ? part : undefined;
+  };
+  const own = name === "feed" ? [] : await Promise.all(group.map(findOwn));
+  const others = group.flatMap(({ outcome }, at) => (own[at] ? [] : outcome));
+  const fetched = await fetchSettled(() => scopeOf(institution), others, BigInt(group[0]!.height), signal);
+  const { directory } = scopeOf(institution);
+
+  function* build(place: Placed, part: (typeof own)[number]): Generator<void, FeedEntry | undefined> {
+    const { outcome, height, time } = place;
+    const hash = toHex(outcome.message);
+    const opened = fetched.get(hash);
+    if (typeof opened === "string") return buildNotice(opened, outcome.institution, place, directory);
+    if (name === "feed") return opened && (yield* buildDeliveryEntry(outcome, opened, institution, place, directory));
+    const file = part ? yield* sliceRecord(part.file, part.part) : opened && (yield* rebuildRecord(opened, hash));
+    const parts = [{ kind: "settled", height, time, reasons: outcome.reasons }] as const;
+    return file && buildReportEntry(file, yield* buildStatusReport(file, { parts }, "now"), place, directory);
+  }
+  function* buildAll(): Generator<void, readonly FeedEntry[]> {
+    const entries = [];
+    for (const [at, place] of group.entries()) entries.push(yield* build(place, own[at]));
+    return entries.filter((entry) => entry !== undefined);
+  }
+  return runCooperatively(buildAll());
+}
+
+/** The ledger never judged an expired message, whose payments may be copies of settled ones. Waits for a verdict. */
+async function buildLocalReport({ institution, store, scopeOf, signal }: Reader, report: LocalReport) {
+  const part = await store.part(institution, report.key);
+  // Another file may have the message id by now.
+  if (part === undefined || (part.file.receivedAfter ?? 0) > report.height) return [];
+  const file = await runCooperatively(sliceRecord(part.file, part.part));
+  const built = await runCooperatively(buildStatusReport(file, { parts: [report.state] }, "now"));
+  for (; !signal.aborted; await sleep(RETRY_MS, signal)) {
+    const scope = { ...scopeOf(institution), store };
+    const reviewed = await reviewReport(scope, { ...file, received: report.time }, built);
+    if (reviewed !== undefined) return [buildReportEntry(file, reviewed, report, scope.directory)];
+  }
+  return [];
 }

@@ -6,7 +6,7 @@ import { entryLength } from "../../protocol/codec/payment-message.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readDirectory } from "../chain/participant-directory.ts";
 import { testDirectory } from "../testing/fake-swarm.ts";
-import { createMessageFetcher } from "./message-fetcher.ts";
+import { fetchSettled } from "./message-fetcher.ts";
 
 const entry = new Uint8Array(entryLength);
 const outcome = { message: hashEntry(entry), settled: 1, rejected: 0 } as MessageOutcome;
@@ -14,9 +14,7 @@ const outcome = { message: hashEntry(entry), settled: 1, rejected: 0 } as Messag
 const directory = readDirectory(testDirectory());
 
 /** Fetches the message from validators that each fail their n-th request with the given error, or else serve it. */
-async function search(answer: (seat: string, request: number) => Code | undefined, awaitsZones = false) {
-  const lost: string[] = [];
-  const waiting: number[] = [];
+async function search(answer: (seat: string, request: number) => Code | undefined) {
   const validators = ["a", "b", "c", "d"].map((seat) => {
     let request = 0;
     const getPrivate = async () => {
@@ -27,27 +25,19 @@ async function search(answer: (seat: string, request: number) => Code | undefine
     return { seat, client: { getPrivate } as never };
   });
   const { signal } = new AbortController();
-  const options = { validators, directory: () => directory, submitTimeoutMs: 1_000, retryMs: 0, signal };
-  const onLost = (message: string) => void lost.push(message);
-  const onWaiting = (messages: number) => void waiting.push(messages);
-  const [opened] = await createMessageFetcher({ ...options, awaitsZones, onLost, onWaiting }).acquire([outcome], 1n);
-  return { isFound: typeof opened === "object", lost: lost.length, waiting };
+  const scope = { validators, directory, institution: 0, timeoutMs: 1_000 };
+  const [found] = (await fetchSettled(() => scope, [outcome], 1n, signal, 0)).values();
+  return typeof found === "object" ? "found" : found;
 }
 
 test("a message is found however long all validators are unreachable", async () => {
-  const found = await search((_, request) => (request <= 61 ? Code.Unavailable : undefined));
-  expect(found).toEqual({ isFound: true, lost: 0, waiting: [1] });
+  expect(await search((_, request) => (request <= 61 ? Code.Unavailable : undefined))).toBe("found");
 });
 
-test.each([true, false])("seats outside a residency zone cannot deny its payments (awaited: %s)", async (awaits) => {
-  const found = await search((seat, request) => {
-    if (seat !== "d") return Code.NotFound;
-    return request <= 10 ? Code.Unavailable : undefined;
-  }, awaits);
-  expect(found).toEqual({ isFound: awaits, lost: 0, waiting: [] });
+test("seats outside a residency zone cannot deny its payments", async () => {
+  expect(await search((seat) => (seat === "d" ? Code.Unavailable : Code.NotFound))).toBe("delayed");
 });
 
-test("a message is lost once its possible holders deny it, even if other validators are unreachable", async () => {
-  const found = await search((seat) => (seat === "a" ? Code.Unavailable : Code.NotFound));
-  expect(found).toEqual({ isFound: false, lost: 1, waiting: [] });
+test("a message is gone once its possible holders deny it, even if other validators are unreachable", async () => {
+  expect(await search((seat) => (seat === "a" ? Code.Unavailable : Code.NotFound))).toBe("erased");
 });

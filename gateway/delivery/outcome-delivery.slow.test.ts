@@ -52,8 +52,9 @@ test("a forged private payload is not delivered; the true one is once it is serv
   };
   await it.post(writeFile());
   it.swarm.settle();
-  await until(() => forged >= 4 || it.settledHeight() > 0);
-  expect(it.gateway.institutions.get("QSWDSESSXXX")!.feed.end).toBe(0);
+  await until(() => it.settledHeight() === 1);
+  expect((await it.get("/institutions/QSWDSESSXXX/feed", "QSWDSESSXXX")).status).toBe(503);
+  expect(forged).toBeGreaterThanOrEqual(4);
   it.swarm.forgePrivate = undefined;
   await until(() => it.settledHeight() === 1);
   expect((await it.feedOf("QSWDSESSXXX"))[0]!.xml).toContain("Erika Mustermann");
@@ -76,8 +77,7 @@ test("a feed is resumed by its cursor and survives restarts without repeating", 
   expect((await it.get("/institutions/QSWDSESSXXX/feed?from=x", "QSWDSESSXXX")).status).toBe(400);
   expect((await it.get("/institutions/QSWDSESSXXX/feed", "QSWADEFFXXX")).status).toBe(403);
   await it.stop();
-  // Without its record of heights the gateway acts on every block again, but the feed adds no entry twice.
-  await rm(join(it.folder, "data", "store"), { recursive: true });
+  await rm(join(it.folder, "data"), { recursive: true });
   await it.start();
   await until(() => it.settledHeight() === 3);
   expect(await it.feedOf("QSWDSESSXXX")).toEqual(all);
@@ -87,7 +87,10 @@ test("a cursor of one gateway is valid at any other, also at one that is behind"
   const all = await settleThreeFiles();
   await it.stop();
   // The other gateway learns of the second block only when a reader waits there for the next entry.
-  it.swarm.scriptAll({ report: (block) => (block.height > 1n ? undefined : block) });
+  it.swarm.scriptAll({
+    report: (block) => (block.height > 1n ? undefined : block),
+    payments: () => ({ settledHeight: 1n }),
+  });
   await it.start({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
   const waiting = it.feedOf("QSWDSESSXXX", `?from=${all[1]!.cursor}&wait=30`);
@@ -95,14 +98,6 @@ test("a cursor of one gateway is valid at any other, also at one that is behind"
   it.swarm.disconnect();
   expect(await waiting).toEqual(all.slice(2));
   expect(await it.feedOf("QSWDSESSXXX")).toEqual(all);
-});
-
-test("a reader that falls behind the feed's retention is disconnected, and gets an error on resuming", async () => {
-  const { feed } = it.gateway.institutions.get("QSWDSESSXXX")!;
-  const pruned: Partial<typeof feed> = { read: async () => undefined, oldestCursor: async () => 7n };
-  Object.assign(feed, pruned);
-  expect(await it.feedOf("QSWDSESSXXX", "?follow=true")).toEqual([]);
-  expect((await it.get("/institutions/QSWDSESSXXX/feed?from=6", "QSWDSESSXXX")).status).toBe(410);
 });
 
 test("a long poll answers when something settles", async () => {
@@ -123,7 +118,9 @@ test("a webhook gets each delivery until it acknowledges it, also across a resta
   await it.restart({}, url);
   await it.post(writeFile());
   it.swarm.settle();
-  await until(() => delivered.length === 1);
+  await expect
+    .poll(async () => (await it.get("/metrics")).text(), { timeout: 20_000 })
+    .toContain('{result="delivered"} 1');
   await until(() => it.settledHeight() === 1);
   await it.restart({}, url);
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
@@ -145,7 +142,7 @@ test("unacknowledged entries count as webhook lag, even if the other feed is up 
   it.swarm.settle();
   const metrics = async () => (await it.get("/metrics")).text();
   await expect.poll(metrics).toMatch(/^gateway_webhooks_total\{result="delivered"\} 1$/m);
-  await expect.poll(metrics).toMatch(/^gateway_webhook_lag_bytes\{bic="QSWDSESSXXX"\} [1-9]/m);
+  await expect.poll(metrics).toContain('gateway_webhook_lag_blocks{bic="QSWDSESSXXX",feed="feed"} 1');
   close();
 });
 
@@ -258,8 +255,8 @@ test("a message whose private payload is lost blocks nothing else", async () => 
   await it.post(writeFile());
   await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
-  expect(await it.feedOf("QSWDSESSXXX")).toEqual([]);
-  expect(await (await it.get("/metrics")).text()).toContain('gateway_deliveries_total{kind="undeliverable"} 1');
+  expect(await it.feedOf("QSWDSESSXXX")).toMatchObject([{ kind: "erased", height: 1 }]);
+  expect(await (await it.get("/metrics")).text()).toContain('gateway_deliveries_total{kind="erased"} 1');
 });
 
 test("a bank whose payments cannot be fetched keeps no other waiting, and gets them after a restart", async () => {
@@ -270,7 +267,8 @@ test("a bank whose payments cannot be fetched keeps no other waiting, and gets t
     throw new ConnectError("not now", Code.Unavailable);
   };
   await it.post(writeFile());
-  it.swarm.settle();
+  await it.settle();
+  const stalled = it.get("/institutions/QSWDSESSXXX/feed", "QSWDSESSXXX");
   for (let block = 2; block < 1_000; block++) it.swarm.pass(Date.now());
   const other = { uetr: uetrAt(2), creditorAgent: "QSWCSGSGXXX", after: "" };
   await it.post(writeFile({ messageId: "FILE-2", payments: [other] }));
@@ -278,8 +276,8 @@ test("a bank whose payments cannot be fetched keeps no other waiting, and gets t
   expect(await it.feedOf("QSWCSGSGXXX", "?wait=30")).toMatchObject([{ uetrs: [uetrAt(2)] }]);
   const reported = async () => (await it.feedOf("QSWADEFFXXX", "", "reports")).map(({ height }) => height);
   await expect.poll(reported).toEqual([1, 1_000]);
+  expect((await stalled).status).toBe(503);
   expect(withheld).toBeGreaterThan(0);
-  expect(it.settledHeight()).toBe(0);
   await it.stop();
   it.swarm.forgePrivate = undefined;
   await it.start();

@@ -1,114 +1,137 @@
-/** Pushes an institution's feed to its webhook: entry by entry, in order, at least once, until each is accepted. */
-import { readFile } from "node:fs/promises";
-import { unescape as unescaped } from "node:querystring";
+/** Pushes a feed to a webhook: entry by entry, in order, at least once. */
+import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
-import { replaceFile } from "../../lib/fs/durable-files.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import { extractMessage, type Feed, type FeedItem, isDelayNotice } from "./feed.ts";
+import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { FeedName, FeedSources, ReadFeed } from "./feed.ts";
+import { chainPrefix, cursorOf, formatCursor, heightAfter, lastCursorOfBlock, parseCursor } from "./feed-cursor.ts";
+import type { FeedEntry } from "./feed-entry-builder.ts";
+import type { Cursors } from "./webhook-cursors.ts";
+import { postWebhook, type Webhook } from "./webhook-request.ts";
 
-export interface WebhookOptions {
-  readonly url: string;
-  readonly feed: Feed;
-  /** Returns a cursor as readers see it. */
-  readonly cursorText: (cursor: bigint) => string;
-  /** Cursor of the last entry to push; absent: push every new one. */
-  readonly last?: bigint;
-  /** File that stores the offset reached so far. */
-  readonly offsetFile: string;
+export interface PushOptions extends FeedSources {
+  readonly readFeed: ReadFeed;
+  readonly bic: string;
+  readonly name: FeedName;
+  readonly webhook: Webhook;
+  readonly cursors: Cursors;
+  /** A webhook without a cursor gets the entries after this block. */
+  readonly startHeight: number;
+  readonly log: Logger;
   readonly signal: AbortSignal;
-  /** Delays between attempts, ms, doubling from the first to the last. */
-  readonly retry: { readonly first: number; readonly last: number };
-  /** Timeout of the first attempts, ms. Later ones have as long as the delay after them. */
-  readonly timeout: number;
-  /** `lag`: bytes of the feed that the receiver has not accepted. Notices of delays are skipped. */
-  readonly onResult: (result: "delivered" | "failed" | "skipped", lag: number) => void;
-  /** Called once for an entry that many attempts could not deliver, with the reason why the last one failed. */
-  readonly onStuck: (error: unknown) => void;
-  /** Called when the feed has deleted so many bytes that the receiver had not accepted. */
-  readonly onLost: (bytes: number) => void;
 }
 
-/**
- * Runs until aborted, or until the last entry is delivered. A 2xx response acknowledges an entry; receivers deduplicate
- * by `x-feed-cursor`.
- */
-export async function runWebhook(options: WebhookOptions): Promise<void> {
-  const { feed, signal, last = Number.POSITIVE_INFINITY } = options;
-  let offset = await readOffset(options.offsetFile);
-  while (!signal.aborted) {
-    if (offset > 0 && offset < feed.start) options.onLost(feed.start - offset);
-    offset = Math.max(offset, feed.start);
-    const items = await feed.read(offset, 1024 * 1024);
-    // If the offset is from an earlier feed, everything kept is sent again, so that nothing is left out.
-    if (items === undefined) {
-      offset = Math.min(offset, feed.start);
-      continue;
+/** Delays between attempts, doubling from the first to the last. */
+const BACKOFF_MS = { first: 500, last: 60_000 };
+/** Time for which a gap is retried before it is skipped: new validators may still be fetching its blocks. */
+const GAP_DEADLINE_MS = 600_000;
+/** Cursors of all feeds and delayed entries that fit a Lease. At this bound, feeds wait for their delayed entries. */
+const MAX_CURSORS = 2_500;
+
+/** Runs until the signal aborts. */
+export async function pushFeed(options: PushOptions): Promise<void> {
+  const { bic, name, cursors, scopeOf, recent, metrics, log, signal } = options;
+  const chain = scopeOf(0).directory;
+  const key = `${bic}/${name}`;
+  const cursor = () => parseCursor(chain, cursors.get(key) ?? "")?.cursor ?? lastCursorOfBlock(options.startHeight);
+  const advance = (to: bigint) => void cursors.set(key, formatCursor(chain, to > cursor() ? to : cursor()));
+  advance(0n);
+  let gap = { cursor: 0n, since: 0 };
+
+  async function pushInOrder(institution: number): Promise<void> {
+    for await (const event of options.readFeed(institution, name, cursor(), signal)) {
+      if (event.kind === "gone") {
+        if (gap.cursor !== cursor()) gap = { cursor: cursor(), since: performance.now() };
+        const isBeforeRestore = event.cursor <= lastCursorOfBlock(chain.restored?.height ?? 0);
+        if (!isBeforeRestore && performance.now() < gap.since + GAP_DEADLINE_MS) return;
+        reportSkipped(options, event.detail);
+      } else if (event.kind === "delayed") {
+        if (cursors.size >= MAX_CURSORS) return;
+        cursors.set(`${key}/${cursorOf(event)}`, formatCursor(chain, cursorOf(event) - 1n));
+      } else if (event.kind !== "progress" && !(await deliver(options, event))) return;
+      advance("cursor" in event ? event.cursor : cursorOf(event));
     }
-    for (const item of items) {
-      if (item.cursor > last) return;
-      const isEntry = !isDelayNotice(item);
-      if (isEntry) await deliverEntry(options, item, offset);
-      if (signal.aborted) return;
-      offset = item.next;
-      await replaceFile(options.offsetFile, String(offset));
-      options.onResult(isEntry ? "delivered" : "skipped", feed.end - offset);
+  }
+
+  async function repeat(work: (institution: number) => unknown): Promise<void> {
+    for (; !signal.aborted; await sleep(1_000, signal)) {
+      const institution = scopeOf(0).directory.institution(bic);
+      try {
+        if (institution !== undefined) await work(institution);
+      } catch (err) {
+        log.warn({ institution: bic, feed: name, err }, "a webhook's feed cannot be read");
+      }
     }
-    if (items.length > 0) continue;
-    if (options.last !== undefined) return;
-    await feed.waitForAppend(offset, signal);
+  }
+
+  const labels = { bic, feed: name };
+  await Promise.all([
+    repeat(pushInOrder),
+    repeat((institution) => pushDelayed(options, institution)),
+    repeat(() => metrics.webhookLag.set(labels, Math.max(0, recent.height + 1 - heightAfter(cursor())))),
+  ]);
+  metrics.webhookLag.remove(labels);
+}
+
+/** Pushes the entries that the feed has passed while their residency zone was down. */
+async function pushDelayed(options: PushOptions, institution: number): Promise<void> {
+  const { bic, name, cursors, signal } = options;
+  for (const [key, text] of cursors) {
+    if (!key.startsWith(`${bic}/${name}/`)) continue;
+    const before = parseCursor(options.scopeOf(institution).directory, text)?.cursor ?? 0n;
+    const done = new AbortController();
+    // A restore may have undone the entry.
+    const isUndone = !key.endsWith(`/${before + 1n}`);
+    const events = isUndone ? [] : options.readFeed(institution, name, before, AbortSignal.any([signal, done.signal]));
+    for await (const event of events) {
+      if (event.kind === "progress") continue;
+      done.abort();
+      if (event.kind === "gone") reportSkipped(options, event.detail);
+      else if (event.kind === "delayed" || !(await deliver(options, event))) return;
+      break;
+    }
+    if (!signal.aborted) cursors.delete(key);
   }
 }
 
-async function deliverEntry(options: WebhookOptions, { cursor, json }: FeedItem, offset: number): Promise<void> {
-  const { signal, retry, timeout } = options;
-  const [url, credentials] = splitCredentials(options.url);
-  const { name, messageId, xml } = await runCooperatively(extractMessage(json));
-  // Each piece becomes a blob of its own, from which it is sent bit by bit.
-  const body = new Blob(xml.map((piece) => new Blob([piece])));
+function reportSkipped({ bic, name, metrics, log }: PushOptions, reason: string): void {
+  metrics.webhooks.inc({ result: "skipped" });
+  log.error({ institution: bic, feed: name, reason }, "entries were gone before the webhook acknowledged them");
+}
+
+/** Retries until the receiver acknowledges the entry; false if the signal aborts before. */
+async function deliver(options: PushOptions, entry: FeedEntry): Promise<boolean> {
+  const { bic, name, webhook, metrics, log, signal } = options;
+  if (entry.kind === "erased") {
+    reportSkipped(options, `the content of a message in block ${entry.height} is no longer kept`);
+    return true;
+  }
+  const { directory, timeoutMs } = options.scopeOf(0);
   const headers = {
-    ...credentials,
-    "content-type": "application/xml",
-    "x-feed-cursor": options.cursorText(cursor),
-    "x-message-name": name,
-    "x-message-id": encodeURIComponent(messageId),
+    "x-feed-cursor": formatCursor(directory, cursorOf(entry)),
+    "x-message-name": entry.name,
+    "x-message-id": entry.messageId,
   };
-  for (let delay = retry.first; !signal.aborted; delay = Math.min(delay * 2, retry.last)) {
-    let failure: unknown;
+  // An entry that survived a restore keeps its id. A payment that is made again gets a new one.
+  const chain = directory.restored && entry.height <= directory.restored.height ? directory.restored : directory;
+  const id = `${chainPrefix(chain)}-${entry.messageId}`;
+  const body = await runCooperatively(encodeChunks(entry.xml));
+  for (let delay = BACKOFF_MS.first; !signal.aborted; delay = Math.min(2 * delay, BACKOFF_MS.last)) {
     try {
-      const response = await fetch(url, {
-        method: "POST",
-        headers,
-        body,
-        redirect: "error",
-        // A receiver that needs longer for a large entry would never get the next one.
-        signal: AbortSignal.any([signal, deadline(Math.max(timeout, delay))]),
-      });
-      await response.body?.cancel();
-      if (response.ok) return;
-      failure = new Error(`the answer is ${response.status}`);
-    } catch (error) {
-      // The receiver is unreachable or too slow, or this gateway is stopping: the loop decides.
-      failure = error;
+      // The timeout grows, or a receiver that needs longer for a large entry would never get the next one.
+      await postWebhook(
+        webhook,
+        { id, headers, body },
+        AbortSignal.any([signal, deadline(Math.max(timeoutMs, delay))]),
+      );
+      metrics.webhooks.inc({ result: "delivered" });
+      return true;
+    } catch (err) {
+      if (signal.aborted) break;
+      metrics.webhooks.inc({ result: "failed" });
+      log.warn({ institution: bic, feed: name, err }, "webhook delivery failed: later entries wait");
+      await sleep(delay, signal);
     }
-    if (signal.aborted) return;
-    options.onResult("failed", options.feed.end - offset);
-    if (delay < retry.last && 2 * delay >= retry.last) options.onStuck(failure);
-    await sleep(delay, signal);
   }
-}
-
-/** Returns an address without the user name and password in it, which `fetch` refuses, and a header that has them. */
-function splitCredentials(text: string): readonly [url: string, credentials: Readonly<Record<string, string>>] {
-  const url = URL.parse(text);
-  if (url === null || url.username + url.password === "") return [text, {}];
-  const credentials = Buffer.from(`${unescaped(url.username)}:${unescaped(url.password)}`).toString("base64");
-  url.username = "";
-  url.password = "";
-  return [url.href, { authorization: `Basic ${credentials}` }];
-}
-
-async function readOffset(file: string): Promise<number> {
-  const offset = Number(await readFile(file, "utf8").catch(() => 0));
-  return Number.isSafeInteger(offset) && offset >= 0 ? offset : 0;
+  return false;
 }

@@ -2,10 +2,12 @@
 import type { IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { normalizeBic } from "../iso20022/field-validation.ts";
-import type { GatewayContext, Institution } from "./handler-context.ts";
+import { outsideZoneError } from "../runtime/config.ts";
+import type { ClientInstitution } from "../submission/pre-signing-checks.ts";
+import type { GatewayContext } from "./handler-context.ts";
 
 export type Caller =
-  | { readonly kind: "institution"; readonly institution: Institution; readonly index: number }
+  | { readonly kind: "institution"; readonly institution: ClientInstitution; readonly index: number }
   | { readonly kind: "refused"; readonly status: 401 | 403 | 503; readonly reason: string };
 
 const AMBIGUOUS_CERTIFICATE =
@@ -20,7 +22,7 @@ export function authenticateCaller(
   feedBic: string | undefined,
 ): Caller {
   const directory = gateway.directory();
-  if (directory === undefined) return refuse(503, "the gateway does not know the participants yet; try again");
+  if (directory === undefined) return refuse(503, gateway.notReady() ?? "");
   const subject = certificateSubject(request);
   const named = request.headers["x-institution"] ?? (subject === undefined ? undefined : feedBic);
   const bic = typeof named === "string" ? normalizeBic(named) : undefined;
@@ -42,7 +44,8 @@ export function authenticateCaller(
     // Choosing one arbitrarily could make the caller mistake one institution's data for another's.
     else return refuse(401, AMBIGUOUS_CERTIFICATE);
   }
-  if (caller !== undefined) return caller;
+  const outside = caller?.kind === "institution" && outsideZoneError(gateway.config, caller.institution.zone);
+  if (caller !== undefined) return outside ? refuse(403, outside) : caller;
   // 503 rather than 403: while gateways are replaced to serve a new bank, another one may have its key already.
   if (unserved !== undefined)
     return refuse(503, `this gateway does not have the key of ${unserved}; another gateway may have it`);

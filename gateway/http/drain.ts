@@ -1,4 +1,5 @@
 /** Drains a server: in-flight requests complete, with `connection: close` so that their clients reconnect. */
+import { setMaxListeners } from "node:events";
 import type { Server, ServerResponse } from "node:http";
 
 export interface Drain {
@@ -17,6 +18,7 @@ const FINAL_FLUSH_MS = 1_000;
 
 export function createDrain(server: Server): Drain {
   const stopping = new AbortController();
+  setMaxListeners(0, stopping.signal);
   let isEnding = false;
   const inFlight = new Set<ServerResponse>();
   const setConnectionClose = (response: ServerResponse) => {

@@ -1,114 +1,86 @@
 /** Serves a feed over HTTP as newline-delimited JSON from a cursor: as a page, a long poll or a stream. */
-
 import type { ServerResponse } from "node:http";
-import type { FeedItem } from "../delivery/feed.ts";
-import {
-  type ChainFeed,
-  checkForGap,
-  type FeedRange,
-  formatCursor,
-  resolveCursor,
-  resolveLostRange,
-} from "../delivery/feed-cursor.ts";
-import { type HttpResponse, onResponseClosed, sendResponse, writeChunks } from "../runtime/http-responses.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import type { FeedEvent } from "../delivery/feed.ts";
+import { cursorOf, formatCursor, type Gone, parseCursor } from "../delivery/feed-cursor.ts";
+import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
+import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { type HttpResponse, onResponseClosed, problem, retryLater, writeChunks } from "../runtime/http-responses.ts";
 import type { FeedQuery } from "./schemas.ts";
 
-const CHUNK_BYTES = 1024 * 1024;
 const HEARTBEAT_MS = 15_000;
 
-/**
- * The response ends normally when `stopping` is aborted: the reader continues from its cursor at another gateway.
- */
+export interface ServedFeed {
+  readonly chain: Directory;
+  readonly read: (after: bigint, signal: AbortSignal) => AsyncIterable<FeedEvent>;
+  /** How long a page waits for validators or the archive to serve its next entry, ms. */
+  readonly timeoutMs: number;
+  /** Ends the response once it is up to date: the reader continues from its cursor at another gateway. */
+  readonly stopping: AbortSignal;
+}
+
+/** Streams the entries, or returns the response that replaces them. An empty page means that there are none. */
 export async function serveFeed(
-  source: ChainFeed,
-  former: () => Promise<ChainFeed | undefined>,
+  feed: ServedFeed,
   query: FeedQuery,
   response: ServerResponse,
-  stopping: AbortSignal,
-): Promise<void> {
-  const { from, limit, wait } = query;
-  const range =
-    query.lost === "true"
-      ? await resolveLostRange(from, source.chain, former)
-      : await resolveCursor(from, source, former);
-  if ("status" in range) return sendResponse(response, range);
-  // Nothing is added to the feed of a chain that was restored.
-  const isOpen = range.feed === source.feed;
-  const follow = isOpen && query.follow === "true";
-
-  const disconnected = new AbortController();
-  onResponseClosed(response, () => disconnected.abort());
-  const ended = AbortSignal.any([disconnected.signal, stopping]);
-  const entries = await openFeedIterator(range);
-  let items = await entries.next();
-  if (isOpen && !follow && wait > 0) {
-    const waited = AbortSignal.any([ended, AbortSignal.timeout(Math.ceil(wait * 1000))]);
-    for (; items?.length === 0 && !waited.aborted; items = await entries.next()) await entries.waitForAppend(waited);
-  }
-  const gap = items === undefined ? entries.gap() : undefined;
-  if (gap) return sendResponse(response, gap);
-
-  response.writeHead(200, { "content-type": "application/x-ndjson", "cache-control": "no-store" });
-  response.flushHeaders();
+): Promise<HttpResponse | undefined> {
+  const { chain, stopping } = feed;
+  const start = parseCursor(chain, query.from);
+  if (start === undefined) return problem(400, "`from` is not a cursor");
+  if (start.kind === "gone") return goneResponse(chain, start);
+  const follow = query.follow === "true";
+  const ended = new AbortController();
+  let [sent, isCurrent, mayWait] = [0, false, (follow || query.wait > 0) && !stopping.aborted];
+  const stopWaiting = () => {
+    mayWait = false;
+    if (isCurrent) ended.abort();
+  };
+  const begin = () => {
+    if (response.headersSent) return;
+    response.writeHead(200, { "content-type": "application/x-ndjson", "cache-control": "no-store" }).flushHeaders();
+  };
   // No heartbeat while the response is buffered: a slow reader may be in the middle of a line.
-  const beat = () => response.writableNeedDrain || response.write("\n");
-  const heartbeat = follow ? setInterval(beat, HEARTBEAT_MS) : undefined;
+  const beat = () => response.headersSent && !response.writableNeedDrain && response.write("\n");
+  const timer = follow ? setInterval(beat, HEARTBEAT_MS) : setTimeout(stopWaiting, query.wait * 1000);
+  const stalled = setTimeout(
+    () => (follow && response.headersSent) || ended.abort(),
+    query.wait * 1000 + feed.timeoutMs,
+  );
+  stopping.addEventListener("abort", stopWaiting);
+  onResponseClosed(response, () => ended.abort());
   try {
-    for (let left = limit, isLast = false; items !== undefined; ) {
-      for (const item of items) {
-        if (!follow && left-- <= 0) break;
-        await writeChunks(response, formatFeedLine(range, item));
-      }
-      if (isLast || (!follow && (left <= 0 || items.length === 0))) break;
-      if (items.length === 0) await entries.waitForAppend(ended);
-      // What was added just before the end is read, too.
-      isLast = ended.aborted;
-      items = await entries.next();
+    for await (const event of feed.read(start.cursor, ended.signal)) {
+      // A reader that has got entries learns of the gap when it continues.
+      if (event.kind === "gone" && !response.headersSent) return goneResponse(chain, event);
+      isCurrent = event.kind === "progress" && event.isCurrent;
+      if (isCurrent && follow) begin();
+      if (isCurrent && (!mayWait || (sent > 0 && !follow))) break;
+      if (event.kind === "progress" || event.kind === "gone") continue;
+      begin();
+      await writeChunks(response, await runCooperatively(encodeChunks(serializeEntry(chain, event))));
+      stalled.refresh();
+      if (++sent === query.limit && !follow) break;
     }
   } finally {
-    clearInterval(heartbeat);
-    response.end();
+    for (const each of [timer, stalled]) clearTimeout(each);
+    stopping.removeEventListener("abort", stopWaiting);
+    ended.abort();
   }
+  if (!isCurrent && !response.headersSent)
+    return retryLater(503, 1000, "the next entry is not known yet: validators or the archive have not served it");
+  begin();
+  return void response.end();
 }
 
-interface FeedIterator {
-  /** Returns the next entries, empty if there are none yet; undefined if the reader cannot continue. */
-  next(): Promise<readonly FeedItem[] | undefined>;
-  /** Returns the error response if blocks are missing before the next entry. */
-  gap(): HttpResponse | undefined;
-  waitForAppend(signal: AbortSignal): Promise<void>;
+function goneResponse(chain: Directory, { cursor, restoredHeight, detail: why }: Gone): HttpResponse {
+  const from = cursor === 0n ? "0" : formatCursor(chain, cursor);
+  const detail = `${why}. Go on from cursor ${from}`;
+  return { ...problem(410, detail), body: `${JSON.stringify({ status: 410, detail, from, restoredHeight })}\n` };
 }
 
-async function openFeedIterator(range: FeedRange): Promise<FeedIterator> {
-  const { feed, last } = range;
-  let { cursor } = range;
-  let offset = await feed.offsetAfter(cursor);
-  let gap: HttpResponse | undefined;
-  return {
-    async next() {
-      for (;;) {
-        const read = await feed.read(offset, CHUNK_BYTES);
-        if (read === undefined) return undefined;
-        // The reader's cursor may be from a gateway further ahead.
-        const unread = read.filter((item) => item.cursor > cursor && item.cursor <= last);
-        const items: FeedItem[] = [];
-        for (const item of unread) {
-          gap = checkForGap(range, cursor, item.cursor);
-          // What comes before the gap is sent first; the reader learns of the gap when it continues.
-          if (gap) return items.length > 0 ? items : undefined;
-          items.push(await feed.delayed.resolve(item));
-          ({ cursor, next: offset } = item);
-        }
-        offset = read.at(-1)?.next ?? offset;
-        if (items.length > 0 || read.length === 0) return items;
-      }
-    },
-    gap: () => gap,
-    waitForAppend: (signal) => feed.waitForAppend(offset, signal),
-  };
-}
-
-/** Puts the cursor in front of the stored entry. */
-function formatFeedLine({ chain }: FeedRange, { cursor, json }: FeedItem): readonly Buffer[] {
-  return [Buffer.from(`{"cursor":"${formatCursor(chain, cursor)}",`), json.subarray(1), Buffer.from("\n")];
+function* serializeEntry(chain: Directory, { xml, ...head }: FeedEntry): Generator<string> {
+  yield `${JSON.stringify({ cursor: formatCursor(chain, cursorOf(head)), ...head }).slice(0, -1)},"xml":"`;
+  for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
+  yield '"}\n';
 }

@@ -1,13 +1,17 @@
 /** Answers status requests (pacs.028) with the current pacs.002. */
 import type { IncomingMessage } from "node:http";
+import { readHistory } from "../chain/block-history.ts";
 import { isDeliveryId } from "../delivery/feed-entry-builder.ts";
+import { fetchSettled, groupMessages } from "../delivery/message-fetcher.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import { keysOf, withoutPlaceholder } from "../iso20022/payment-keys.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem, rejectResponse } from "../runtime/http-responses.ts";
-import { matchesQuery, type PaymentQuery, type RecentPayment } from "../store/recent-payments.ts";
+import { type FilePayment, matchesQuery, type PaymentQuery } from "../store/file-record.ts";
 import { wasSettled } from "../submission/idempotency.ts";
-import { rebuildFile } from "../submission/rebuild-file-from-chain.ts";
+import { rebuildFile, rebuildRecord } from "../submission/rebuild-file-from-chain.ts";
+import { forEachConcurrently } from "../submission/reconciliation.ts";
 import {
   getFileStatus,
   getPaymentStatus,
@@ -62,19 +66,25 @@ async function findStatus(query: StatusQuery, references: ReadonlyMap<string, st
 /** Finds a payment without its UETR: among recent payments, then in its file, then by its second reference. */
 async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpResponse> {
   const { store, institution, bank } = query;
-  const recent: readonly RecentPayment[] = [
-    ...(await store.search("submitted", institution, wanted, MAX_ATTEMPTS)),
-    ...(await store.search("refused", institution, wanted, MAX_ATTEMPTS)),
-  ];
+  const isByReference = wanted.messageId === undefined && keysOf(bank, wanted).reference !== undefined;
+  const scanned =
+    wanted.messageId !== undefined || isByReference
+      ? { payments: [], after: 0 }
+      : await scanRecentBlocks(query, wanted);
+  if (scanned === undefined) return TRY_AGAIN;
+  // An attempt from before the scanned blocks may have been followed by one that settled.
+  const stored = (await store.search(institution, wanted)).filter(
+    ({ file }) => (file.receivedAfter ?? 0) >= scanned.after,
+  );
+  const recent = [...stored.map(({ file, at }) => file.payments[at]!), ...scanned.payments];
   const attempts = (recent.length > 0 ? recent : await searchFile(query, wanted)).map((one) => keysOf(bank, one));
   if (attempts.length === 0) return searchLedger(query, wanted);
   const keyed = attempts.filter(({ uetr }) => uetr !== undefined);
-  if (keyed.length === 0) return getRefusalStatus(query, recent.slice(0, 1));
+  if (keyed.length === 0) return getRefusalStatus(query, stored[0]!.file, stored[0]!.at);
   if (new Set(keyed.map(({ uetr, reference }) => reference ?? uetr)).size > 1)
     return problem(422, "several payments have these references: add OrgnlUETR, OrgnlMsgId or the debtor's agent");
   // Attempts of one payment may have different UETRs. At most one of them has settled.
   // This gateway may not know that one, so a request by the second reference is also put to the ledger.
-  const isByReference = wanted.messageId === undefined && keysOf(bank, wanted).reference !== undefined;
   const byReference = isByReference ? [{ reference: keyed[0]!.reference }] : [];
   const questions = [...keyed.map(({ uetr }) => ({ uetr })), ...byReference].map((key) => ({ ...key, since: 0 }));
   const verdicts = await wasSettled(query, questions);
@@ -84,6 +94,46 @@ async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpRes
     keyed[Math.max(0, verdicts.indexOf("settled"))] ?? { ...wanted, ...byReference[0] },
     true,
   );
+}
+
+/** How far back a reference is sought that is not a key of the ledger: in blocks, and in the institution's payments. */
+const MAX_SCANNED = { blocks: 4_096, payments: 10_000 };
+
+/** Returns the matching payments that the institution sent in the blocks above `after`; undefined after a timeout. */
+async function scanRecentBlocks(query: StatusQuery, wanted: PaymentQuery) {
+  const { recent, institution } = query;
+  const signal = AbortSignal.timeout(5 * query.timeoutMs);
+  const newest = recent.height;
+  let after = Math.max(0, Math.min(recent.first - 1, newest - MAX_SCANNED.blocks));
+  const groups = [];
+  for (let from = after + 1, count = 0; from <= newest && !signal.aborted; ) {
+    const page = await readHistory(query, recent, from, signal);
+    if (page.isGap) after = page.last;
+    if (page.last < from) return undefined;
+    from = page.last + 1;
+    for (const { height, messages } of page.blocks)
+      for (const one of groupMessages(
+        messages.flatMap((outcome) => (outcome.institution === institution ? { outcome } : [])),
+      )) {
+        groups.push({ height, ...one });
+        for (count += one.payments; count > MAX_SCANNED.payments; count -= groups.shift()!.payments)
+          after = Math.max(after, Number(groups[0]!.height));
+      }
+  }
+  const payments: FilePayment[] = [];
+  await forEachConcurrently(groups.reverse(), async ({ height, group }) => {
+    for (const [hash, opened] of await fetchSettled(
+      () => query,
+      group.map(({ outcome }) => outcome),
+      height,
+      signal,
+    )) {
+      const record = typeof opened === "string" ? undefined : await runCooperatively(rebuildRecord(opened, hash));
+      if (typeof opened === "string") after = Math.max(after, Number(height));
+      payments.push(...(record?.payments.filter((payment) => matchesQuery(wanted, payment)) ?? []));
+    }
+  });
+  return signal.aborted ? undefined : { payments: payments.slice(0, MAX_ATTEMPTS), after };
 }
 
 async function searchFile(query: StatusQuery, { messageId, ...wanted }: PaymentQuery) {

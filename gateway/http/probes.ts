@@ -1,5 +1,6 @@
 /** Health and metrics by path. Both the client port and the metrics port serve them, without authentication. */
 import { missingZoneError } from "../chain/participant-directory.ts";
+import { outsideZoneError } from "../runtime/config.ts";
 import type { HttpResponse } from "../runtime/http-responses.ts";
 import type { GatewayContext } from "./handler-context.ts";
 
@@ -15,9 +16,10 @@ async function getReadiness(gateway: GatewayContext): Promise<HttpResponse> {
   const without = gateway.withoutKey().map((bic) => `${bic} cannot send: its key cannot be used; the log says why`);
   const directory = gateway.directory();
   const misplaced = [...gateway.institutions.values()].flatMap(({ bic, zone }) => {
-    const why = directory && missingZoneError(directory, zone);
+    const why = outsideZoneError(gateway.config, zone) ?? (directory && missingZoneError(directory, zone));
     return why === undefined ? [] : [`${bic} cannot send: ${why}`];
   });
-  const body = `${[reason ?? "ready", ...without, ...misplaced].join("\n")}\n`;
+  const { failure } = gateway.store;
+  const body = `${[reason ?? "ready", ...(failure ? [`no institution can send: ${failure}`] : []), ...without, ...misplaced].join("\n")}\n`;
   return { status: reason === undefined ? 200 : 503, type: "text/plain", body };
 }

@@ -25,6 +25,7 @@ import {
   sendResponse,
   wantsXml,
 } from "../runtime/http-responses.ts";
+import { StorageError } from "../store/database.ts";
 import { getAccountsResponse } from "./account-balances-handler.ts";
 import { authenticateCaller, certificateSubject } from "./authentication.ts";
 import { serveFeed } from "./feed-handler.ts";
@@ -34,7 +35,7 @@ import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { PROBES } from "./probes.ts";
 import { createQuotas, type Quotas } from "./quotas.ts";
 import * as schemas from "./schemas.ts";
-import { getFileStatus, getPaymentStatus, isEarlierChainCursor, runStatusQuery } from "./status-query-handlers.ts";
+import { getFileStatus, getPaymentStatus, runStatusQuery } from "./status-query-handlers.ts";
 import { type Exchange, handleFileUpload, withConnectionClose } from "./upload.ts";
 
 const INVALID_PATH = problem(400, "the path is not valid");
@@ -165,13 +166,12 @@ async function handleFeedRequest(
 ): ReturnType<Handler> {
   if (!quotas.waiting.tryAcquire(institution.bic, 1)) return retryLater(429, 1000, "too many readers wait");
   try {
-    const { chain, earlier } = gateway.records;
-    // A recreated swarm uses the cursors of the old one again.
-    const isRecreated = earlier.length > 0 && chain?.restored === undefined;
-    const isEarlier = (cursor: bigint) => isEarlierChainCursor(gateway, index, cursor);
-    const source = { feed: institution[name], chain, ...(isRecreated && { isEarlier }) };
-    await serveFeed(source, () => institution.former(name), query, response, stopping);
-    return undefined;
+    const { directory: chain, timeoutMs } = gateway.scopeOf(index);
+    const read = (after: bigint, signal: AbortSignal) => gateway.readFeed(index, name, after, signal);
+    // A share of its own, so that a bank's feeds do not delay its new files.
+    return await runAsInstitution(`${institution.bic} feeds`, () =>
+      serveFeed({ chain, read, timeoutMs, stopping }, query, response),
+    );
   } finally {
     quotas.waiting.release(institution.bic, 1);
   }
@@ -189,6 +189,8 @@ function send(reply: FastifyReply, response: HttpResponse): Promise<void> {
 async function reportFailure(log: Logger, reply: FastifyReply, error: unknown): Promise<void> {
   const { destroyed, complete, method } = reply.request.raw;
   if (destroyed && !complete) return;
+  if (error instanceof StorageError && !reply.raw.headersSent)
+    return send(reply, retryLater(503, 5_000, `${error.message}; send the same request to another gateway, or later`));
   log.error({ err: error, method }, "request failed");
   if (reply.raw.headersSent) reply.raw.destroy();
   else await send(reply, problem(500, "the gateway failed; it is safe to send the same request again"));

@@ -77,10 +77,12 @@ const feedEntry = z
   .object({
     cursor: text("Pass it as `from` to continue after this entry, at any gateway"),
     kind: z
-      .enum(["pacs.008", "pacs.002", "delayed"])
-      .describe("`delayed`: the content waits for a residency zone; read this entry again later"),
+      .enum(["pacs.008", "pacs.002", "delayed", "erased"])
+      .describe(
+        "`delayed`: the content waits for a residency zone; read this entry again later. `erased`: it is no longer kept",
+      ),
     height: z.int(),
-    position: z.int().describe("Position in the block"),
+    position: z.int().describe("Orders the entries of a block"),
     name: text("Name and version of the XML, such as pacs.008.001.08"),
     messageId: text("MsgId of the XML"),
     from: text("BIC of the instructing institution"),
@@ -96,7 +98,6 @@ const feedQuery = z.object({
   limit: z.coerce.number().int().min(1).max(1000).default(1000).describe("Maximum number of entries"),
   wait: z.coerce.number().min(0).max(60).default(0).describe("Seconds to wait for a first entry"),
   follow: flag("Stream new entries, with an empty line every 15 s as a heartbeat"),
-  lost: flag("List only the entries that the chain lost when it was restored"),
 });
 export type FeedQuery = z.output<typeof feedQuery>;
 

@@ -2,12 +2,11 @@
 import { createHash } from "node:crypto";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failOver } from "../chain/failover.ts";
+import { archiveScope } from "../chain/message-lookup.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
-import { quorumRead } from "../chain/quorum-read.ts";
-import type { Validator } from "../chain/validator-client.ts";
-import { lastCursorOfBlock } from "../delivery/feed.ts";
+import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
-import { type KeyProfile, keysOf } from "../iso20022/payment-keys.ts";
+import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
@@ -18,10 +17,9 @@ import {
   retryLater,
   xmlReport,
 } from "../runtime/http-responses.ts";
-import type { FileState } from "../store/file-states.ts";
+import type { FilePayment, FileRecord, FileState } from "../store/file-record.ts";
+import { matchesQuery } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
-import type { FilePayment, FileRecord } from "../store/journal-record-types.ts";
-import { matchesQuery, type RecentPayment } from "../store/recent-payments.ts";
 import {
   type IdempotencyScope,
   NO_VERDICT,
@@ -29,13 +27,8 @@ import {
   reviewReport,
   wasSettled,
 } from "../submission/idempotency.ts";
-import {
-  EMPTY_RECORD,
-  type RebuiltFile,
-  rebuildFile,
-  rebuildSettledMessage,
-} from "../submission/rebuild-file-from-chain.ts";
-import { reconcileAbandoned } from "../submission/reconciliation.ts";
+import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
+import { reconcileUnpaid } from "../submission/reconciliation.ts";
 import { buildStatusReport, groupStatus } from "../submission/status-report-builder.ts";
 import type { Caller } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
@@ -47,6 +40,7 @@ const QUERY_TIMEOUT_MS = 2_000;
 /** One institution's request for a status. */
 export interface StatusQuery extends IdempotencyScope {
   readonly store: Store;
+  readonly recent: RecentBlocks;
   readonly bank: KeyProfile;
   readonly xml: boolean;
   readonly reserveCapacity: ReserveCapacity;
@@ -63,10 +57,18 @@ export async function runStatusQuery(
   xml: boolean,
   handle: (query: StatusQuery) => Promise<HttpResponse>,
 ): Promise<HttpResponse> {
-  const { validators, store } = gateway;
+  const { store, recent } = gateway;
   const directory = gateway.directory();
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
-  return handle({ validators, directory, institution, timeoutMs: QUERY_TIMEOUT_MS, store, bank, xml, reserveCapacity });
+  return handle({
+    ...gateway.scopeOf(institution),
+    timeoutMs: QUERY_TIMEOUT_MS,
+    store,
+    recent,
+    bank,
+    xml,
+    reserveCapacity,
+  });
 }
 
 export const TRY_AGAIN = retryLater(503, 1000, NO_VERDICT);
@@ -82,8 +84,8 @@ interface Found extends Pick<RebuiltFile, "record" | "parts"> {
 /** Returns the status of a file that the institution sent. */
 export async function getFileStatus(query: StatusQuery, messageId: string): Promise<HttpResponse> {
   const { store, institution, reserveCapacity } = query;
-  const own = await findInStore(query, messageId);
-  if (own === "full") return TOO_MANY_UNREAD;
+  const own = await reportOnStored(query, await store.find(institution, messageId));
+  if (own && "status" in own) return own;
   // Validators also refuse the copy of a file that has settled through another gateway, if its block is gone.
   if (own?.parts.some((part) => part.kind !== "refused" || part.code === "DU01")) return respond(query, own);
   const file = await rebuildFile(query, messageId, reserveCapacity);
@@ -94,9 +96,8 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   if (own === undefined && isUndecided && store.isOpen(institution, messageId)) return NOT_ACCEPTED_YET;
   if (file !== undefined) return respondFromChain(query, file);
   if (own !== undefined) return respond(query, own);
-  const refused = await store.search("refused", institution, { messageId }, Number.POSITIVE_INFINITY);
-  if (refused[0] === undefined) return notFound(query, {}, "file of yours with this message id");
-  return getRefusalStatus(query, refused.slice(0, refused[0].position + 1).reverse());
+  const refused = (await store.search(institution, { messageId })).find(({ file }) => file.messages.length === 0);
+  return refused ? getRefusalStatus(query, refused.file) : notFound(query, {}, "file of yours with this message id");
 }
 
 /** A file is not rejected as a whole while another gateway may still submit the rest of it. */
@@ -117,10 +118,14 @@ export async function getPaymentStatus(scope: StatusQuery, asked: FilePayment, i
   const uetr = asked.uetr && normalizeUuid(asked.uetr);
   if (asked.uetr !== undefined && !uetr) return problem(400, "this is not a UETR");
   const wanted = { ...asked, uetr };
-  const place = uetr === undefined ? undefined : store.findByUetr(institution, uetr);
-  const file = place && (await findInStore(query, place.messageId));
-  if (file === "full") return TOO_MANY_UNREAD;
-  const own = file && narrow(file, place.payment);
+  const attempts = uetr === undefined ? [] : await store.search(institution, { uetr });
+  // A refusal does not hide an attempt that may settle.
+  const place =
+    attempts.find(({ file, at }) => !file.payments[at]?.refused) ??
+    attempts.find(({ file }) => file.messages.length > 0);
+  const file = await reportOnStored(query, place?.file);
+  if (file && "status" in file) return file;
+  const own = file && place && narrow(file, place.at);
   if (own && own.report.status !== "RJCT") return respond(query, own, { uetr });
 
   // Another file may have made the payment: before this one, or since then and through any gateway.
@@ -135,9 +140,9 @@ export async function getPaymentStatus(scope: StatusQuery, asked: FilePayment, i
   if (onChain) return respondAboutPayment(query, onChain, uetr);
   if (sent?.reason === 0) return settledStatus(query, wanted, sent);
 
-  if (place && store.isOpen(institution, place.messageId)) return NOT_ACCEPTED_YET;
-  const refused = uetr === undefined ? [] : await store.search("refused", institution, { uetr }, 1);
-  if (refused.length > 0) return getRefusalStatus(query, refused);
+  if (place && store.isOpen(institution, place.file.messageId)) return NOT_ACCEPTED_YET;
+  const refused = attempts.find((one) => one.file.messages.length === 0);
+  if (refused) return getRefusalStatus(query, refused.file, refused.at);
   return getReceivedStatus(query, wanted, isOwn || sent !== undefined);
 }
 
@@ -171,24 +176,12 @@ async function respondAboutPayment(query: StatusQuery, found: Found, uetr: strin
 
 const PAYMENT = "payment from or to you with this reference";
 
-/** Reports on payments of one file that were refused before they reached the ledger. */
-export async function getRefusalStatus(query: StatusQuery, refused: readonly RecentPayment[]): Promise<HttpResponse> {
-  if (!query.reserveCapacity(refused.length)) return TOO_MANY_UNREAD;
-  const { institution, messageId, version, received, position } = refused[0]!;
-  const payments = await runCooperatively(withKeys(query.bank, refused));
-  const digest = `${received}/${position}`;
-  const record = { ...EMPTY_RECORD, institution, messageId, version, received, digest, payments };
+/** Reports on a file that was refused before it reached the ledger, or on one refused payment. */
+export async function getRefusalStatus(query: StatusQuery, file: FileRecord, at?: number): Promise<HttpResponse> {
+  const record = at === undefined ? file : { ...file, digest: `${file.digest}/${at}`, payments: [file.payments[at]!] };
+  if (!query.reserveCapacity(record.payments.length)) return TOO_MANY_UNREAD;
   const report = await runCooperatively(buildStatusReport(record, { parts: [] }, "now"));
   return respond(query, { record, parts: [], report });
-}
-
-function* withKeys(bank: KeyProfile, payments: readonly FilePayment[]): Generator<void, FilePayment[]> {
-  const keyed: FilePayment[] = [];
-  for (const payment of payments) {
-    keyed.push({ ...payment, ...keysOf(bank, payment) });
-    yield;
-  }
-  return keyed;
 }
 
 async function respond(query: StatusQuery, { record, parts, report }: Found, more = {}): Promise<HttpResponse> {
@@ -209,21 +202,19 @@ async function notFound(query: StatusQuery, wanted: FilePayment, what: string): 
   return problem(410, `no ${what} has settled within the duplicate window; whether one did before is no longer known`);
 }
 
-/** Finds a file in this gateway's store; `full` without capacity for its payments. */
-async function findInStore(query: StatusQuery, messageId: string): Promise<Found | "full" | undefined> {
-  const { store, institution, directory, timeoutMs } = query;
-  const found = await store.find(institution, messageId);
-  const options = { ...query, directory: () => directory, submitTimeoutMs: timeoutMs };
-  const state = found && (await reconcileAbandoned(options, found, Date.now()));
+/** Reports on a file of this gateway's store, or returns the response that asks for a retry. */
+async function reportOnStored(
+  query: StatusQuery,
+  state: FileState | undefined,
+): Promise<Found | HttpResponse | undefined> {
   if (state === undefined) return undefined;
+  const options = { ...query, directory: () => query.directory, submitTimeoutMs: query.timeoutMs };
+  if (!(await reconcileUnpaid(options, state, Date.now()))) return TRY_AGAIN;
   // A sender that sees "accepted" does not retry. Only the chain shows whether another gateway submitted the file.
   if (!state.answered && state.parts.every(({ kind }) => kind === "pending")) return undefined;
-  if (!query.reserveCapacity(state.payments)) return "full";
-  const record = await store.loadRecord(state);
-  if (record === undefined) return undefined;
-  const isOrdered = await findOrderedParts(query, record, state);
-  const report = await runCooperatively(buildStatusReport(record, state, "now", isOrdered));
-  return { record, parts: state.parts, report };
+  if (!query.reserveCapacity(state.payments.length)) return TOO_MANY_UNREAD;
+  const report = await runCooperatively(buildStatusReport(state, state, "now", await findOrderedParts(query, state)));
+  return { record: state, parts: state.parts, report };
 }
 
 /** Finds a payment in its message, with the sender's references, if validators serve the message. */
@@ -232,7 +223,10 @@ async function findOnChain(
   { uetr, reference }: FilePayment,
   { messageKey, reason }: AgreedPayment,
 ): Promise<Found | "full" | undefined> {
-  const message = await rebuildSettledMessage(query, messageKey, query.reserveCapacity);
+  const archive = archiveScope(query);
+  const message =
+    (await rebuildSettledMessage(query, messageKey, query.reserveCapacity)) ??
+    (archive && (await rebuildSettledMessage(archive, messageKey, query.reserveCapacity)));
   if (message === undefined || message === "full") return message;
   const found = await withReport(message);
   const at = found.record.payments.findIndex(
@@ -247,7 +241,9 @@ async function withReport({ record, parts, unlisted, total }: RebuiltFile): Prom
   const report = await runCooperatively(buildStatusReport(record, { parts }, "now"));
   const isComplete = record.payments.length === total;
   const others = isComplete || unlisted.length > 0 ? unlisted : (["RJCT"] as const);
-  const status = groupStatus([...report.transactions, ...others.map((each) => ({ status: each }))]);
+  const onChain = groupStatus([...report.transactions, ...others.map((each) => ({ status: each }))]);
+  // Only a message's content shows whether its gateway refused other payments of the file.
+  const status = onChain === "ACSC" && !isComplete ? "ACSP" : onChain;
   const note = isComplete ? undefined : "payments that are not listed may not have reached the ledger: ask for each";
   // The chain does not say when the file came; it was shortly before its expiry.
   return {
@@ -275,18 +271,14 @@ function narrow({ record, parts, report }: Found, at: number): Found {
 }
 
 /** Finds pending messages that are already in a block. One validator's reply suffices for this intermediate status. */
-async function findOrderedParts(
-  { validators }: StatusQuery,
-  record: FileRecord,
-  state: FileState,
-): Promise<(part: number) => boolean> {
+async function findOrderedParts({ validators }: StatusQuery, state: FileState): Promise<(part: number) => boolean> {
   const ordered = new Set<number>();
   const pending = state.parts.flatMap((part, at) => (part.kind === "pending" ? [at] : [])).slice(0, MAX_LOOKUPS);
   await Promise.all(
     pending.map(async (part) => {
-      const messageKey = Buffer.from(record.messages[part]!.key, "hex");
+      const messageKey = Buffer.from(state.messages[part]!.key, "hex");
       const answer = await failOver(validators, part, ({ client }) =>
-        client.getMessage({ institution: record.institution, messageKey }, { timeoutMs: QUERY_TIMEOUT_MS }),
+        client.getMessage({ institution: state.institution, messageKey }, { timeoutMs: QUERY_TIMEOUT_MS }),
       );
       if (answer?.state === State.ORDERED || answer?.state === State.SETTLED) ordered.add(part);
     }),
@@ -314,22 +306,4 @@ async function ledgerStatus(
     note: agreed && agreed.sender !== institution ? `you received this payment from ${from}` : undefined,
     transactions: [{ instructionId, endToEndId, transactionId, uetr, ...outcome }],
   });
-}
-
-/** Maximum height difference between a validator and the gateway that issued a cursor. */
-const MAX_HEIGHT_SKEW = 1_000;
-
-/** True if a feed cursor points beyond the chain's current height. */
-export async function isEarlierChainCursor(
-  gateway: GatewayContext,
-  institution: number,
-  cursor: bigint,
-): Promise<boolean> {
-  const isBeyond = (height: number) => cursor > lastCursorOfBlock(height + MAX_HEIGHT_SKEW);
-  const directory = gateway.directory();
-  if (directory === undefined || !isBeyond(gateway.store.appliedHeight)) return false;
-  // This gateway itself may be far behind, as after its start.
-  const query = async ({ getAccounts }: Validator["client"]) =>
-    isBeyond(Number((await getAccounts({ institution }, { timeoutMs: QUERY_TIMEOUT_MS })).height));
-  return (await quorumRead(gateway.validators, directory, query, String)) === true;
 }

@@ -7,10 +7,11 @@ import { SECOND_REFERENCES } from "../iso20022/payment-keys.ts";
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
 const DEFAULT_FILE_BYTES = 64 * MIB;
-const DEFAULT_FEED_BYTES = 8 * GIB;
 
 const port = z.int().min(0).max(65_535);
 const path = z.string().min(1).max(4096);
+const url = z.url({ protocol: /^https?$/ });
+const zone = z.string().min(1).max(63);
 const bic = z.string().transform((text, context) => {
   const normal = normalizeBic(text);
   if (normal === undefined) context.addIssue({ code: "custom", message: "not a BIC of ISO 9362" });
@@ -36,7 +37,7 @@ const schema = z.strictObject({
     .array(
       z.strictObject({
         seat: z.string().min(1).max(253),
-        url: z.url({ protocol: /^https?$/ }),
+        url,
         /**
          * The seat's voting power, used for the quorum on the chain's directory. Without it all seats weigh the same.
          */
@@ -45,7 +46,14 @@ const schema = z.strictObject({
     )
     .min(1)
     .max(256),
-  /** Client certificate for connections to validators. */
+  /** Archivers, for what validators no longer keep. One with a zone serves that zone's private payloads. */
+  archives: z
+    .array(z.strictObject({ url, zone: zone.optional() }))
+    .max(256)
+    .default([]),
+  /** Residency zones that this gateway runs in. It serves no institution of any other zone. */
+  zones: z.array(zone).max(256).default([]),
+  /** Client certificate for connections to validators and archivers. */
   validatorTls: z.strictObject(tlsFiles).optional(),
   institutions: z
     .array(
@@ -53,9 +61,9 @@ const schema = z.strictObject({
         bic,
         /** File with the institution's ed25519 key, or with the name of a key in a device (lib/keys/key-reference-parser.ts). */
         keyFile: path,
-        webhook: z.url({ protocol: /^https?$/ }).optional(),
+        webhook: z.strictObject({ url, secretFile: path }).optional(),
         /** Residency zone that the institution's payments are kept in. */
-        zone: z.string().min(1).max(63).optional(),
+        zone: zone.optional(),
         /** The element that identifies a payment beside its UETR. It must be the same at all its gateways. */
         secondReference: z.enum(SECOND_REFERENCES).default("TxId"),
       }),
@@ -68,8 +76,11 @@ const schema = z.strictObject({
    */
   delegateKeyFile: path.optional(),
   dataDir: path,
-  /** Retention of a chain's records after the gateway moved to another chain, days; absent: forever. */
-  earlierChainDays: z.int().min(1).max(36_500).optional(),
+  /**
+   * Kubernetes Lease that elects the webhooks' sender and holds their cursors; without it this gateway sends all.
+   * `kubeconfig`: a file in JSON with a token, to use instead of the pod's service account.
+   */
+  webhookLease: z.strictObject({ namespace: path, name: path, kubeconfig: path.optional() }).optional(),
   metrics: z.strictObject({ host: z.string().min(1).default("127.0.0.1"), port }).optional(),
   /** Local development only: the header `x-institution: BIC` names a caller that shows no client certificate. */
   allowInsecureInstitutionHeader: z.boolean().default(false),
@@ -81,10 +92,8 @@ const schema = z.strictObject({
       maxConcurrentFiles: z.int().min(1).max(1024).default(32),
       /** Concurrent long polls and streams of feeds. */
       maxWaiting: z.int().min(1).max(10_000).default(256),
-      /** Newest payments whose references are kept in memory, for duplicate detection. */
-      maxRetainedPayments: z.int().min(1).default(500_000),
-      /** Bytes kept of each feed. */
-      feedBytes: z.int().min(MIB).default(DEFAULT_FEED_BYTES),
+      /** Maximum size of the store. It also takes at most half of its volume. */
+      storeBytes: z.int().min(MIB).default(GIB),
     })
     .prefault({}),
   /** How long a message may wait for its block, ms; at most 90 % of the chain's expiry window. */
@@ -94,6 +103,12 @@ const schema = z.strictObject({
 });
 
 export type GatewayConfig = z.output<typeof schema>;
+
+/** Returns why the gateway must not see the private data of this zone's institutions; undefined if it may. */
+export function outsideZoneError({ zones }: GatewayConfig, wanted: string | undefined): string | undefined {
+  if (wanted === undefined || zones.includes(wanted)) return undefined;
+  return `this gateway is outside the residency zone ${wanted}: use one inside it`;
+}
 
 /** A configuration, or its validation errors, one per line. */
 export type ConfigResult =

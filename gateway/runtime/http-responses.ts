@@ -46,7 +46,7 @@ export function onResponseClosed(response: ServerResponse, callback: () => void)
 /** Maximum bytes that are written, and encrypted by TLS, at once. */
 const WRITE_CHUNK_BYTES = 64 * 1024;
 
-/** Writes chunks with backpressure: unread entries stay on disk, not in memory. */
+/** Writes chunks with backpressure: nothing more is built for a client that does not read. */
 export async function writeChunks(response: ServerResponse, chunks: readonly Buffer[]): Promise<void> {
   for (const piece of chunks) {
     for (let at = 0; at < piece.length && !response.destroyed; at += WRITE_CHUNK_BYTES)

@@ -76,7 +76,7 @@ export const METRICS = {
   height: {
     kind: "gauge",
     name: "gateway_settled_height",
-    help: "Newest height whose outcomes are agreed on and recorded",
+    help: "Newest height whose outcomes are agreed on and applied",
     labels: {},
   },
   streams: {
@@ -88,25 +88,31 @@ export const METRICS = {
   deliveries: {
     kind: "counter",
     name: "gateway_deliveries_total",
-    help: "Entries appended to feeds, by kind",
-    labels: { kind: ["pacs.008", "pacs.002", "delayed", "undeliverable"] },
+    help: "Feed entries made for readers and webhooks, by kind",
+    labels: { kind: ["pacs.008", "pacs.002", "delayed", "erased"] },
   },
   webhooks: {
     kind: "counter",
     name: "gateway_webhooks_total",
-    help: "Webhook requests, by result",
-    labels: { result: ["delivered", "failed"] },
+    help: "Webhook requests, by result; skipped: entries that were gone before their delivery",
+    labels: { result: ["delivered", "failed", "skipped"] },
   },
   webhookLag: {
     kind: "gauge",
-    name: "gateway_webhook_lag_bytes",
-    help: "Feed bytes not pushed yet, by institution",
-    labels: { bic: "open" },
+    name: "gateway_webhook_lag_blocks",
+    help: "Blocks whose entries a webhook has not acknowledged, at the gateway that sends them",
+    labels: { bic: "open", feed: ["feed", "chain-reports", "local-reports"] },
   },
-  earlierChains: {
+  webhookSender: {
     kind: "gauge",
-    name: "gateway_previous_chains_bytes",
-    help: "Disk space used by records of earlier chains",
+    name: "gateway_webhook_sender",
+    help: "1 while this gateway holds the webhooks' Lease",
+    labels: { lease: "open" },
+  },
+  storeWritable: {
+    kind: "gauge",
+    name: "gateway_store_writable",
+    help: "0 if the store could not be opened or the last file could not be recorded, as on a full volume",
     labels: {},
   },
   volumeFree: {
@@ -147,8 +153,9 @@ export function createMetrics() {
     streams: new Gauge({ ...of("streams"), labelNames: ["seat"] }),
     deliveries: counter("deliveries", "kind"),
     webhooks: counter("webhooks", "result"),
-    webhookLag: new Gauge({ ...of("webhookLag"), labelNames: ["bic"] }),
-    earlierChains: new Gauge(of("earlierChains")),
+    webhookLag: new Gauge({ ...of("webhookLag"), labelNames: ["bic", "feed"] }),
+    webhookSender: new Gauge({ ...of("webhookSender"), labelNames: ["lease"] }),
+    storeWritable: new Gauge(of("storeWritable")),
     volumeFree: new Gauge(of("volumeFree")),
   };
 }

@@ -52,7 +52,7 @@ test("metrics report when renewal of the client certificate for validators is ov
   const { cert, key } = await issueCertificate(root, "CN=gateway");
   const validatorTls = { cert: put("cert", cert), key: put("key", key), ca: put("ca", root.cert) };
   const metrics = createMetrics();
-  connectValidators({ validators: [], validatorTls }, pino({ level: "silent" }), metrics).close();
+  connectValidators({ validators: [], archives: [], validatorTls }, pino({ level: "silent" }), metrics).close();
   const { values } = await metrics.overdue.get();
   expect(values).toEqual([{ labels: { file: "validators" }, value: certificateRenewalDeadline(cert) }]);
 });

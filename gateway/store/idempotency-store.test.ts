@@ -1,280 +1,170 @@
-import { cp, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { cpSync } from "node:fs";
+import { mkdtemp, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
-import { stateOf } from "./file-states.ts";
-import type { SettledMessage, Store } from "./idempotency-store.ts";
-import { JournalError } from "./journal.ts";
-import type { FileRecord } from "./journal-record-types.ts";
-import { openStore } from "./journal-store.ts";
-import { type PaymentQuery, RecentPayments } from "./recent-payments.ts";
+import { type FileRecord, type FileState, partOf } from "./file-record.ts";
+import { Store } from "./idempotency-store.ts";
+import { type MessageState, nextMessageState } from "./message-state.ts";
+import { RecordCache } from "./record-cache.ts";
+import { openTables, RETENTION_MS } from "./tables.ts";
 
-const HOUR = 3_600_000;
-const nothing = { creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined };
-
+const MIB = 2 ** 20;
 let folder: string;
+let store: Store;
+
+async function open(directory = folder, head = 0): Promise<void> {
+  store = new Store();
+  await store.open(await openTables(directory, "chain", MIB), head);
+}
+const restart = (head = 0) => store.close().then(() => open(folder, head));
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), "store-"));
+  await open();
+});
+afterEach(async () => {
+  await store.close();
+  await rm(folder, { recursive: true });
 });
 
-afterEach(() => rm(folder, { recursive: true, force: true }));
-
 /** A file of so many payments, each in a message of its own. */
-const fileOf = (i: number, count: number, received = 0): FileRecord => ({
+const fileOf = (i: number, count = 1): FileRecord => ({
   institution: 0,
   messageId: `M-${i}`,
   digest: "",
   version: 8,
-  received,
-  expiry: received + HOUR,
-  original: nothing,
-  payments: Array.from({ length: count }, (_, at) => ({
-    transactionId: `TX-${i}`,
-    uetr: `U-${i}-${at}`,
-  })),
+  received: 0,
+  expiry: 1,
+  original: {} as FileRecord["original"],
+  payments: Array.from({ length: count }, () => ({ transactionId: `TX-${i}`, uetr: randomUUID() })),
   messages: Array.from({ length: count }, (_, at) => ({
     key: toHex(messageKey(`M-${i}`, at + 1)),
-    hash: `${i}-${at}-${received}`,
+    hash: "",
     count: 1,
   })),
 });
+const outcome = (...reasons: number[]): MessageState => ({
+  kind: "settled",
+  height: 1,
+  time: 0,
+  reasons: Uint8Array.from(reasons),
+});
+const rowsOf = async (table: string) => (await store.tables.run([`SELECT 1 FROM ${table}`])).length;
 
-/** Returns a file's messages as settled; with a reason, no payment was made. */
-const settled = ({ institution, messages }: FileRecord, ...reason: readonly number[]): readonly SettledMessage[] =>
-  messages.map(({ key, hash }) => ({ outcome: [institution, key, Uint8Array.from(reason)], hash }));
+async function finish(i: number, state = outcome()): Promise<void> {
+  const file = (await store.find(0, `M-${i}`))!;
+  for (const at of file.parts.keys()) store.apply(partOf(file, at), state);
+  await store.recordResponse(file, []);
+}
 
-test("a journal of only foreign payments retains the newest, and the height", async () => {
-  // Retains sixteen payments, in segments of about two.
-  const store = await openStore(folder, 16, 256);
-  await store.applyBlock(7, 1, [])?.commit();
-  for (let i = 0; i < 500; i++) await store.addForeignMessages([fileOf(i, 1)]);
-  await store.close();
-  expect((await readdir(folder)).length).toBeLessThan(50);
-
-  const again = await openStore(folder, 16, 256);
-  const found = async (transactionId: string) => (await again.search("submitted", 0, { transactionId }, 1))[0]?.uetr;
-  expect([again.height, await found("TX-499"), await found("TX-484")]).toEqual([7, "U-499-0", "U-484-0"]);
-  expect(await found("TX-0")).toBeUndefined();
-  await again.close();
+test("files that arrive together share one record, and are the same after a restart", async () => {
+  const files = [...Array.from({ length: 100 }, (_, i) => fileOf(i)), fileOf(100, 256), fileOf(101, 257)];
+  await Promise.all(files.map((file) => store.add(file)));
+  expect(await rowsOf("records")).toBeLessThan(10);
+  await restart();
+  for (const file of files) expect(await store.find(0, file.messageId)).toMatchObject(file);
+  expect(await store.find(1, "M-0")).toBeUndefined();
 });
 
-test("recent payments are searched per institution, newest first, and the oldest make room", () => {
-  const recent = new RecentPayments(3);
-  for (const [at, institution] of [1, 1, 11, 1].entries())
-    runToCompletion(recent.add({ ...fileOf(at, 1), institution, payments: [{ endToEndId: 'E"1', uetr: `U-${at}` }] }));
-  const found = (query: PaymentQuery) => runToCompletion(recent.search(1, query, 9)).map(({ uetr }) => uetr);
-  expect(found({ endToEndId: 'E"1' })).toEqual(["U-3", "U-1"]);
-  expect(found({ transactionId: 'E"1' })).toEqual([]);
+test("at its bound the store drops the oldest finished files, and never an open one", async () => {
+  await store.add(fileOf(0));
+  for (let i = 1; i <= 60; i++) await store.add(fileOf(i, 200)).then(() => finish(i));
+  await restart();
+  expect((await stat(join(folder, "chain.sqlite"))).size).toBeLessThanOrEqual(MIB);
+  const kept = await Promise.all([0, 1, 50, 60].map((i) => store.find(0, `M-${i}`)));
+  expect(kept.map(Boolean)).toEqual([true, false, true, true]);
 });
 
-test("a message id is free again after a week, also if another gateway had it", async () => {
-  const store = await openStore(folder, 4);
-  const paid = "the same";
-  const sent = (received: number): FileRecord => {
-    const file = fileOf(0, 1, received);
-    return { ...file, messages: file.messages.map((message) => ({ ...message, paid })) };
+test("a store that is full of open files refuses another, also after a restart, until they have outcomes", async () => {
+  let count = 0;
+  const fill = async () => {
+    for (; count < 1_000; count++) await store.add(fileOf(count, 200));
   };
-  const [before, again] = [sent(1e12), sent(1e12 + 8 * 24 * HOUR)];
-  const { key } = before.messages[0]!;
-  await store.applyBlock(1, before.received, settled(before, 9))?.commit();
-  const outcome = { key, paid, height: 1, time: before.received, reasons: Buffer.from([9]).toString("base64") };
-  await store.addForeignMessages([{ ...before, outcome }]);
-  expect(store.isSettledElsewhere(0, key)).toBe(true);
-  await store.add(again);
-  expect(store.isSettledElsewhere(0, key)).toBe(false);
-  expect((await store.find(0, again.messageId))?.parts).toEqual([{ kind: "pending" }]);
-  await store.close();
+  await expect(fill()).rejects.toThrow("the store is full");
+  await restart();
+  await expect(fill()).rejects.toThrow("the store is full");
+  expect(await store.find(0, `M-${count}`)).toBeUndefined();
+  await Promise.all(Array.from({ length: count }, (_, i) => finish(i)));
+  await store.add(fileOf(count, 200));
+  expect(store.failure).toBeUndefined();
 });
 
-test("a file with many payments and messages is the same after a restart", async () => {
-  const store = await openStore(folder, 1);
-  const files = [1, 256, 257, 1_000].map((count, i) => fileOf(i, count));
-  for (const one of files) await store.add(one);
-  await store.close();
-
-  const again = await openStore(folder, 1);
-  for (const one of files) {
-    const found = await again.find(0, one.messageId);
-    expect(found && (await again.loadRecord(found))).toEqual({ kind: "file", ...one });
+test("unpaid payments are found by reference, newest first, and everything is deleted after a week", async () => {
+  for (const i of [1, 2]) {
+    await store.add({ ...fileOf(i), payments: [{ endToEndId: 'E"1' }] });
+    await finish(i, outcome(9));
   }
-  await again.close();
+  await restart();
+  expect((await store.search(0, { endToEndId: 'E"1' })).map(({ file }) => file.messageId)).toEqual(["M-2", "M-1"]);
+  expect([await store.search(1, { endToEndId: 'E"1' }), await store.search(0, { transactionId: 'E"1' })]).toEqual([
+    [],
+    [],
+  ]);
+  store.completeBlock(RETENTION_MS + 2);
+  expect(await store.find(0, "M-1")).toBeUndefined();
+  for (const table of ["records", "states", "keys"]) expect(await rowsOf(table)).toBe(0);
 });
 
-/** Settles sixty single-payment files, of which the store caches four. */
-async function settleSixty(): Promise<void> {
-  const store = await openStore(folder, 4, 1_000);
-  for (let i = 0; i < 60; i++) {
-    await store.add(fileOf(i, 1));
-    await store.applyBlock(i + 1, i, settled(fileOf(i, 1)))?.commit();
-  }
-  await store.close();
-}
-
-test("startup reads only the newest records; older files are reloaded on demand", async () => {
-  await settleSixty();
-  const oldest = join(folder, `${"0".repeat(16)}.journal`);
-  await writeFile(oldest, Buffer.alloc((await readFile(oldest)).length, "\n"));
-
-  const again = await openStore(folder, 4, 1_000);
-  expect(again.height).toBe(60);
-  for (const i of [20, 59]) expect((await again.find(0, `M-${i}`))?.parts).toMatchObject([{ height: i + 1 }]);
-  await expect(again.find(0, "M-0")).rejects.toThrow(JournalError);
-  expect(await again.find(0, "M-60")).toBeUndefined();
-  await again.close();
+test("only a store with open files resumes below the chain's height", async () => {
+  await restart(7);
+  await store.add(fileOf(1));
+  await restart(100);
+  expect(store.height).toBe(7);
+  await finish(1);
+  await restart(100);
+  expect(store.height).toBe(100);
 });
 
-test("a deleted journal's stale index hides no file of the next journal", async () => {
-  await settleSixty();
-  for (const name of await readdir(folder)) if (name.endsWith(".journal")) await rm(join(folder, name));
-  for (const _ of ["first", "again"]) {
-    const store = await openStore(folder, 4, 1_000);
-    if ((await store.find(0, "M-0")) === undefined) await store.add(fileOf(0, 1));
-    expect(store.findExpired(Number.POSITIVE_INFINITY)).toMatchObject([{ messageId: "M-0" }]);
-    await store.close();
-  }
+test("a file's references do not keep its document in the heap", async () => {
+  setFlagsFromString("--expose-gc");
+  const heap = () => runInNewContext("gc")() ?? process.memoryUsage().heapUsed;
+  const before = heap();
+  for (let i = 0; i < 50; i++)
+    await store.add({ ...fileOf(i), payments: [{ endToEndId: `${i}${"名".repeat(MIB / 2)}`.slice(0, 35) }] });
+  expect(heap() - before).toBeLessThan(10 * MIB);
 });
 
-test("a damaged index is rebuilt, whichever byte changed", async () => {
-  await settleSixty();
-  const [name = ""] = (await readdir(join(folder, "index"))).filter((one) => one.endsWith(".journal"));
-  const path = join(folder, "index", name);
-  const intact = await readFile(path);
-  for (const at of [0, intact.indexOf("\n"), Math.floor(intact.length / 2), intact.length - 1]) {
-    await writeFile(path, intact.with(at, intact[at]! ^ 1));
-    const store = await openStore(folder, 4, 1_000);
-    for (const i of [0, 20, 59]) expect((await store.find(0, `M-${i}`))?.parts).toMatchObject([{ height: i + 1 }]);
-    await store.close();
-  }
-});
-
-test("a journal that is damaged where it begins prevents the start, also when it has no index", async () => {
-  await settleSixty();
-  await rm(join(folder, "index"), { recursive: true });
-  const [name = ""] = (await readdir(folder)).filter((one) => one.endsWith(".journal")).sort();
-  const intact = await readFile(join(folder, name));
-  await writeFile(join(folder, name), intact.with(0, intact[0]! ^ 1));
-  await expect(openStore(folder, 4, 1_000)).rejects.toThrow(JournalError);
-  const open = await Promise.all((await readdir("/dev/fd")).map((fd) => readlink(`/dev/fd/${fd}`).catch(() => "")));
-  expect(open.filter((path) => path.startsWith(folder))).toEqual([]);
-});
-
-test("without disk space for the index, files are accepted and the next block forces a restart", async () => {
-  await mkdir(join(folder, "index"));
-  await symlink("/dev/full", join(folder, "index", `${"0".repeat(16)}.journal`));
-  const store = await openStore(folder, 4, 1_000);
-  const settleAll = async (): Promise<void> => {
-    for (let i = 0; i < 60; i++) {
-      await expect(store.add(fileOf(i, 1))).resolves.toBeUndefined();
-      await store.applyBlock(i + 1, i, settled(fileOf(i, 1)))?.commit();
-    }
+test("memory holds a bounded number of finished files, and one bank's open files leave room for another's", () => {
+  const cache = new RecordCache();
+  const payments = new Array(10_000);
+  const add = (id: number, state: MessageState) => {
+    const record = { id, files: [{ ...fileOf(id), payments, answered: true, parts: [state] } satisfies FileState] };
+    cache.pin(record);
+    cache.release(record);
   };
-  await expect(settleAll()).rejects.toMatchObject({ code: "ENOSPC" });
-  await store.close();
+  for (let id = 0; id < 60; id++) add(id, outcome());
+  expect([cache.records.size, cache.parts.size, cache.hasRoomFor(0)]).toEqual([5, 5, true]);
+  for (let id = 60; id < 120; id++) add(id, { kind: "pending" });
+  expect([cache.hasRoomFor(0), cache.hasRoomFor(1)]).toEqual([false, true]);
 });
 
-test("after a failed file write, the next block stops the gateway even if nothing settles", async () => {
-  await symlink("/dev/full", join(folder, `${"0".repeat(16)}.journal`));
-  const store = await openStore(folder, 4);
-  await store.applyBlock(1, 1, [])?.commit();
-  await expect(store.add(fileOf(0, 1))).rejects.toMatchObject({ code: "ENOSPC" });
-  await expect(store.applyBlock(2, 2, [])?.commit()).rejects.toMatchObject({ code: "ENOSPC" });
-  await store.close();
-});
-
-interface Block {
-  readonly height: number;
-  readonly time: number;
-  readonly messages: readonly SettledMessage[];
-}
-
-/** Applies a block as the gateway does, then updates messages whose files were evicted from memory. */
-async function processBlock(store: Store, { height, time, messages }: Block): Promise<void> {
-  const applied = store.applyBlock(height, time, messages);
-  for (const { outcome, hash } of messages)
-    if ((await store.part(outcome[0], outcome[1]))?.hash === hash) await store.adoptOutcome(height, time, outcome);
-  await applied?.commit();
-}
-
-/** Returns everything that the store reports about a file. */
-async function describeFile(store: Store, { messageId, messages }: FileRecord): Promise<unknown> {
-  const file = await store.find(0, messageId);
-  const record = file && { kind: "file", ...(await store.loadRecord(file)) };
-  const parts = await Promise.all(messages.map(({ key }) => store.part(0, key)));
-  return [file?.answered, file?.parts, record, parts.map((part) => part && [part.hash, stateOf(part)])];
-}
-
-/** What happens to a gateway; most of it to one of eight files. */
-const steps = fc.array(
-  fc.tuple(
-    fc.constantFrom("send", "send", "answer", "refuse", "pay", "reject", "days", "stop", "kill", "cut", "old", "new"),
-    fc.nat(7),
-  ),
-  { minLength: 10, maxLength: 30 },
-);
-
-test("a store with a small cache behaves like one that keeps everything in memory", async () => {
-  let run = 0;
-  const compare = async (
-    maxPayments: number,
-    segmentBytes: number,
-    happened: readonly (readonly [string, number])[],
-  ) => {
-    const base = join(folder, String(run++));
-    const reference = await openStore(join(base, "reference"), 1_000_000);
-    let starts = 0;
-    let store = await openStore(join(base, "0"), maxPayments, segmentBytes);
-    let now = 1e12;
-    const blocks: Block[] = [];
-    const files = Array.from({ length: 8 }, (_, i) => fileOf(i, 1 + (i % 3)));
-
-    const settle = async (messages: readonly SettledMessage[], ms = 1_000): Promise<void> => {
-      now += ms;
-      const block = { height: blocks.length + 1, time: now, messages };
-      blocks.push(block);
-      await processBlock(reference, block);
-    };
-    /** Restarts from disk, optionally with another index, and applies the blocks that are not recorded. */
-    const restart = async (how: string): Promise<void> => {
-      const [before, next] = [join(base, String(starts)), join(base, String(++starts))];
-      if (how === "stop") await store.close();
-      await cp(before, next, { recursive: true });
-      if (how !== "stop") await store.close();
-      if (how === "old" || how === "new") await rm(join(next, "index"), { recursive: true });
-      // The journal has grown, and the index is as it was.
-      if (how === "old" && starts > 1)
-        await cp(join(base, String(starts - 2), "index"), join(next, "index"), { recursive: true });
-      store = await openStore(next, maxPayments, segmentBytes);
-      for (const block of blocks) if (block.height > store.height) await processBlock(store, block);
-    };
-
-    for (const [what, i] of happened) {
-      const known = await reference.find(0, files[i]!.messageId);
-      if (what === "send" && known === undefined) {
-        const file = fileOf(i, 1 + (i % 3), now);
-        files[i] = file;
-        for (const each of [reference, store]) await each.add(file);
-      } else if ((what === "answer" || what === "refuse") && known?.answered === false) {
-        const refusals = what === "answer" ? [] : [{ part: known.parts.length - 1, code: "AG01", message: "" }];
-        for (const each of [reference, store]) await each.recordResponse(0, known.messageId, refusals);
-      } else if (what === "pay" || what === "cut") await settle(settled(files[i]!));
-      else if (what === "reject") await settle(settled(files[i]!, 9).slice(0, 1));
-      else if (what === "days") await settle([], 72 * HOUR);
-      if (what === "cut") store.applyBlock(blocks.length, now, blocks.at(-1)!.messages);
-      if (["stop", "kill", "cut", "old", "new"].includes(what)) await restart(what);
-      for (const block of blocks) if (block.height > store.appliedHeight) await processBlock(store, block);
-      expect(await describeFile(store, files[i]!)).toEqual(await describeFile(reference, files[i]!));
-    }
-    for (const file of files) expect(await describeFile(store, file)).toEqual(await describeFile(reference, file));
-    const open = (one: Store) => one.findExpired(Number.POSITIVE_INFINITY).map(({ hash }) => hash);
-    expect(open(store)).toEqual(open(reference));
-    for (const each of [reference, store]) await each.close();
-  };
-  await fc.assert(fc.asyncProperty(fc.constantFrom(1, 4), fc.constantFrom(600, 2 ** 20), steps, compare), {
-    numRuns: 25,
-  });
+test("whatever was acknowledged survives a crash", async () => {
+  const events = fc.constantFrom<MessageState | "crash">(
+    outcome(),
+    outcome(9),
+    { kind: "expired", height: 1, time: 0 },
+    { kind: "refused", code: "AG01", message: "" },
+    "crash",
+  );
+  const model = new Map<number, MessageState>();
+  const plain = (state: unknown) =>
+    JSON.stringify(state, (name, value) => (name === "reasons" ? Object.values(value.data ?? value) : value));
+  for (const [i, event] of fc.sample(fc.tuple(fc.nat(11), events), { numRuns: 50, seed: 1 })) {
+    if (!model.has(i)) await store.add(fileOf(i)).then(() => model.set(i, { kind: "pending" }));
+    if (event === "crash") {
+      const [before, copy] = [folder, await mkdtemp(join(tmpdir(), "store-"))];
+      cpSync(before, copy, { recursive: true });
+      folder = copy;
+      await restart();
+      await rm(before, { recursive: true });
+    } else await finish(i, event).then(() => model.set(i, nextMessageState(model.get(i)!, event)));
+    for (const [id, state] of model) expect(plain((await store.find(0, `M-${id}`))?.parts)).toBe(plain([state]));
+  }
 });

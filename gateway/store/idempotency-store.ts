@@ -1,90 +1,364 @@
 /**
- * The idempotency store: a record of every file that this gateway signed. It is written before submission, so a retry
- * gets the same response and the status survives a restart. It holds references, hashes and outcomes, and nothing
- * private.
+ * The idempotency store: this gateway's open and recent files. A file is durable before its first message is submitted.
+ * Outcomes are saved in the background, with the height that they cover, because the chain repeats them after a crash.
  */
+import { promisify } from "node:util";
+import { deflate, inflate } from "node:zlib";
+import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { createBatcher } from "../runtime/batcher.ts";
+import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { type Statement, StorageError } from "./database.ts";
+import {
+  decodeFiles,
+  encodeFile,
+  encodeStates,
+  type FilePart,
+  type FileRecord,
+  type FileState,
+  keyOf,
+  matchesQuery,
+  type PaymentQuery,
+  partOf,
+  REFERENCES,
+  type Refusal,
+  restoreStates,
+  stateOf,
+} from "./file-record.ts";
+import { isDone, type MessageState, nextMessageState } from "./message-state.ts";
+import { isOpenRecord, RecordCache, type StoredRecord } from "./record-cache.ts";
+import { indexKey, insertKeys, RETENTION_MS, type Tables, unpaidKeys } from "./tables.ts";
 
-import type { FilePart, FileState } from "./file-states.ts";
-import type { FileRecord, FileReferences, ForeignMessage, Refusal } from "./journal-record-types.ts";
-import type { PaymentQuery, RecentPayment } from "./recent-payments.ts";
-
-/** One message's outcome: institution, message key in hexadecimal, one reason byte per payment (none: all settled). */
-export type Outcome = readonly [institution: number, messageKey: string, reasons: Uint8Array];
-
-export interface SettledMessage {
-  readonly outcome: Outcome;
-  /** Hash of the message, hexadecimal. */
-  readonly hash: string;
-}
-
-/** Changes made by one block. */
-export interface AppliedBlock {
-  /** Messages that expired before the block's time. */
-  readonly expired: readonly FilePart[];
-  /**
-   * Messages whose id appears in the block with another hash: an equivalent message, or different payments. Excludes
-   * those with a final report.
-   */
-  readonly conflicting: readonly FilePart[];
-  /** Files of which every message has an outcome now. */
-  readonly finished: readonly FileState[];
-  /**
-   * Records the block durably. Call it in height order, once all the block's effects are complete: until then a restart
-   * reapplies the block.
-   */
-  commit(): Promise<void>;
-}
-
-export interface Store {
-  /** The newest block that is fully processed and committed; 0 at first. */
+/** A final state that the chain has no trace of, with its place in the sender's reports feed. */
+export interface LocalReport {
+  readonly institution: number;
+  readonly key: string;
   readonly height: number;
+  readonly position: number;
+  /** Block time, ms. */
+  readonly time: number;
+  readonly state: MessageState & { readonly kind: "expired" | "refused" };
+}
+
+/** A payment by its position in its file. */
+export interface FoundPayment {
+  readonly file: FileState;
+  readonly at: number;
+}
+
+/** Files share a record up to this size, since reading one of them decodes all. */
+const RECORD_BYTES = 256 * 1024;
+/** Records that one search reads from disk, and payments that it returns. */
+const MAX_SEARCHED = { records: 16, payments: 1_000 };
+const SWEEP_INTERVAL_MS = 60_000;
+
+/** Methods that read or write the volume reject with `StorageError`, unless they say otherwise. */
+export class Store {
+  /** The newest block whose outcomes and reports are complete. */
+  height = 0;
   /** The newest block applied; outcomes of later blocks are not known yet. */
-  readonly appliedHeight: number;
-  /** Finds a file until seven days after its expiry, in memory or in the journal. */
-  find(institution: number, messageId: string): Promise<FileState | undefined>;
-  /** True while a message of this file has no outcome. Such files are in memory, so this is cheap. */
-  isOpen(institution: number, messageId: string): boolean;
-  /** Returns the file's record, from memory or disk. */
-  loadRecord(file: FileState): Promise<FileRecord | undefined>;
-  /** Finds the file of a payment by UETR, while the payment is among the newest. */
-  findByUetr(institution: number, uetr: string): { readonly messageId: string; readonly payment: number } | undefined;
-  /** Searches the newest payments that any gateway submitted, or those of files that this one refused; newest first. */
-  search(
-    among: "submitted" | "refused",
-    institution: number,
-    query: PaymentQuery,
-    limit: number,
-  ): Promise<readonly RecentPayment[]>;
-  /** Records a file that was refused as a whole, for status requests. */
-  addRefusedFile(file: FileReferences): Promise<void>;
-  /** Records messages that other gateways submitted, as read from the chain. */
-  addForeignMessages(messages: readonly ForeignMessage[]): Promise<void>;
-  /** True if a foreign message with this key had all its payments rejected. */
-  wasRejected(institution: number, messageKey: string): boolean;
-  /** Finds the message with this key among the files of this gateway, like `find`. */
-  part(institution: number, messageKey: string): Promise<FilePart | undefined>;
-  /** True if the message with this key belongs to a file of this gateway and has no outcome yet. */
-  isPending(institution: number, messageKey: string): boolean;
-  /** True if a message with this key recently settled through another gateway. */
-  isSettledElsewhere(institution: number, messageKey: string): boolean;
-  /** Records a file. Messages of it that have an outcome through another gateway get it at once. */
-  add(record: FileRecord): Promise<void>;
-  recordResponse(institution: number, messageId: string, refusals: readonly Refusal[]): Promise<void>;
-  /** Records a further outcome for an already applied block: the message came through another gateway. */
-  adoptOutcome(height: number, time: number, outcome: Outcome): Promise<void>;
-  /** Keeps an expired message pending until the block at this height. */
-  deferExpiry(part: FilePart, height: number): void;
+  appliedHeight = 0;
+  /** Why the last file could not be recorded; undefined if it was. */
+  failure: string | undefined;
+  private opened: Tables | undefined;
+  private readonly cache = new RecordCache();
+  private readonly changed = new Set<StoredRecord>();
+  /** With the ids of their records. */
+  private readonly unsavedReports = new Map<LocalReport, number>();
+  private newestReport = 0;
+  private newestId = 0;
+  /** The latest time of a block or of a file's arrival, ms since the Unix epoch. */
+  private time = 0;
+  private savedHeight = 0;
+  private sweptAt = 0;
+  private untrimmedBytes = 0;
+  /** A record may need much memory, so each institution loads one at a time. */
+  private readonly withLoadLock = createKeyedMutex();
+  private readonly inserts = createBatcher<Buffer, unknown>({
+    maxItems: RECORD_BYTES,
+    maxBytes: RECORD_BYTES,
+    sizeOf: ({ length }) => length,
+    send: async (files) => {
+      const error = await runAsInstitution("store", () => this.insert(Buffer.concat(files))).catch((cause) => cause);
+      return files.map(() => error);
+    },
+  });
+  private readonly saves = createBatcher<void, void>({
+    maxItems: Number.POSITIVE_INFINITY,
+    maxBytes: 0,
+    sizeOf: () => 0,
+    send: (callers) => this.saveChanges().then(() => callers),
+  });
+
+  get tables(): Tables {
+    if (this.opened === undefined) throw new StorageError("the gateway's store is not open yet");
+    return this.opened;
+  }
+
+  /** Loads the open files. Without any, no block up to `head`, the chain's height, concerns this store. */
+  async open(tables: Tables, head: number): Promise<void> {
+    this.opened = tables;
+    const [saved] = await tables.run<Record<"id" | "report" | "height", number | null>>([
+      `SELECT (SELECT max(id) FROM records) AS id, (SELECT max(height) FROM reports) AS report,
+        (SELECT value FROM progress WHERE name = 'height') AS height`,
+    ]);
+    for (const { id } of await tables.run<{ id: number }>(["SELECT id FROM states WHERE open"])) await this.load(id);
+    this.newestId = saved?.id ?? 0;
+    this.newestReport = saved?.report ?? 0;
+    this.height = Math.max(saved?.height ?? 0, this.hasOpen() ? 0 : head);
+    this.appliedHeight = this.height;
+    this.savedHeight = this.height;
+  }
+
+  async close(): Promise<void> {
+    if (this.hasOpen()) await this.saves.add();
+    await this.opened?.close();
+  }
+
+  hasOpen(): boolean {
+    return this.cache.pinned.size > 0;
+  }
+
+  /** False while the institution has too many payments without an outcome. */
+  hasRoomFor(institution: number): boolean {
+    return this.cache.hasRoomFor(institution);
+  }
+
+  /** Records a file durably. The store keeps a copy, because strings from the parser retain their whole document. */
+  async add(record: FileRecord): Promise<void> {
+    this.time = Math.max(this.time, record.received);
+    const bytes = Buffer.concat(await runCooperatively(encodeFile({ ...record, receivedAfter: this.appliedHeight })));
+    const error = await (bytes.length > RECORD_BYTES ? this.insert(bytes) : this.inserts.add(bytes));
+    if (error) throw error;
+  }
+
+  private async insert(bytes: Buffer): Promise<undefined> {
+    const [files, packed] = await Promise.all([
+      runCooperatively(decodeFiles(bytes)),
+      promisify(deflate)(bytes, { level: 1 }),
+    ]);
+    const record = { id: ++this.newestId, files };
+    const keys = files.flatMap(({ institution, messages }) => messages.map(({ key }) => indexKey(institution, key)));
+    this.untrimmedBytes += bytes.length;
+    if (this.failure !== undefined || this.untrimmedBytes > RECORD_BYTES / 8) this.trim();
+    try {
+      await this.tables.insert(
+        0.7,
+        ["INSERT INTO records VALUES (?, ?, ?)", record.id, Math.max(...files.map(({ expiry }) => expiry)), packed],
+        insertKeys(record.id, keys),
+        ...saveStates(record),
+        // With other files open, only `saveChanges` may advance the height.
+        ...(this.hasOpen() ? [] : [saveHeight(this.height)]),
+      );
+    } catch (error) {
+      if (error instanceof StorageError) this.failure = error.message;
+      throw error;
+    }
+    this.failure = undefined;
+    this.cache.pin(record);
+    this.cache.release(record);
+  }
+
+  private trim(): void {
+    this.untrimmedBytes = 0;
+    // A failure shows when the next file is recorded.
+    this.tables.trim(this.time).catch(() => {});
+  }
+
+  private async load(id: number): Promise<StoredRecord | undefined> {
+    if (this.cache.records.has(id)) return this.cache.records.get(id);
+    const sql = "SELECT files, states FROM records JOIN states USING (id) WHERE id = ?";
+    const [row] = await this.tables.run<{ files: Uint8Array; states: string }>([sql, id]);
+    if (row === undefined) return undefined;
+    const record = { id, files: await runCooperatively(decodeFiles(await promisify(inflate)(row.files))) };
+    if (this.cache.records.has(id)) return this.cache.records.get(id);
+    restoreStates(record.files, row.states);
+    this.cache.pin(record);
+    this.cache.release(record);
+    return record;
+  }
+
+  /** Returns the ids of the newest records with this message key or reference. */
+  private async lookUp(institution: number, name: string): Promise<readonly number[]> {
+    const sql = `SELECT id FROM keys WHERE hash = ? ORDER BY id DESC LIMIT ${MAX_SEARCHED.records}`;
+    return (await this.tables.run<{ id: number }>([sql, indexKey(institution, name)])).map(({ id }) => id);
+  }
+
+  private isRetained({ expiry, parts }: FileState): boolean {
+    return expiry + RETENTION_MS > this.time || !isDone(parts);
+  }
+
+  /** Finds a message in memory, where all those of open files are. */
+  cachedPart(institution: number, key: string): FilePart | undefined {
+    const part = this.cache.parts.get(keyOf(institution, key));
+    return part && this.isRetained(part.file) ? part : undefined;
+  }
+
+  /** Finds a message by its key, hexadecimal. */
+  async part(institution: number, key: string): Promise<FilePart | undefined> {
+    for (const id of this.cachedPart(institution, key) ? [] : await this.lookUp(institution, key))
+      if (!this.cachedPart(institution, key)) await this.withLoadLock(institution, () => this.load(id));
+    return this.cachedPart(institution, key);
+  }
+
+  async find(institution: number, messageId: string): Promise<FileState | undefined> {
+    const part = await this.part(institution, toHex(messageKey(messageId)));
+    return part?.messageId === messageId ? part.file : undefined;
+  }
+
+  /** True while a message of this file has no outcome. */
+  isOpen(institution: number, messageId: string): boolean {
+    return !isDone(this.cachedPart(institution, toHex(messageKey(messageId)))?.file.parts ?? []);
+  }
+
+  isPending(institution: number, key: string): boolean {
+    const part = this.cachedPart(institution, key);
+    return part !== undefined && stateOf(part).kind === "pending";
+  }
+
+  /** Finds payments, newest first: open and unpaid ones, and others while they are in memory. */
+  async search(institution: number, query: PaymentQuery): Promise<readonly FoundPayment[]> {
+    const { messageId } = query;
+    const name = messageId ?? REFERENCES.map((each) => query[each]).find(Boolean) ?? "";
+    if (messageId !== undefined) await this.find(institution, messageId);
+    const records = new Map(this.cache.records);
+    let loaded = 0;
+    for (const id of await this.lookUp(institution, name)) {
+      const record = await this.withLoadLock(institution, () => this.load(id));
+      if (record) records.set(id, record);
+      loaded += record?.files[0]?.payments.length ?? 0;
+      if (loaded > MAX_SEARCHED.records * MAX_SEARCHED.payments) break;
+    }
+    const isWanted = (file: FileState) =>
+      file.institution === institution && (messageId ?? file.messageId) === file.messageId && this.isRetained(file);
+    const newestFirst = [...records.values()].sort((a, b) => b.id - a.id);
+    return runCooperatively(
+      scan(
+        newestFirst.flatMap(({ files }) => files.filter(isWanted).reverse()),
+        query,
+      ),
+    );
+  }
+
+  /** Applies an event to a message. Returns true if that finished its file. */
+  apply(part: FilePart, event: MessageState): boolean {
+    const before = stateOf(part);
+    if (nextMessageState(before, event) === before) return false;
+    // A view of the reasons would retain their whole block.
+    part.file.parts[part.part] =
+      event.kind === "settled" ? { ...event, reasons: new Uint8Array(event.reasons) } : event;
+    this.markChanged(part.file);
+    return before.kind === "pending" && isDone(part.file.parts);
+  }
+
+  private markChanged(file: FileState): void {
+    const record = this.cache.recordOf(file);
+    this.cache.pin(record);
+    this.changed.add(record);
+  }
+
+  /** Fixes the answer to a file. Never rejects: validators have its messages, so a failed write is retried later. */
+  recordResponse(file: FileState, refusals: readonly Refusal[]): Promise<void> {
+    file.answered = true;
+    for (const { part, ...reason } of refusals) this.apply(partOf(file, part), { kind: "refused", ...reason });
+    this.markChanged(file);
+    return this.saves.add();
+  }
+
+  /** Adopts the outcome of a message in an applied block. Later blocks bring their outcomes themselves. */
+  adoptOutcome(part: FilePart, height: number, time: number, reasons: Uint8Array): void {
+    if (height <= this.appliedHeight) this.apply(part, { kind: "settled", height, time, reasons });
+  }
+
   /** Returns the pending messages that have expired at this block time and are not deferred beyond its height. */
-  findExpired(time: number, height?: number): readonly FilePart[];
-  /**
-   * Applies a block's outcomes and expires pending messages by its time; undefined if it was already applied. `indeterminate`:
-   * hashes of messages that may have settled in blocks that this gateway never received.
-   */
-  applyBlock(
-    height: number,
-    time: number,
-    messages: readonly SettledMessage[],
-    indeterminate?: ReadonlySet<string>,
-  ): AppliedBlock | undefined;
-  close(): Promise<void>;
+  findExpired(time: number, height: number): readonly FilePart[] {
+    const expired: FilePart[] = [];
+    for (const { files } of this.cache.pinned)
+      for (const file of files)
+        file.parts.forEach((state, part) => {
+          const isExpired = (file.messages[part]?.expiry ?? file.expiry) < time;
+          if (isExpired && state.kind === "pending" && (state.until ?? 0) <= height) expired.push(partOf(file, part));
+        });
+    return expired;
+  }
+
+  /** Gives a message its final state and a report, which are saved atomically. */
+  report(part: FilePart, report: Omit<LocalReport, "institution" | "key">): void {
+    this.apply(part, report.state);
+    this.markChanged(part.file);
+    const { institution, key, file } = part;
+    this.unsavedReports.set({ institution, key, ...report }, this.cache.recordOf(file).id);
+    this.newestReport = Math.max(this.newestReport, report.height);
+  }
+
+  /** Returns an institution's reports at these heights, in no particular order. */
+  async reportsBetween(institution: number, first: number, last: number): Promise<readonly LocalReport[]> {
+    if (first > this.newestReport) return [];
+    const isWanted = (one: LocalReport) => one.institution === institution && one.height >= first && one.height <= last;
+    const unsaved = [
+      ...this.unsavedReports
+        .keys()
+        .filter(isWanted)
+        .map((one) => JSON.stringify(one)),
+    ];
+    const sql = "SELECT report FROM reports WHERE institution = ? AND height BETWEEN ? AND ?";
+    const saved = await this.tables.run<{ report: string }>([sql, institution, first, last]);
+    return Array.from(new Set([...unsaved, ...saved.map(({ report }) => report)]), (text) => JSON.parse(text));
+  }
+
+  /** Marks the applied block as complete. A gateway without open files writes nothing. */
+  completeBlock(time: number): void {
+    this.height = this.appliedHeight;
+    this.time = Math.max(this.time, time);
+    if (this.changed.size > 0 || (this.hasOpen() && this.height > this.savedHeight + 256)) void this.saves.add();
+    if (this.time < this.sweptAt + SWEEP_INTERVAL_MS) return;
+    this.sweptAt = this.time;
+    this.trim();
+    this.tables.removeOtherChains(this.time).catch(() => {});
+  }
+
+  private async saveChanges(): Promise<void> {
+    const [records, reports] = [[...this.changed], [...this.unsavedReports]];
+    this.changed.clear();
+    this.savedHeight = this.height;
+    const rows = reports.map(([report, id]) => [id, report]);
+    try {
+      await this.tables.runAll([
+        ...records.flatMap(saveStates),
+        [SAVE_REPORTS, JSON.stringify(rows)],
+        saveHeight(this.height),
+      ]);
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      for (const record of records) this.changed.add(record);
+      return this.trim();
+    }
+    for (const [report] of reports) this.unsavedReports.delete(report);
+    for (const record of records) if (!this.changed.has(record)) this.cache.release(record);
+  }
+}
+
+const SAVE_REPORTS = `INSERT OR IGNORE INTO reports
+  SELECT value ->> '$[1].institution', value ->> '$[1].height', value ->> '$[1].position', records.id, value ->> 1
+  FROM json_each(?) CROSS JOIN records ON records.id = value ->> 0`;
+
+const saveHeight = (height: number): Statement => ["REPLACE INTO progress VALUES ('height', ?)", height];
+
+function saveStates(record: StoredRecord): readonly Statement[] {
+  const { id, files } = record;
+  const isOpen = isOpenRecord(record);
+  const sql = "REPLACE INTO states SELECT id, ?, ? FROM records WHERE id = ?";
+  return [[sql, Number(isOpen), encodeStates(files), id], insertKeys(id, isOpen ? [] : files.flatMap(unpaidKeys))];
+}
+
+function* scan(files: readonly FileState[], query: PaymentQuery): Generator<void, readonly FoundPayment[]> {
+  const found: FoundPayment[] = [];
+  let steps = 0;
+  for (const file of files)
+    for (let at = file.payments.length - 1; at >= 0 && found.length < MAX_SEARCHED.payments; at--) {
+      if (matchesQuery(query, file.payments[at]!)) found.push({ file, at });
+      if (++steps % 1_024 === 0) yield;
+    }
+  return found;
 }

@@ -26,13 +26,8 @@ export function isPaid(state: MessageState): boolean {
 }
 
 /** True when the ledger rejected every payment of the message. */
-export function isRejected(state: MessageState): boolean {
+function isRejected(state: MessageState): boolean {
   return state.kind === "settled" && state.reasons.length > 0 && !state.reasons.includes(0);
-}
-
-/** True when the message's sender has the final report. */
-export function isReported({ kind }: MessageState): boolean {
-  return kind === "settled" || kind === "expired";
 }
 
 /** True when no message of the file waits for an outcome. */

@@ -1,10 +1,9 @@
 /**
- * Outbox: keeps accepted messages without an outcome on disk, so that resubmission survives a restart. They hold
- * private payloads: only this user may read them, and each is deleted when its tracking ends.
+ * Keeps accepted messages until they have an outcome, so that resubmission survives a restart. They are the only names
+ * and accounts on the volume, and are encrypted (AES-256-GCM) under keys that are not on it.
  */
-import { readdir, readFile, unlink, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { makeFolder } from "../../lib/fs/durable-files.ts";
+import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
+import type { Store } from "./idempotency-store.ts";
 
 /** A signed message and its private payload, as submitted. */
 export interface SentMessage {
@@ -12,41 +11,51 @@ export interface SentMessage {
   readonly privatePayload: Uint8Array;
 }
 
+/** Methods reject with `StorageError`. */
 export interface Outbox {
-  add(hash: Uint8Array, sent: SentMessage): Promise<void>;
-  /** Returns undefined if the message is absent. A truncated one fails to parse later. */
-  find(hash: Uint8Array): Promise<SentMessage | undefined>;
-  /** Rejects if the message is not kept. */
-  remove(hash: Uint8Array): Promise<void>;
-  /** Returns the hashes of the messages that were not removed. */
-  all(): Promise<readonly Uint8Array[]>;
+  /** `owner`: BIC of the institution whose key protects the message. */
+  add(hash: Uint8Array, owner: string, sent: SentMessage): Promise<unknown>;
+  /** Returns "locked" while the owner's key device is unreachable; undefined if the message or its key is gone. */
+  find(hash: Uint8Array): Promise<SentMessage | "locked" | undefined>;
+  remove(hash: Uint8Array): Promise<unknown>;
+  all(): Promise<readonly { readonly hash: Uint8Array }[]>;
 }
 
-/** Bytes before the message: its length. */
-const PREFIX_BYTES = 4;
+/** Returns the 32-byte keys that a message may be encrypted under, newest first; undefined for an unknown owner. */
+type KeysOf = (owner: string, hash: Uint8Array) => readonly Uint8Array[] | undefined;
 
-export function createOutbox(folder: string): Outbox {
-  const fileOf = (hash: Uint8Array) => join(folder, Buffer.from(hash).toString("hex"));
-  const created = makeFolder(folder);
-  created.catch(() => {});
+const [NONCE_BYTES, LENGTH_BYTES, TAG_BYTES] = [12, 4, 16];
+
+export function createOutbox(store: Pick<Store, "tables">, keysOf: KeysOf): Outbox {
   return {
-    async add(hash, { message, privatePayload }) {
-      await created;
-      const prefix = Buffer.alloc(PREFIX_BYTES);
-      prefix.writeUInt32LE(message.length);
-      // One write, because most messages have one payment.
-      await writeFile(fileOf(hash), Buffer.concat([prefix, message, privatePayload]), { mode: 0o600 });
+    async add(hash, owner, { message, privatePayload }) {
+      const [nonce, length] = [randomBytes(NONCE_BYTES), Buffer.alloc(LENGTH_BYTES)];
+      length.writeUInt32LE(message.length);
+      const cipher = createCipheriv("aes-256-gcm", keysOf(owner, hash)![0]!, nonce);
+      const pieces = [length, message, privatePayload].map((piece) => cipher.update(piece));
+      const sealed = Buffer.concat([nonce, ...pieces, cipher.final(), cipher.getAuthTag()]);
+      // More than new files may take, so that those which were admitted find room.
+      return store.tables.insert(0.85, ["INSERT OR IGNORE INTO outbox VALUES (?, ?, ?)", hash, owner, sealed]);
     },
     async find(hash) {
-      const bytes = await readFile(fileOf(hash)).catch(() => undefined);
-      if (bytes === undefined || bytes.length < PREFIX_BYTES) return undefined;
-      const end = PREFIX_BYTES + bytes.readUInt32LE();
-      return { message: bytes.subarray(PREFIX_BYTES, end), privatePayload: bytes.subarray(end) };
+      const sql = "SELECT owner, sealed FROM outbox WHERE hash = ?";
+      const [row] = await store.tables.run<{ owner: string; sealed: Uint8Array }>([sql, hash]);
+      const keys = row && keysOf(row.owner, hash);
+      return keys?.length === 0 ? "locked" : row && keys?.map((key) => decrypt(row.sealed, key)).find(Boolean);
     },
-    remove: (hash) => unlink(fileOf(hash)),
-    async all() {
-      await created;
-      return (await readdir(folder)).map((name) => new Uint8Array(Buffer.from(name, "hex")));
-    },
+    remove: (hash) => store.tables.run(["DELETE FROM outbox WHERE hash = ?", hash]),
+    all: () => store.tables.run(["SELECT hash FROM outbox"]),
   };
+}
+
+function decrypt(sealed: Uint8Array, key: Uint8Array): SentMessage | undefined {
+  try {
+    const cipher = createDecipheriv("aes-256-gcm", key, sealed.subarray(0, NONCE_BYTES));
+    const bytes = cipher.setAuthTag(sealed.subarray(-TAG_BYTES)).update(sealed.subarray(NONCE_BYTES, -TAG_BYTES));
+    cipher.final();
+    const end = LENGTH_BYTES + bytes.readUInt32LE();
+    return { message: bytes.subarray(LENGTH_BYTES, end), privatePayload: bytes.subarray(end) };
+  } catch {
+    return undefined;
+  }
 }

@@ -121,7 +121,7 @@ test.each([
     for (const [at, copy] of copies.entries()) await answerTo({ messageId: `${hours}-${at}`, payments: [copy] });
     await it.settle(unfunded, now);
     for (const at of copies.keys()) expect(await statusAt(`/messages/${hours}-${at}`)).toBe("DU03");
-    expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+    expect(await it.statusOf()).toMatchObject({ status: where.endsWith("block") ? "ACSP" : "ACSC" });
     for (const bic of ["QSWADEFFXXX", "QSWDSESSXXX"])
       expect(await statusAt(`/payments/${uetrAt(1)}`, bic)).toBe("ACSC");
   }
@@ -208,7 +208,8 @@ test("a settled file whose payload or block is gone is a duplicate, also while a
     it.swarm.keptFrom = keptFrom;
     await travel(Date.now(), `from ${keptFrom}`);
     expect(await answerTo({})).toBe("DU03");
-    expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+    expect(await it.statusOf()).toMatchObject({ status: "ACSP", heights: [1] });
+    expect(await statusAt(`/payments/${uetrAt(1)}`)).toBe("ACSC");
   }
 });
 
@@ -260,7 +261,9 @@ test("another amount under a settled file's ids is not reported as settled once 
   await travel(Date.now(), "other");
   // As for a bundle, validators accept the message without looking at its id.
   it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.ACCEPTED }) });
-  expect(await answerTo({ payments: [{ amount: "999.00" }, {}] })).toBe("ACTC ACTC");
+  expect(await answerTo({ creationTime: new Date().toISOString(), payments: [{ amount: "999.00" }, {}] })).toBe(
+    "ACTC ACTC",
+  );
   await it.settle(undefined, Date.now() + 2 * HOUR);
   expect(await statusAt("/messages/FILE-1")).toBe("DU03 DU01");
 });

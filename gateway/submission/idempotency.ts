@@ -5,13 +5,13 @@
  */
 import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
-import type { LookupScope } from "../chain/message-lookup.ts";
+import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import { type LedgerHorizon, readExecutedHeights } from "../chain/payment-lookup.ts";
 import { DATE_SPAN_MS } from "../iso20022/field-validation.ts";
 import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { FileRecord } from "../store/journal-record-types.ts";
+import type { FileRecord } from "../store/file-record.ts";
 
 /** A payment in question. Times are in ms since the Unix epoch. */
 export interface Question extends PaymentKeys {
@@ -61,15 +61,56 @@ export async function wasSettled(
   questions: readonly Question[],
 ): Promise<readonly Verdict[] | undefined> {
   const { appliedHeight } = scope.store;
+  let forgottenUntil = 0;
   const judge = (question: Question, height: number, ledger: LedgerHorizon) => {
+    forgottenUntil = Math.max(forgottenUntil, ledger.forgottenUntil);
     const verdict = decide(question, height, ledger);
     return verdict === "wait" || ledger.settledHeight < appliedHeight ? undefined : verdict;
   };
   for (let round = 0; ; round++) {
     const verdicts = await readExecutedHeights(scope, questions, judge, scope.awaitsPending);
-    if (verdicts !== undefined || round === RETRY_DELAYS_MS.length) return verdicts;
+    if (verdicts !== undefined) return askArchive(scope, questions, verdicts, forgottenUntil);
+    if (round === RETRY_DELAYS_MS.length) return undefined;
     await delay(RETRY_DELAYS_MS[round]);
   }
+}
+
+/** Payments of one request that are looked up in the archive, where each key costs dozens of reads. */
+const MAX_ARCHIVE_LOOKUPS = 16;
+
+/** Resolves what validators have forgotten, up to that time; undefined if the archive is unreachable or damaged. */
+async function askArchive(
+  scope: LookupScope,
+  questions: readonly Question[],
+  verdicts: readonly Verdict[],
+  forgottenUntil: number,
+) {
+  const archive = archiveScope(scope);
+  if (archive === undefined) return verdicts;
+  const open = [
+    ...verdicts
+      .keys()
+      .filter((at) => verdicts[at] === "no-longer-known")
+      .take(MAX_ARCHIVE_LOOKUPS),
+  ];
+  const keys = open.flatMap((at): Question[] => {
+    const { uetr, reference, since } = questions[at]!;
+    return [
+      { uetr, since },
+      { reference, since },
+    ];
+  });
+  const found = await readExecutedHeights(archive, keys, (key, height, covered) =>
+    decide({ ...key, deadline: forgottenUntil }, height, covered),
+  );
+  if (found === undefined) return undefined;
+  const resolved = [...verdicts];
+  for (const [i, at] of open.entries()) {
+    const [byUetr, byReference] = found.slice(2 * i);
+    // A second reference may be used again after the duplicate window, so a match of it alone decides nothing.
+    if (byUetr === "settled" || (byUetr === "not-settled" && byReference === byUetr)) resolved[at] = byUetr;
+  }
+  return resolved;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Single payments are signed by the key that banks named as their delegate. */
-import { readdir, writeFile as writeToDisk } from "node:fs/promises";
+import { writeFile as writeToDisk } from "node:fs/promises";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { beforeEach, expect, test, vi } from "vitest";
@@ -163,8 +163,8 @@ test("a payment above the delegate's daily limit is paid with the bank's own key
 
 test("after a restart, too, the bank's own key pays what the delegate may not, and the status is what the chain decides then", async () => {
   expect((await it.post(writeFile())).status).toBe(202);
-  const folder = join(it.folder, "data", "open-messages");
-  expect(await readdir(folder)).toHaveLength(1);
+  const outbox = () => it.gateway.store.tables.run(["SELECT hash FROM outbox"]);
+  expect(await outbox()).toHaveLength(1);
   await it.stop();
   it.swarm.settle(() => receiptCode("delegate-limit"));
   await start();
@@ -175,7 +175,7 @@ test("after a restart, too, the bank's own key pays what the delegate may not, a
   const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
   expect(report?.xml).toContain("<Cd>AM04</Cd>");
   // Private payloads stay no longer than they are needed.
-  while ((await readdir(folder)).length > 0);
+  while ((await outbox()).length > 0);
 });
 
 test("a payment that another gateway settled long ago gets that outcome, though its new bundle leaves none", async () => {

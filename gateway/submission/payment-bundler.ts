@@ -22,8 +22,8 @@ import type { Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { maxPrivateBytes, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
+import { type Batcher, createBatcher } from "../runtime/batcher.ts";
 import type { SentMessage } from "../store/outbox.ts";
-import { type Batcher, createBatcher } from "./batcher.ts";
 import type { Resubmitter, TrackedMessage } from "./resubmission.ts";
 
 /** A payment queued for a bundle, with the message that its institution's own key would sign. */

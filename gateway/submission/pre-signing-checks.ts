@@ -1,10 +1,11 @@
 /** Checks before signing: message type, idempotency, and validation of each payment. */
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
-import { findPriorSubmission } from "../chain/message-lookup.ts";
+import { findPriorSubmission, isArchived } from "../chain/message-lookup.ts";
 import { type Directory, missingZoneError } from "../chain/participant-directory.ts";
+import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/signed-message-builder.ts";
-import type { Validator } from "../chain/validator-client.ts";
+import type { Archive, Validator } from "../chain/validator-client.ts";
 import { DATE_SPAN_MS, endOfDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import type { CreditTransfer } from "../iso20022/pacs008-types.ts";
@@ -13,9 +14,8 @@ import { type KeyProfile, keysOf } from "../iso20022/payment-keys.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import type { FileState } from "../store/file-states.ts";
+import type { FilePayment, FileRecord, FileState } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
-import type { FilePayment, FileRecord } from "../store/journal-record-types.ts";
 import { isDone, type MessageState } from "../store/message-state.ts";
 import {
   type IdempotencyScope,
@@ -27,7 +27,7 @@ import {
   wasSettled,
 } from "./idempotency.ts";
 import type { Bundles } from "./payment-bundler.ts";
-import { reconcileAbandoned } from "./reconciliation.ts";
+import { reconcileUnpaid } from "./reconciliation.ts";
 import type { Resubmitter } from "./resubmission.ts";
 import { buildStatusReport, type ReportTime } from "./status-report-builder.ts";
 import {
@@ -60,6 +60,8 @@ export interface ClientInstitution extends KeyProfile {
 export interface SubmissionOptions {
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
+  readonly archives: readonly Archive[];
+  readonly recent: RecentBlocks;
   readonly store: Store;
   readonly metrics: Metrics;
   readonly bundles: Bundles;
@@ -78,8 +80,8 @@ export interface Sender {
 }
 
 export function lookupScopeOf({ options, directory, institution }: Sender): IdempotencyScope {
-  const { validators, store, submitTimeoutMs: timeoutMs } = options;
-  return { validators, directory, institution, timeoutMs, store };
+  const { validators, archives, store, submitTimeoutMs: timeoutMs } = options;
+  return { validators, archives, directory, institution, timeoutMs, store };
 }
 
 /** One attempt of such an institution to submit a payment order. */
@@ -124,7 +126,7 @@ export function extractPaymentOrder(
 /** Idempotency fingerprint: digests of a file's bytes and of its payments. */
 export interface FileFingerprint {
   readonly digest: string;
-  readonly content: string | undefined;
+  readonly content?: string | undefined;
 }
 
 export function fingerprintOf({ file, transfer }: SubmissionAttempt): FileFingerprint {
@@ -158,9 +160,8 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   const zoneError = missingZoneError(directory, client.zone);
   if (zoneError !== undefined) return { kind: "unavailable", reason: zoneError };
 
-  const record = existing && (await options.store.loadRecord(existing));
   // Dates are validated as of the first attempt.
-  const checked = limitDeadlines(attempt, await validateFile(attempt, record?.received ?? options.now()));
+  const checked = limitDeadlines(attempt, await validateFile(attempt, existing?.received ?? options.now()));
   const refusals = await runCooperatively(refusalsOf(attempt, checked));
   // Earlier attempts of a late payment end with its deadline.
   const awaitsPending = refusals.some(({ deadline }) => deadline === undefined);
@@ -176,8 +177,8 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   if (checked.kind === "refused" || refused.length === transfer.transactions.length)
     return rejectAllPayments(options.now(), transfer, refused);
   const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
-  const expiry = record?.expiry ?? expiryOf(transfer, lifetime, options.now());
-  return { kind: "prepared", checked: { ...checked, refused }, expiry, record };
+  const expiry = existing?.expiry ?? expiryOf(transfer, lifetime, options.now());
+  return { kind: "prepared", checked: { ...checked, refused }, expiry, record: existing };
 }
 
 /** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
@@ -244,6 +245,8 @@ export async function replayFromChain(
   const messages = built ?? (await runCooperatively(buildUnsignedMessages(attempt, { checked, expiry: 0 }, key)));
   for (const message of messages) {
     const { kind } = await findPriorSubmission(lookupScopeOf(attempt), message);
+    // A file whose messages were built has open dates, so it cannot be from before the duplicate window.
+    if (kind === "unknown" && !built && (await isArchived(lookupScopeOf(attempt), message))) continue;
     if (kind !== "settled") return kind === "other" ? kind : undefined;
   }
   const record = await runCooperatively(buildFileRecord(attempt, { checked, expiry: 0 }, messages));
@@ -274,16 +277,13 @@ function validateFile(attempt: SubmissionAttempt, now?: number): Promise<Validat
 /**
  * Idempotent replay: returns the first response. A file that expired before acceptance is reported as expired.
  */
-async function replayResult(attempt: SubmissionAttempt, existing: FileState): Promise<FileResult> {
+async function replayResult(attempt: SubmissionAttempt, state: FileState): Promise<FileResult> {
   const { options, transfer, file } = attempt;
-  const state = await reconcileAbandoned(options, existing, options.now());
-  if (state === undefined) return UNDECIDED;
-  const record = await options.store.loadRecord(state);
-  if (record === undefined) return { kind: "unavailable", reason: "the file's record is no longer kept" };
-  if (existing.digest !== file.digest && (await isCorrected(attempt, record)))
+  if (!(await reconcileUnpaid(options, state, options.now()))) return UNDECIDED;
+  if (state.digest !== file.digest && (await isCorrected(attempt, state)))
     return rejectDuplicate(options.now(), transfer);
   const moment = state.answered || state.parts.every(({ kind }) => kind === "settled") ? "accepted" : "now";
-  return reviewedResult(attempt, record, state.parts, moment, true);
+  return reviewedResult(attempt, state, state.parts, moment, true);
 }
 
 /** True if the file was corrected: a payment that was rejected at the first attempt is now valid. */

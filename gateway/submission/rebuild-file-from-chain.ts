@@ -1,14 +1,20 @@
 /** Rebuilds files from the chain, so that any gateway can report on a file that another one accepted. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
-import { isMessageKnown, type LookupScope, readMessageOutcome, readPrunedMessage } from "../chain/message-lookup.ts";
+import {
+  archiveScope,
+  isMessageKnown,
+  type LookupScope,
+  payloadSources,
+  readSettledMessage,
+} from "../chain/message-lookup.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import type { TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { ReserveCapacity } from "../runtime/http-responses.ts";
-import type { FilePayment, FileRecord } from "../store/journal-record-types.ts";
+import type { FilePayment, FileRecord } from "../store/file-record.ts";
 import type { MessageState } from "../store/message-state.ts";
 
 /** Returns a settled message as a single-message file record; undefined if no gateway built it. */
@@ -75,13 +81,13 @@ export async function rebuildSettledMessage(
   key: Uint8Array,
   reserveCapacity: ReserveCapacity,
 ): Promise<RebuiltFile | "full" | undefined> {
-  const agreed = await readMessageOutcome(scope, key);
-  const known = agreed ?? (await readPrunedMessage(scope, key));
+  const known = await readSettledMessage(scope, key);
   if (known === undefined) return undefined;
+  const agreed = "outcome" in known ? known : undefined;
   const { settled, rejected, reasons } =
     "outcome" in known ? known.outcome : { settled: 1, rejected: known.rejected, reasons: new Uint8Array(0) };
   if (agreed && !reserveCapacity(settled + rejected)) return "full";
-  const opened = agreed && (await fetchMessage(scope.validators, agreed.outcome, agreed.height, scope.timeoutMs));
+  const opened = agreed && (await fetchMessage(payloadSources(scope), agreed.outcome, agreed.height, scope.timeoutMs));
   const record = opened && (await runCooperatively(rebuildRecord(opened, toHex(agreed.outcome.message))));
   const parts = [{ kind: "settled", height: Number(known.height), time: 0, reasons }] as const;
   const first = opened?.items?.[0];
@@ -110,8 +116,23 @@ async function findNextPart(scope: LookupScope, messageId: string, after: number
   return known[offset] ? after + 1 + offset : "missing";
 }
 
-/** Returns undefined if validators know no such file, `missing` without a quorum, otherwise as for one message. */
-export async function rebuildFile(
+/** Returns undefined if neither validators nor the archive know the file, and `missing` if that is not known. */
+export async function rebuildFile(scope: LookupScope, messageId: string, reserveCapacity: ReserveCapacity) {
+  const archive = archiveScope(scope);
+  const file = await collectMessages(scope, messageId, reserveCapacity);
+  const isOpen = ({ parts }: RebuiltFile) => parts.some(({ kind }) => kind === "pending");
+  if (archive === undefined || typeof file === "string") return file;
+  if (file && (file.unlisted.length > 0 || file.record.payments.length === file.total)) return file;
+  const archived = await collectMessages(archive, messageId, file ? () => true : reserveCapacity);
+  if (typeof archived !== "object") return file ?? archived;
+  // Nothing is pending in an archive: one of its reads has failed.
+  if (isOpen(archived)) return file ?? "missing";
+  // Validators may have forgotten a part of the file. But the archive may also lag, and have an older file of this id.
+  const hashes = new Set(archived.record.messages.map(({ hash }) => hash));
+  return file?.record.messages.some(({ hash }) => !hashes.has(hash)) ? file : archived;
+}
+
+async function collectMessages(
   scope: LookupScope,
   messageId: string,
   reserveCapacity: ReserveCapacity,

@@ -7,16 +7,17 @@ import {
   type SettledBlock,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { SettledOutcome } from "../chain/message-lookup.ts";
+import { archiveScope, payloadSources, readMessageOutcome, type SettledOutcome } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { readExecutedHeights } from "../chain/payment-lookup.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { quorumRead } from "../chain/quorum-read.ts";
 import { paymentsDigest } from "../chain/signed-message-builder.ts";
-import type { Validator } from "../chain/validator-client.ts";
+import type { Archive, Validator } from "../chain/validator-client.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { FilePart, FileState } from "../store/file-states.ts";
+import { type FilePart, type FileState, partOf, stateOf } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
+import { isPaid } from "../store/message-state.ts";
 import { sliceRecord } from "./rebuild-file-from-chain.ts";
 
 /** Pending messages that are looked up concurrently. */
@@ -31,11 +32,12 @@ const PRUNED_RECEIPT = 255;
 interface ReconciliationOptions {
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
+  readonly archives?: readonly Archive[];
   readonly store: Store;
   readonly submitTimeoutMs: number;
 }
 
-interface ExpiryOptions extends ReconciliationOptions {
+export interface ExpiryOptions extends ReconciliationOptions {
   readonly log: Logger;
   readonly signal: AbortSignal;
   /** This gateway's file submitter. */
@@ -73,6 +75,7 @@ export async function reconcileExpired(
 ): Promise<ExpiredMessages> {
   const { store, log, signal } = options;
   const expired = () => store.findExpired(Number(block.time), Number(block.height));
+  if (expired().length === 0) return { indeterminate: new Set(), abandoned: new Set() };
   const abandoned = new Set(
     isAfterGap ? [] : expired().flatMap((part) => (isAbandoned(part, options) ? part.hash : [])),
   );
@@ -86,14 +89,11 @@ export async function reconcileExpired(
         { messages: parts.length },
         "no quorum on whether expired messages settled: block processing is stalled",
       );
-    for (let at = 0; at < parts.length; at += LOOKUP_CONCURRENCY)
-      await Promise.all(
-        parts.slice(at, at + LOOKUP_CONCURRENCY).map(async (part) => {
-          const result = await reconcileMessage(options, part, block);
-          if (result !== "no-quorum") resolved.add(part.hash);
-          if (result === "unsettled" && isAfterGap && mayBePruned(options, part, block)) pruned.add(part.hash);
-        }),
-      );
+    await forEachConcurrently(parts, async (part) => {
+      const result = await reconcileMessage(options, part, block);
+      if (result !== "no-quorum") resolved.add(part.hash);
+      if (result === "unsettled" && isAfterGap && mayBePruned(options, part, block)) pruned.add(part.hash);
+    });
     if (parts.some(({ hash }) => !resolved.has(hash))) await sleep(RETRY_DELAY_MS, signal);
   }
   if (pruned.size > 0)
@@ -104,10 +104,15 @@ export async function reconcileExpired(
   return { indeterminate: pruned, abandoned };
 }
 
+export async function forEachConcurrently<Item>(items: readonly Item[], work: (item: Item) => Promise<void>) {
+  for (let at = 0; at < items.length; at += LOOKUP_CONCURRENCY)
+    await Promise.all(items.slice(at, at + LOOKUP_CONCURRENCY).map(work));
+}
+
 /**
  * True for a single payment that was never acknowledged and is not in flight. While a swarm is overloaded or stalled,
  * thousands of them expire, and reconciling each would delay all banks' outcomes. They are reconciled on demand
- * (`reconcileAbandoned`), and not reported until then.
+ * (`reconcileUnpaid`), and not reported until then.
  */
 const isAbandoned = ({ file, institution, messageId }: FilePart, { files }: ExpiryOptions): boolean =>
   !file.answered && file.parts.length === 1 && !files().isInFlight(institution, messageId);
@@ -117,19 +122,21 @@ function mayBePruned({ directory }: ReconciliationOptions, { file }: FilePart, {
   return Math.max(Date.now(), Number(time)) - file.received > 0.9 * (directory()?.duplicateWindow ?? 0);
 }
 
-/** Reads a message's outcome up to this block from the chain, and adopts it. */
+/** Reads a message's outcome up to this block from the chain, and adopts it if its height is above `after`. */
 export async function reconcileMessage(
   options: ReconciliationOptions,
   part: FilePart,
   block: Pick<SettledBlock, "height" | "time">,
+  after = 0,
 ): Promise<ReconciliationResult> {
   const { store } = options;
   const directory = options.directory();
-  const found = directory && (await readSettlementUpTo(options, directory, part, block.height));
-  if (directory === undefined || found === undefined) return "no-quorum";
-  if (found === "unsettled") return found;
+  const known = directory && (await readSettlementUpTo(options, directory, part, block.height));
+  if (directory === undefined || known === undefined) return "no-quorum";
+  const found = await completeFromArchive(options, directory, part, known);
+  if (found === "unsettled" || found.height <= after) return "unsettled";
   if (found.height > block.height) {
-    store.deferExpiry(part, Number(found.height));
+    store.apply(part, { kind: "pending", until: Number(found.height) });
     return "settled-later";
   }
   const time = Number(block.time);
@@ -137,27 +144,44 @@ export async function reconcileMessage(
   if (typeof reasons === "string") return reasons;
   // An outcome in a block that this gateway never received is recorded at its newest applied height.
   const height = Math.min(Number(found.height), store.appliedHeight);
-  await store.adoptOutcome(height, time, [part.institution, part.key, reasons]);
+  store.adoptOutcome(part, height, time, reasons);
   return "matched";
 }
 
-/**
- * Reconciles a single payment that expired before it was acknowledged. No validator was queried at expiry, and another
- * gateway may have made it. Returns the file's current state; undefined if that cannot be determined yet.
- */
-export async function reconcileAbandoned(
+/** Asks the archive about a message that validators have pruned, or may have forgotten while the gateway was down. */
+async function completeFromArchive(
   options: ReconciliationOptions,
-  file: FileState,
-  now: number,
-): Promise<FileState | undefined> {
-  const { answered, parts, institution, messageId } = file;
-  if (answered || parts.length > 1 || parts[0]?.kind !== "expired") return file;
-  const { store } = options;
-  const [message] = (await store.loadRecord(file))?.messages ?? [];
-  if (message === undefined) return undefined;
-  const newest = { height: BigInt(store.appliedHeight), time: BigInt(now) };
-  const result = await reconcileMessage(options, { file, institution, messageId, part: 0, ...message }, newest);
-  return result === "no-quorum" || result === "settled-later" ? undefined : store.find(institution, messageId);
+  directory: Directory,
+  part: FilePart,
+  known: FoundSettlement | "unsettled",
+) {
+  const archive = archiveScope({
+    ...options,
+    directory,
+    institution: part.institution,
+    timeoutMs: options.submitTimeoutMs,
+  });
+  if (!archive || (known === "unsettled" ? stateOf(part).kind !== "indeterminate" : known.outcome)) return known;
+  const found = await readMessageOutcome(archive, Buffer.from(part.key, "hex"));
+  return found && (known === "unsettled" ? toHex(found.outcome.message) === part.hash : found.height === known.height)
+    ? found
+    : known;
+}
+
+/**
+ * Updates a file's first unpaid messages, which another gateway may have made since; `reviewReport` covers the rest.
+ * An abandoned payment may also have been made before it came here. Returns false if that cannot be determined yet.
+ */
+export async function reconcileUnpaid(options: ReconciliationOptions, file: FileState, now: number): Promise<boolean> {
+  const newest = { height: BigInt(options.store.appliedHeight), time: BigInt(now) };
+  const unpaid = file.parts.entries().filter(([, state]) => state.kind !== "pending" && !isPaid(state));
+  const results = await Promise.all(
+    unpaid.take(LOOKUP_CONCURRENCY).map(([at, state]) => {
+      const after = state.kind === "settled" ? state.height : state.kind === "refused" ? file.receivedAfter : 0;
+      return reconcileMessage(options, partOf(file, at), newest, after);
+    }),
+  );
+  return !results.includes("no-quorum") && !results.includes("settled-later");
 }
 
 /** What settled under a message's id; without an outcome when validators no longer keep the block. */
@@ -197,11 +221,11 @@ async function resolveReasons(
 ): Promise<Uint8Array | Exclude<ReconciliationResult, "matched">> {
   if (outcome === undefined) return readReasonsPerPayment(options, directory, part, height);
   if (toHex(outcome.message) === part.hash) return outcome.reasons;
-  const opened = await fetchMessage(options.validators, outcome, height, options.submitTimeoutMs);
+  const opened = await fetchMessage(payloadSources(options), outcome, height, options.submitTimeoutMs);
   if (opened === undefined)
     return outcome.settled === 0 ? "unsettled" : readReasonsPerPayment(options, directory, part, height);
   const { header, records } = opened.message;
-  const { paid, expiry } = (await options.store.loadRecord(part.file))?.messages[part.part] ?? {};
+  const { paid, expiry } = part;
   const isSame = paymentsDigest(records, opened.items) === paid;
   // The id stays free as long as no payment has settled under it, so a message of another gateway that was rejected
   // decides nothing. One with the same expiry is this one, signed by the bank's own key instead of its delegate's.
@@ -211,13 +235,11 @@ async function resolveReasons(
 
 /** Looks up each payment individually: validators may retain its settled status for longer than its block. */
 async function readReasonsPerPayment(
-  { validators, store, submitTimeoutMs: timeoutMs }: ReconciliationOptions,
+  { validators, submitTimeoutMs: timeoutMs }: ReconciliationOptions,
   directory: Directory,
-  { institution, file, part }: FilePart,
+  { institution, file: record, part }: FilePart,
   height: bigint,
 ): Promise<Uint8Array | "unsettled" | "no-quorum"> {
-  const record = await store.loadRecord(file);
-  if (record === undefined) return "no-quorum";
   const { payments } = await runCooperatively(sliceRecord(record, part));
   // Another file used the id before this one came. Equal UETRs do not show that it had these amounts and creditors.
   const isOtherFile = height <= (record.receivedAfter ?? 0);

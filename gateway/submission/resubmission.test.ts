@@ -1,5 +1,4 @@
 /** Acceptance is only one validator's claim, so the gateway resubmits until a block includes the message. */
-import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import {
@@ -9,7 +8,7 @@ import {
 import type { Directory } from "../chain/participant-directory.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import type { SentMessage } from "../store/outbox.ts";
+import { createOutbox, type SentMessage } from "../store/outbox.ts";
 import { failWith } from "../testing/fake-swarm.ts";
 import { harness, until } from "../testing/harness.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
@@ -101,7 +100,7 @@ function createFixture(state?: State) {
   const directory = { powers: new Map(seats.map((seat) => [seat, 1])), faultPower: 1 } as unknown as Directory;
   const stop = new AbortController();
   const options = {
-    dataDir: join(it.folder, "other"),
+    outbox: createOutbox(it.gateway.store, () => [new Uint8Array(32)]),
     directory: () => (state === undefined ? undefined : directory),
     includedUpTo: () => seen.includedUpTo,
     metrics: { missing: { inc: ({ seat }: { seat: string }) => blamed.push(seat) } } as unknown as Metrics,
@@ -115,7 +114,7 @@ function createFixture(state?: State) {
     return true;
   };
   const adopt = async () => true;
-  const submit = (sent: SentMessage, contents = { validators, isPending, adopt }) =>
+  const submit = (sent: SentMessage, contents = { bic: "", validators, isPending, adopt }) =>
     resubmitter.submit(sent, [contents], { traceparent: "", timeoutMs: 1_000, first: 1 });
   return { contacted, blamed, seen, validators, adopt, submit, stop: () => stop.abort() };
 }
@@ -135,6 +134,7 @@ test("a message is resubmitted only if a later block lacks it, each time to a va
 
 test("a message that other validators hold waits for block capacity, and no seat is blamed", async () => {
   await it.post(writeFile());
+  await it.gateway.store.tables.run(["DELETE FROM outbox"]);
   const { message, private: privatePayload } = it.swarm.submissions[0]!;
   const { contacted, blamed, seen, submit, stop } = createFixture(State.PENDING);
   seen.includedUpTo = 5_000;
@@ -152,7 +152,7 @@ test("a message that is accepted repeatedly is tracked once", async () => {
   const { seen, validators, adopt, submit, stop } = createFixture();
   await submit(anything);
   let checksOfSecond = 0;
-  await submit(anything, { validators, isPending: () => ++checksOfSecond > 0, adopt });
+  await submit(anything, { bic: "", validators, isPending: () => ++checksOfSecond > 0, adopt });
   const { checks } = seen;
   await until(() => seen.checks > checks + 5);
   stop();

@@ -4,7 +4,6 @@
  * once. Payments that a bundle could not make are resubmitted under their banks' own keys: a bank may have changed its
  * delegate, or the daily limit was reached. Tracking ends when every payment has an outcome, at the latest on expiry.
  */
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash, messageIdOf, parseMessage } from "../../protocol/codec/payment-message.ts";
@@ -19,7 +18,7 @@ import {
   type Validator,
 } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { createOutbox, type SentMessage } from "../store/outbox.ts";
+import type { Outbox, SentMessage } from "../store/outbox.ts";
 
 /** Backoff between checks for a message's outcome, doubling from the first to the last. */
 const CHECK_BACKOFF_MS = { first: 1_000, last: 60_000 };
@@ -36,6 +35,8 @@ const retryUnbundledReceipts: ReadonlySet<number> = new Set(
 
 /** A message of a bank's file, sent on its own or as a bundle entry. */
 export interface TrackedMessage {
+  /** BIC of its sender. */
+  readonly bic: string;
   /** Validators that may see it. */
   readonly validators: readonly Validator[];
   /** True while no outcome of the message is known. */
@@ -65,7 +66,7 @@ export interface Resubmitter {
 }
 
 export interface ResubmitterOptions {
-  readonly dataDir: string;
+  readonly outbox: Outbox;
   readonly directory: () => Directory | undefined;
   /** Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch. */
   readonly includedUpTo: () => number;
@@ -76,8 +77,8 @@ export interface ResubmitterOptions {
 }
 
 export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK_BACKOFF_MS): Resubmitter {
-  const { includedUpTo, now, signal } = options;
-  const outbox = createOutbox(join(options.dataDir, "open-messages"));
+  const { outbox, includedUpTo, now, signal } = options;
+  const find = (hash: Uint8Array) => outbox.find(hash).catch(() => "locked" as const);
   /** Tracked messages, by hash in hexadecimal. */
   const tracked = new Map<string, Contents>();
 
@@ -99,8 +100,9 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
       // The message is not missing while the chain is stalled or still includes earlier messages.
       const waitedMs = includedUpTo() - since;
       if (remaining === "some" || waitedMs < INCLUSION_DEADLINE_MS.unknown) continue;
-      const sent = await outbox.find(hash);
-      const answer = sent && (await resubmitMessage(options, sent, pending, acceptedBy, waitedMs));
+      const sent = await find(hash);
+      if (typeof sent !== "object") continue;
+      const answer = await resubmitMessage(options, sent, pending, acceptedBy, waitedMs);
       if (answer === undefined) continue;
       since = now();
       // Another gateway may have settled the message already, which the first validator did not report.
@@ -109,28 +111,30 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
       // outcome, however many validators accept it.
       else if ((answer.kind === "refused" || acceptedBy.length > 2) && (await resubmitEntries(contents))) break;
     }
-    // A leftover outbox file is cleaned up after the next start.
+    // A leftover outbox row is cleaned up after the next start.
     await outbox.remove(hash).catch(() => {});
     tracked.delete(name);
   }
 
   return {
     async submit(sent, contents, submitOptions) {
-      const { validators = [] } = contents[0] ?? {};
+      const { validators = [], bic = "" } = contents[0] ?? {};
       const { message, privatePayload } = sent;
       const answer = await submitWithFailover(validators, message, privatePayload, { ...submitOptions, signal });
       if (answer.kind !== "accepted") return answer;
       const hash = messageHash(message);
-      // If the outbox write fails, the message is not resubmitted.
-      await outbox.add(hash, sent).catch(() => {});
+      // Commits are in order, so this one is durable before the file's response. If it fails, nothing is resubmitted.
+      outbox.add(hash, bic, sent).catch(() => {});
       void track(hash, contents, answer.seat);
       return answer;
     },
     async resume(contentsOf) {
-      for (const hash of await outbox.all()) {
-        const sent = await outbox.find(hash);
-        void track(hash, sent === undefined ? [] : contentsOf(sent));
-      }
+      const restore = async (hash: Uint8Array): Promise<void> => {
+        const sent = await find(hash);
+        if (sent !== "locked") void track(hash, sent === undefined ? [] : contentsOf(sent));
+        else if (!signal.aborted) setTimeout(restore, backoffMs.first, hash).unref();
+      };
+      for (const { hash } of await outbox.all()) await restore(hash);
     },
     hasOpen: () => tracked.values().some((contents) => contents.some((one) => one?.isPending())),
   };

@@ -4,8 +4,7 @@ import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import { encodeChunks } from "../runtime/fair-cpu-scheduler.ts";
-import type { FileState } from "../store/file-states.ts";
-import type { FileRecord } from "../store/journal-record-types.ts";
+import type { FileRecord } from "../store/file-record.ts";
 import type { MessageState } from "../store/message-state.ts";
 
 /** The time that a report describes: the file's acceptance, now, or its execution as predicted by a dry run. */
@@ -14,10 +13,12 @@ export type ReportTime = "accepted" | "now" | "dry-run";
 /** True when a pending message is in a block already; callers that need to know ask a validator. */
 export type IsOrdered = (part: number) => boolean;
 
+type MessageStates = { readonly parts: readonly MessageState[] };
+
 /** Reports on a recorded file. The report for `accepted` never changes. */
 export function* buildStatusReport(
   record: FileRecord,
-  file: Pick<FileState, "parts">,
+  file: MessageStates,
   moment: ReportTime,
   isOrdered: IsOrdered = () => false,
 ): Generator<void, StatusReport> {
@@ -41,7 +42,7 @@ export function* buildStatusReport(
 
 function* transactionsOf(
   record: FileRecord,
-  state: Pick<FileState, "parts">,
+  state: MessageStates,
   moment: ReportTime,
   isOrdered: IsOrdered,
 ): Generator<TransactionStatus> {
@@ -138,7 +139,7 @@ function* statusesOf(transactions: readonly TransactionStatus[]): Generator<stri
   yield ']"]';
 }
 
-function lastChange(record: FileRecord, state: Pick<FileState, "parts">): number {
+function lastChange(record: FileRecord, state: MessageStates): number {
   let time = record.received;
   for (const part of state.parts)
     if (part.kind === "settled" || part.kind === "expired") time = Math.max(time, part.time);

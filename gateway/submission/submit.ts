@@ -19,7 +19,7 @@ import { decodePrivatePayload, encodePrivatePayload, privateLeaf } from "../../p
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { InstitutionKey } from "../chain/institution-keys.ts";
-import { findPriorSubmission, isMessageKnown } from "../chain/message-lookup.ts";
+import { findPriorSubmission, isMessageKnown, readSettledMessage } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import {
   paymentsDigest,
@@ -29,13 +29,15 @@ import {
   zoneIndex,
 } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult, Validator } from "../chain/validator-client.ts";
+import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
 import { keysOf } from "../iso20022/payment-keys.ts";
 import { isReasonCode } from "../iso20022/reason-codes.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { withSpan } from "../runtime/telemetry.ts";
-import { keyOf } from "../store/file-states.ts";
-import type { FilePayment, FileRecord, FileReferences, Refusal } from "../store/journal-record-types.ts";
+import { StorageError } from "../store/database.ts";
+import type { FilePayment, FileRecord, Refusal } from "../store/file-record.ts";
+import { keyOf } from "../store/file-record.ts";
 import type { SentMessage } from "../store/outbox.ts";
 import { runDryRun } from "./dry-run.ts";
 import type { PendingEntry } from "./payment-bundler.ts";
@@ -57,6 +59,7 @@ import {
   type SubmissionOptions,
   signingKeysOf,
 } from "./pre-signing-checks.ts";
+import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
 import { reconcileMessage } from "./reconciliation.ts";
 import type { TrackedMessage } from "./resubmission.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
@@ -132,23 +135,24 @@ export function createFileSubmitter(options: SubmissionOptions): FileSubmitter {
 /** Records a refused file, because its sender asks for the status if the response is lost. Returns `result`. */
 async function recordRefusal(attempt: SubmissionAttempt, result: FileResult): Promise<FileResult> {
   if (result.kind === "rejected" && !result.repeated)
-    await attempt.options.store.addRefusedFile(await runCooperatively(refusedFileOf(attempt, result.report)));
+    await attempt.options.store.add(await runCooperatively(refusedFileOf(attempt, result.report)));
   return result;
 }
 
 function* refusedFileOf(
   { client, institution, messageId, transfer }: SubmissionAttempt,
   report: StatusReport,
-): Generator<void, FileReferences> {
+): Generator<void, FileRecord> {
   const payments: FilePayment[] = [];
   for (const [at, transaction] of transfer.transactions.entries()) {
     const { instructionId, endToEndId, transactionId, debtorAgent } = transaction;
-    const { uetr } = keysOf(client, transaction);
+    const keys = keysOf(client, transaction);
     const refused = report.transactions[at]?.reason ?? report.reasons[0];
-    payments.push({ instructionId, endToEndId, transactionId, debtorAgent, uetr, refused });
+    payments.push({ instructionId, endToEndId, transactionId, debtorAgent, ...keys, refused });
     yield;
   }
-  return { institution, messageId, version: transfer.version, received: report.time, payments };
+  const times = { received: report.time, expiry: report.time, digest: String(report.time) };
+  return { ...EMPTY_RECORD, ...times, institution, messageId, version: transfer.version, payments, messages: [] };
 }
 
 /** Accepts a file. `roundRobin` spreads first submissions over the validators. */
@@ -165,8 +169,9 @@ async function acceptFile(
   if (!messages) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
   if (file.atomic && messages.length > 1) return rejectAtomicFile(options.now(), transfer);
   if (record === undefined) {
-    const built = await runCooperatively(buildFileRecord(attempt, prepared, messages));
-    await options.store.add({ ...built, receivedAfter: options.store.appliedHeight });
+    if (!options.store.hasRoomFor(attempt.institution))
+      return { kind: "unavailable", reason: "too many of your payments have no outcome yet: resend those first" };
+    await options.store.add(await runCooperatively(buildFileRecord(attempt, prepared, messages)));
   } else if (!matchesRecord(record, messages)) {
     return {
       kind: "unavailable",
@@ -301,17 +306,17 @@ async function adoptPriorOutcome(
   isRetry: boolean,
   acceptedHash?: Uint8Array,
 ): Promise<"unknown" | "other" | "forgotten" | "settled"> {
-  const scope = { validators, directory, institution, timeoutMs: options.submitTimeoutMs };
+  const scope = { validators, archives: options.archives, directory, institution, timeoutMs: options.submitTimeoutMs };
   const prior = await findPriorSubmission(scope, message, acceptedHash);
+  const part = await options.store.part(institution, toHex(message.key));
   if (prior.kind === "forgotten") {
-    const part = isRetry ? await options.store.part(institution, toHex(message.key)) : undefined;
     // Another file's payments may differ from these, so its outcome must not be reported for them.
-    if (part === undefined) return "forgotten";
+    if (!isRetry || part === undefined) return "forgotten";
     const newest = { height: BigInt(options.store.appliedHeight), time: BigInt(options.now()) };
     return (await reconcileMessage(options, part, newest)) === "matched" ? "settled" : "unknown";
   }
   if (prior.kind !== "settled") return prior.kind;
-  await options.store.adoptOutcome(prior.height, options.now(), [institution, toHex(message.key), prior.reasons]);
+  if (part) options.store.adoptOutcome(part, prior.height, options.now(), prior.reasons);
   return "settled";
 }
 
@@ -331,6 +336,7 @@ function trackMessage(
   const name = toHex(key);
   const validators = () => validatorsFor(options, client, options.directory() ?? directory);
   return {
+    bic: client.bic,
     get validators() {
       return validators();
     },
@@ -347,11 +353,12 @@ function trackMessage(
 }
 
 function toPendingEntry(
-  sender: Sender,
+  { options, client, directory, institution }: Sender,
   one: UnsignedMessage & Pick<PendingEntry, "entry">,
   submitOptions: SubmitOptions,
 ): PendingEntry {
-  const { options, directory, client } = sender;
+  // A copy, because the argument may be an attempt, which holds its whole document.
+  const sender = { options, client, directory, institution };
   const { entry, message, privatePayload } = one;
   const tracked = trackMessage(sender, { ...one, hash: hashEntry(entry) });
   const submitUnbundled = async (): Promise<SubmitResult> => {
@@ -361,6 +368,7 @@ function toPendingEntry(
     return options.resubmitter.submit(signed, [trackMessage(sender, signed)], submitOptions);
   };
   return {
+    bic: client.bic,
     entry,
     message,
     privatePayload,
@@ -386,7 +394,6 @@ function restoreTracking(
 ): readonly (TrackedMessage | undefined)[] {
   const directory = options.directory();
   const [parsed, items] = [parseMessage(message), decodePrivatePayload(privatePayload)];
-  // The gateway may have crashed while writing the outbox file, before it responded to the sender.
   if (parsed.kind === "refused" || items.kind === "refused" || directory === undefined) return [];
   const { header, records } = parsed.value;
   // The message stays in the residency zone that it was made for, whatever zone its institution has now.
@@ -422,6 +429,14 @@ function validatorsFor(
   return validators.filter(({ seat }) => zone === undefined || zonesOf.get(seat)?.includes(zone));
 }
 
+/** Validators would execute a rejected message again, and do not check the ids in a bundle before executing it. */
+async function hasOutcome(attempt: SubmissionAttempt, key: Uint8Array): Promise<boolean> {
+  const created = parseDateTime(attempt.transfer.group.creationTime ?? "") ?? 0;
+  if (!attempt.options.recent.mayHave(attempt.institution, key, created)) return false;
+  const scope = lookupScopeOf(attempt);
+  return (await isMessageKnown(scope, key)) === true && (await readSettledMessage(scope, key)) !== undefined;
+}
+
 async function submitAll(
   attempt: SubmissionAttempt,
   messages: readonly SignedMessage[],
@@ -436,18 +451,16 @@ async function submitAll(
     return { kind: "unavailable", reason: `no validator of residency zone ${client.zone} is known` };
   const isRetry = record !== undefined;
   const outcomes: SubmitResult[] = new Array(messages.length);
-  const parts = (await options.store.find(institution, messageId))?.parts;
+  const state = await options.store.find(institution, messageId);
+  if (state === undefined) throw new StorageError("the file's record is no longer kept");
   let next = 0;
   const worker = async (): Promise<void> => {
     for (let at = next++; at < messages.length; at = next++) {
       // The message has an outcome from an earlier attempt, or another gateway submitted it first.
-      if ((parts?.[at]?.kind ?? "pending") !== "pending") continue;
+      if (state.parts[at]?.kind !== "pending") continue;
       const one = messages[at]!;
       const submitOptions = { traceparent, timeoutMs: options.submitTimeoutMs, first: roundRobin + at };
-      // The ledger may have forgotten the id sooner than the store.
-      const isKnown =
-        options.store.isSettledElsewhere(institution, toHex(one.key)) &&
-        (await isMessageKnown(lookupScopeOf(attempt), one.key)) !== false;
+      const isKnown = await hasOutcome(attempt, one.key);
       const send = () => submitOne(attempt, one, submitOptions);
       const isLarge = one.message.length + one.privatePayload.length > LARGE_MESSAGE_BYTES;
       const outcome = isKnown ? DUPLICATE_ID : await (isLarge ? largeMessageMutex(institution, send) : send());
@@ -477,11 +490,8 @@ async function submitAll(
       refusals.push({ part, code: isReasonCode(effective.code) ? effective.code : "NARR", message: effective.reason });
   }
   if (retryAfterMs !== undefined) return { kind: "busy", retryAfterMs };
-  await options.store.recordResponse(institution, messageId, refusals);
-  const state = await options.store.find(institution, messageId);
-  const recorded = state && (await options.store.loadRecord(state));
-  if (state === undefined || recorded === undefined) throw new Error("a file just recorded is not in the store");
+  await options.store.recordResponse(state, refusals);
   // The gateway's own refusals were reviewed before signing.
-  if (refusals.length > 0) return reviewedResult(attempt, recorded, state.parts, "accepted", false);
-  return toFileResult(messageId, await runCooperatively(buildStatusReport(recorded, state, "accepted")));
+  if (refusals.length > 0) return reviewedResult(attempt, state, state.parts, "accepted", false);
+  return toFileResult(messageId, await runCooperatively(buildStatusReport(state, state, "accepted")));
 }

@@ -108,8 +108,9 @@ export class FakeLedger {
 export function toPaymentResponse(
   found: Execution | undefined,
   { keptFrom, blocks }: { readonly keptFrom: number; readonly blocks: readonly unknown[] },
+  forgottenUntil = 0n,
 ): MessageInitShape<typeof GetPaymentResponseSchema> {
   if (found !== undefined && found.height >= keptFrom) return { state: State.SETTLED, ...found };
   if (found?.reason === 0) return { state: State.SETTLED, ...found, messageKey: new Uint8Array(32) };
-  return { state: State.UNKNOWN, horizon: { height: BigInt(blocks.length) } };
+  return { state: State.UNKNOWN, horizon: { height: BigInt(blocks.length), forgottenUntil } };
 }

@@ -70,8 +70,10 @@ export interface TestSwarm {
   readonly validators: readonly { seat: string; url: string }[];
   readonly scripts: Map<string, Script>;
   /** Every submission in order, with the seat that got it. */
-  readonly submissions: readonly { seat: string; message: Uint8Array; private: Uint8Array; traceparent: string }[];
+  readonly submissions: { seat: string; message: Uint8Array; private: Uint8Array; traceparent: string }[];
   readonly blocks: readonly SettledBlock[];
+  /** Submitted messages, by their names in settlements. */
+  readonly held: Map<string, StoredMessage>;
   /** Forges the private payloads that validators serve for settled messages. */
   forgePrivate: ((content: Uint8Array, seat: string) => Uint8Array) | undefined;
   /** Key that signs bundles for every bank, up to 1,000 euros a payment; undefined when there is none. */
@@ -126,7 +128,7 @@ function refuseUsedId(ledger: FakeLedger, bytes: Uint8Array, keptFrom: number) {
 }
 
 /** Answers `FindPayments`. A chain without blocks counts as being up to date. */
-function findPayments(
+export function findPayments(
   ledger: FakeLedger,
   held: ReadonlyMap<string, StoredMessage>,
   { institution, keys, withPending }: FindPaymentsRequest,
@@ -152,7 +154,7 @@ function isValidSubmission(message: Uint8Array, content: Uint8Array): boolean {
   return checked.kind === "ok" && items.kind === "ok" && runToCompletion(matchesMessage(checked.value, items.value));
 }
 
-async function listen(routes: (router: ConnectRouter) => void, sessions: Set<ServerHttp2Session>) {
+export async function listen(routes: (router: ConnectRouter) => void, sessions: Set<ServerHttp2Session>) {
   const server = createServer({}, connectNodeAdapter({ routes, acceptCompression: [] }));
   server.on("session", (session) => {
     sessions.add(session);
@@ -162,7 +164,15 @@ async function listen(routes: (router: ConnectRouter) => void, sessions: Set<Ser
   return server;
 }
 
-const urlOf = (server: Http2Server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+/** Returns a block as a stream for this institution has it. */
+export function blockFor(block: SettledBlock, wanted: number): SettledBlock {
+  const messages = block.messages.filter((one) =>
+    [multipleInstitutions, one.institution, ...one.creditors].includes(wanted),
+  );
+  return { ...block, messages };
+}
+
+export const urlOf = (server: Http2Server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
 /** Starts four validators with one unit of power each, of which one may be faulty. */
 export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]): Promise<TestSwarm> {
@@ -177,7 +187,6 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
   const submissions: { seat: string; message: Uint8Array; private: Uint8Array; traceparent: string }[] = [];
   let grown = Promise.withResolvers<void>();
   const sessions = new Set<ServerHttp2Session>();
-  const servers: Http2Server[] = [];
   /** Heights of settled bundles, by hash. */
   const bundles = new Map<string, bigint>();
   const bundleOutcome = (hash: Uint8Array) => {
@@ -189,6 +198,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
   const swarm = {
     scripts,
     submissions,
+    held,
     blocks,
     forgePrivate: undefined as TestSwarm["forgePrivate"],
     delegate: undefined as TestSwarm["delegate"],
@@ -210,19 +220,18 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         for (const [name, one] of partsOf(message, content)) if (!held.has(name)) held.set(name, one);
         return { outcome: Outcome.ACCEPTED, message: hash, height: heights.get(key) ?? 0n };
       },
-      async *watchSettlements({ fromHeight }, { signal }) {
+      async *watchSettlements({ fromHeight, institution }, { signal }) {
         if (fromHeight < swarm.keptFrom)
           throw new ConnectError("not kept", Code.OutOfRange, { "kept-from": String(swarm.keptFrom) });
-        for (let at = Math.max(0, Number(fromHeight) - 1); !signal.aborted; ) {
+        for (let at = Math.max(0, Number(fromHeight) - 1), aborted = once(signal, "abort"); !signal.aborted; ) {
           const block = blocks[at];
           if (block === undefined) {
-            await Promise.race([grown.promise, once(signal, "abort")]);
+            await Promise.race([grown.promise, aborted]);
             continue;
           }
           at += 1;
-          const report = scripts.get(seat)?.report;
-          const reported = report === undefined ? block : report(block);
-          if (reported !== undefined) yield reported;
+          const reported = (scripts.get(seat)?.report ?? (() => block))(block);
+          if (reported !== undefined) yield blockFor(reported, institution);
         }
       },
       getMessage({ institution, messageKey }) {
@@ -250,11 +259,12 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
           return new Promise<never>(() => {});
         }
         const found = ledger.find("sent", institution, keys) ?? ledger.find("rejected", institution, keys);
-        return toPaymentResponse(found, swarm);
+        return toPaymentResponse(found, swarm, forgotten?.time);
       },
       getReceivedPayment({ institution, ...keys }) {
         if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
-        return scripts.get(seat)?.received?.() ?? toPaymentResponse(ledger.find("received", institution, keys), swarm);
+        const found = ledger.find("received", institution, keys);
+        return scripts.get(seat)?.received?.() ?? toPaymentResponse(found, swarm, forgotten?.time);
       },
       findPayments(request) {
         if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
@@ -273,7 +283,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         scripts.get(seat)?.accounts?.() ?? testAccounts(institution, blocks.length, blocks.at(-1)?.time),
     });
 
-  for (const seat of seats) servers.push(await listen(routes(seat), sessions));
+  const servers = await Promise.all(seats.map((seat) => listen(routes(seat), sessions)));
 
   function addBlock(messages: ReturnType<typeof outcomeOf>[], time: number): SettledBlock {
     const height = BigInt(blocks.length + 1);

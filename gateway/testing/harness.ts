@@ -15,8 +15,10 @@ import { BANKS, startSwarm, type TestSwarm } from "./fake-swarm.ts";
 import { fetchChecked } from "./openapi-client.ts";
 
 export const asSender = { "x-institution": "QSWADEFFXXX" };
+export const WEBHOOK_SECRET = `whsec_${btoa("the secret of a test's webhook")}`;
 
 interface ReadEntry {
+  readonly kind: string;
   readonly height: number;
   readonly cursor: string;
   readonly uetrs: readonly string[];
@@ -113,7 +115,9 @@ export function harness(): Harness {
         institutions: BANKS.map((bic) => ({
           bic,
           keyFile: join(folder, bic),
-          ...(webhook !== undefined && bic === "QSWDSESSXXX" ? { webhook } : {}),
+          ...(webhook !== undefined && bic === "QSWDSESSXXX"
+            ? { webhook: { url: webhook, secretFile: join(folder, "secret") } }
+            : {}),
         })),
         dataDir: join(folder, "data"),
         allowInsecureInstitutionHeader: true,
@@ -126,7 +130,11 @@ export function harness(): Harness {
     stop: () => served.close(),
     restart: (...args) => it.stop().then(() => it.start(...args)),
     serve: (bics, { zone, ...more } = {}) =>
-      it.restart({ institutions: bics.map((bic) => ({ bic, keyFile: join(folder, bic), zone })), ...more }),
+      it.restart({
+        institutions: bics.map((bic) => ({ bic, keyFile: join(folder, bic), zone })),
+        zones: zone ? [zone] : [],
+        ...more,
+      }),
     post: (body, headers = asSender, query = "") =>
       fetchChecked(`${it.base}/iso20022${query}`, {
         method: "POST",
@@ -154,6 +162,7 @@ export function harness(): Harness {
     folder = await mkdtemp(join(tmpdir(), "gateway-"));
     swarm = await startSwarm();
     for (const [at, bic] of BANKS.entries()) await writeToDisk(join(folder, bic), hash("sha256", String(at)));
+    await writeToDisk(join(folder, "secret"), WEBHOOK_SECRET);
     await it.start();
   });
   afterEach(async () => {

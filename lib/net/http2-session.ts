@@ -45,55 +45,50 @@ const connectionWindowBytes = 8 << 20;
 
 /** Creates a session. Each new connection uses what `tls` returns at that time. */
 export function createSession(url: string, tls: () => SecureClientSessionOptions): Session {
-  let connection: ClientHttp2Session | undefined;
-  /** The newest ping of `isSilent`, or the handshake. */
-  let probe = { sentAt: 0, isAnswered: true };
-
-  /** Starts a probe, and returns the function that notes its answer. */
-  function startProbe(): () => void {
-    const started = { sentAt: performance.now(), isAnswered: false };
-    probe = started;
-    return () => {
-      started.isAnswered = true;
-    };
-  }
-
-  function open(): ClientHttp2Session {
-    const opened = connect(url, { lookup, ...tls(), settings: { initialWindowSize: streamWindowBytes } });
-    let missedPings = 0;
-    const markAlive = () => {
-      missedPings = 0;
-    };
-    const timer = setInterval(() => {
-      if (++missedPings > 2) opened.destroy(new Error(`${url} does not answer`));
-      else if (!opened.connecting && !opened.destroyed) opened.ping(markAlive);
-    }, pingEveryMs).unref();
-    opened.once("connect", () => {
-      markAlive();
-      // Node reports the connection one turn later, when it may have ended again.
-      if (!opened.destroyed) opened.setLocalWindowSize(connectionWindowBytes);
-    });
-    opened.once("connect", startProbe());
-    opened.once("close", () => clearInterval(timer));
-    // In-flight requests report the error themselves; without any, it can be ignored.
-    opened.on("error", () => {});
-    return opened;
-  }
-
+  let connection: ReturnType<typeof open> | undefined;
   return {
     authority: new URL(url).origin,
     async request(method, path, headers, options) {
-      if (!connection || connection.closed || connection.destroyed) connection = open();
-      return connection.request({ ...headers, ":method": method, ":path": path }, options);
+      if (!connection || isEnded(connection.session)) connection = open(url, tls());
+      return connection.session.request({ ...headers, ":method": method, ":path": path }, options);
     },
     notifyResponseByteRead: () => {},
-    isSilent() {
-      if (!connection || connection.closed || connection.destroyed) return false;
-      const ageMs = performance.now() - probe.sentAt;
-      if (!probe.isAnswered) return ageMs > silentAfterMs;
-      if (ageMs > probeEveryMs) connection.ping(startProbe());
-      return false;
-    },
-    end: () => connection?.destroy(),
+    isSilent: () => connection?.isSilent() ?? false,
+    end: () => connection?.session.destroy(),
   };
+}
+
+const isEnded = ({ closed, destroyed }: ClientHttp2Session) => closed || destroyed;
+
+function open(url: string, tls: SecureClientSessionOptions) {
+  const session = connect(url, { lookup, ...tls, settings: { initialWindowSize: streamWindowBytes } });
+  /** The newest ping, at first the handshake. Intervals are counted, so a stall of this process drops no connection. */
+  let probe = { sentAt: performance.now(), isAnswered: false, intervals: 0 };
+  const markAnswered = () => {
+    probe.isAnswered = true;
+  };
+  const ping = (intervals: number) => {
+    probe = { sentAt: performance.now(), isAnswered: false, intervals };
+    if (!session.destroyed) session.ping(markAnswered);
+  };
+  const timer = setInterval(() => {
+    if (probe.isAnswered) ping(1);
+    else if (++probe.intervals > 2) session.destroy(new Error(`${url} does not answer`));
+  }, pingEveryMs).unref();
+  session.once("connect", () => {
+    markAnswered();
+    // Node reports the connection one turn later, when it may have ended again.
+    if (!session.destroyed) session.setLocalWindowSize(connectionWindowBytes);
+  });
+  session.once("close", () => clearInterval(timer));
+  // In-flight requests report the error themselves; without any, it can be ignored.
+  session.on("error", () => {});
+  function isSilent(): boolean {
+    if (isEnded(session)) return false;
+    const ageMs = performance.now() - probe.sentAt;
+    if (!probe.isAnswered) return ageMs > silentAfterMs;
+    if (ageMs > probeEveryMs) ping(0);
+    return false;
+  }
+  return { session, isSilent };
 }

@@ -147,22 +147,42 @@ test("a gateway is configured with the seats' powers where they differ", () => {
   expect(powers([4, 4, 4, 0])).toEqual([4, 4, 4]);
 });
 
-test("a gateway is configured with the retention of previous chains", () => {
-  const { gateway } = spec;
-  const storage = { ...gateway.storage, earlierChainDays: 3_650 };
-  const { config, template } = gatewaysOf({ ...spec, gateway: { ...gateway, storage } });
-  expect(parseGatewayConfig(config)).toMatchObject({ config: { earlierChainDays: 3_650 } });
-  // Another template restarts the gateways, which read the field only at their start.
-  expect(template).not.toEqual(gatewaysOf(spec).template);
+test("only gateways with webhooks get a token, and never that of an account that the spec names", () => {
+  const made = (url?: string) => {
+    const institutions = [{ bic: "QSWADEFFXXX", ...(url && { webhook: { url } }) }];
+    return gatewaysOf({ ...spec, gateway: { ...spec.gateway, institutions, serviceAccountName: "admin" } });
+  };
+  const { config, template } = made("https://bank.example/a");
+  expect(parseGatewayConfig(config)).toMatchObject({ config: { webhookLease: { name: "quickstart-webhooks" } } });
+  expect(template.spec).toMatchObject({
+    serviceAccountName: "quickstart-webhooks",
+    automountServiceAccountToken: true,
+  });
+  expect(made().template.spec).toMatchObject({ serviceAccountName: "admin", automountServiceAccountToken: false });
+  expect(made("https://bank.example/b").template).not.toEqual(template);
 });
 
-test("a gateway's feeds fit its volume, also twice after a restoration", () => {
-  const { gateway, genesis } = spec;
-  const bytes = (size: string) =>
-    gatewaysOf({ ...spec, gateway: { ...gateway, storage: { size } } }).config.limits.feedBytes;
-  const feeds = 2 * genesis.institutions.length;
-  expect(2 * feeds * bytes("20Gi")).toBeLessThan(20 * 2 ** 30 * 0.7);
-  expect(bytes("1Ti")).toBe(8 * 2 ** 30);
+test("gateways run only inside the zones that they serve, whatever affinity the spec adds", () => {
+  const required = "requiredDuringSchedulingIgnoredDuringExecution";
+  const matchExpressions = [{ key: "disk", operator: "In", values: ["ssd"] }];
+  const affinity = { nodeAffinity: { [required]: { nodeSelectorTerms: [{ matchExpressions }] } } };
+  const regions = spec.regions.map((each) => (each.name === "us-east" ? { ...each, zones: ["US"] } : each));
+  const institutions = [
+    { bic: "QSWADEFFXXX", zone: "EU" },
+    { bic: "QSWBUS33XXX", zone: "US" },
+  ];
+  const placed = (nodeSelector = {}) => {
+    const { config, template } = gatewaysOf({
+      ...spec,
+      regions,
+      gateway: { ...spec.gateway, institutions, affinity, nodeSelector },
+    });
+    const terms: { matchExpressions: typeof matchExpressions }[] =
+      template.spec.affinity.nodeAffinity[required].nodeSelectorTerms;
+    return [config.zones, terms.map((term) => term.matchExpressions.map(({ values }) => values).join())];
+  };
+  expect(placed()).toEqual([["EU"], ["ssd,eu-west", "ssd,eu-north"]]);
+  expect(placed({ "topology.kubernetes.io/region": "us-east" })).toEqual([["US"], ["ssd,us-east"]]);
 });
 
 test("a gateway gets the residency zone that the spec gives a bank of genesis later, and starts again for it", () => {

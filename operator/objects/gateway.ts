@@ -3,12 +3,12 @@
  * a release is being proven. Gateways hold no voting power, so the planner decides only on their revision.
  */
 import { createHash } from "node:crypto";
-import { toMillionths } from "../api/rules/quantities.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { gatewayZones, servedInstitutions, zoneAffinity } from "./gateway-placement.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import {
@@ -18,9 +18,9 @@ import {
   greenGatewayName,
   institutionKeys,
   institutionsAnnotation,
-  retentionAnnotation,
   revisionAnnotation,
   swarmLabels,
+  webhooksName,
   withAnnotationNames,
 } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
@@ -116,18 +116,19 @@ const gatewayMetadata = (swarm: StoredObject) =>
 function buildConfigMap(input: GatewayInput, platform: Platform): KubeObject {
   const { swarm } = input;
   const roles = [servingRole(input, platform), ...(input.green ? [greenRole(input, platform)] : [])];
-  const text = ({ ports }: Role) => `${JSON.stringify(configOf(input, ports, platform), undefined, 2)}\n`;
+  const text = (role: Role) => `${JSON.stringify(configOf(input, role, platform), undefined, 2)}\n`;
   return buildManifest("ConfigMap", {
     metadata: gatewayMetadata(swarm),
     data: Object.fromEntries(roles.map((role) => [role.file, text(role)])),
   });
 }
 
-function configOf(input: GatewayInput, ports: Role["ports"], platform: Platform) {
+function configOf(input: GatewayInput, { ports, component }: Role, platform: Platform) {
   const { swarm, spec } = input;
   const { name, namespace = "" } = swarm.metadata;
   const secured = platform.tlsSecret(name) !== undefined;
   const institutions = servedInstitutions(spec);
+  const sends = sendsWebhooks(spec, component);
   return {
     listen: { host: platform.bindAddress, port: ports.clients, ...(secured ? { tls: clientTls(spec) } : {}) },
     validators: weightedValidators(input).map(({ name: identity, ...seat }) => ({
@@ -135,18 +136,19 @@ function configOf(input: GatewayInput, ports: Role["ports"], platform: Platform)
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
     })),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
-    institutions: institutions.map(({ bic, zone, secondReference }) => ({
+    institutions: institutions.map(({ bic, zone, secondReference, webhook }) => ({
       bic,
       keyFile: `${relativePath("keys")}/${bic}.hex`,
       ...(zone === undefined ? {} : { zone }),
       ...(secondReference && { secondReference }),
+      ...(sends && webhook && { webhook: { url: webhook.url, secretFile: `${relativePath("keys")}/${bic}.webhook` } }),
     })),
     ...(spec.genesis.delegate && { delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex` }),
     dataDir: relativePath("data"),
     metrics: { host: platform.bindAddress, port: ports.metrics },
     allowInsecureInstitutionHeader: platform.trustsCallers,
-    limits: { feedBytes: feedBytes(spec, institutions.length) },
-    earlierChainDays: spec.gateway.storage.earlierChainDays,
+    zones: gatewayZones(input.serving.spec),
+    ...(sends && { webhookLease: { namespace, name: webhooksName(name), kubeconfig: platform.kubeconfig } }),
   };
 }
 
@@ -162,26 +164,9 @@ function weightedValidators({
   return validators.filter(({ power }) => power > 0).map(({ name, seat, power }) => ({ name, seat, power }));
 }
 
-/**
- * Bytes that a gateway keeps of each of its feeds, two for each institution: together a third of its volume, because
- * feeds from before a restoration stay beside those of the new chain.
- */
-function feedBytes({ gateway }: ValidatorSwarmSpec, institutions: number): number {
-  const size = Number(toMillionths(gateway.storage.size) ?? 0n) / 1e6;
-  const each = Math.floor(size / 3 / (2 * institutions));
-  return Math.min(Math.max(each, 2 ** 20), 8 * 2 ** 30);
-}
-
-/**
- * Institutions that the gateways serve: those of genesis, and those that governance admitted later. Genesis never
- * changes, so an institution of genesis gets another residency zone by an entry among the later ones.
- */
-function servedInstitutions({ genesis, gateway }: ValidatorSwarmSpec) {
-  const zones = new Map(genesis.institutions.map(({ bic, zone }) => [bic, zone]));
-  for (const { bic, zone } of gateway.institutions) zones.set(bic, zone ?? zones.get(bic));
-  const references = new Map(gateway.institutions.map(({ bic, secondReference }) => [bic, secondReference]));
-  return [...zones].map(([bic, zone]) => ({ bic, zone, secondReference: references.get(bic) }));
-}
+/** The gateway of a release that is being proven sends nothing to banks. */
+const sendsWebhooks = ({ gateway }: ValidatorSwarmSpec, component: Role["component"]) =>
+  component === "gateway" && gateway.institutions.some(({ webhook }) => webhook);
 
 /** Certificate and client authority of the gateways: the swarm's own, unless the spec names others. */
 function clientTls({ gateway: { tls } }: ValidatorSwarmSpec) {
@@ -290,19 +275,22 @@ function podTemplate(
   const secret = platform.tlsSecret(name);
   const own = secret === undefined ? undefined : spec.gateway.tls;
   const traced = tracingEnv(spec);
-  // Gateways read their institutions and these zones at the start, so a change has to replace the pods.
-  const later = spec.gateway.institutions.map(({ bic, zone }) => (zone === undefined ? bic : `${bic} ${zone}`)).sort();
-  const annotations = restartAnnotations(later, spec);
   const tls = [
     secretMount("tls", secret),
     secretMount("server-tls", own?.secretName),
     secretMount("client-ca", own?.clientCaSecretName),
   ];
   return {
-    metadata: { labels, ...annotations },
+    metadata: { labels, ...restartAnnotations(spec) },
     spec: {
       ...restrictedPod(spec, spec.gateway.serviceAccountName ?? spec.podTemplate.serviceAccountName),
+      // The name is fixed: an editor of the spec must not get the token of an account of their choice.
+      ...(sendsWebhooks(spec, component) && {
+        serviceAccountName: webhooksName(name),
+        automountServiceAccountToken: true,
+      }),
       ...schedulingFields(spec.gateway),
+      ...zoneAffinity(spec),
       topologySpreadConstraints: spreadOf(spec).map((each) => ({
         labelSelector: { matchLabels: labels },
         ...each,
@@ -344,11 +332,9 @@ function podTemplate(
 }
 
 /** Gateways read these settings only at their start, so a change has to change the pod template. */
-function restartAnnotations(institutions: readonly unknown[], { gateway }: ValidatorSwarmSpec) {
-  const { earlierChainDays } = gateway.storage;
-  const annotations = {
-    ...(institutions.length > 0 && { [institutionsAnnotation]: digestOf(institutions) }),
-    ...(earlierChainDays !== undefined && { [retentionAnnotation]: String(earlierChainDays) }),
-  };
-  return Object.keys(annotations).length === 0 ? {} : { annotations };
+function restartAnnotations({ gateway }: ValidatorSwarmSpec) {
+  const settings = gateway.institutions.map(({ bic, zone, secondReference, webhook }) =>
+    [bic, zone, secondReference, webhook?.url].join(" "),
+  );
+  return settings.length === 0 ? {} : { annotations: { [institutionsAnnotation]: digestOf(settings.sort()) } };
 }

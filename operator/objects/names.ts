@@ -24,8 +24,6 @@ export const regionLabel = qualified("region");
 export const revisionAnnotation = qualified("revision");
 /** On pods: the addresses that its seat announces, separated by spaces. */
 export const announcedAnnotation = qualified("announced");
-/** On gateways' pods: `spec.gateway.storage.earlierChainDays`. */
-export const retentionAnnotation = "validatorswarm.io/retention-days";
 /** On pods: `Desired.placing` of its region. */
 export const placingAnnotation = qualified("placing");
 /** On pods: `Desired.resources` of their present resources, or the resources that they cannot get while they run. */
@@ -199,3 +197,6 @@ export const checkpointSubject = (swarm: string, namespace: string) => `CN=${swa
 export const institutionKeys = (swarm: string) => `${swarm}-institutions`;
 /** Name of the gateways' own key in that Secret, beside the institutions' BICs. */
 export const delegateKey = "delegate";
+
+/** The Lease of the webhooks, and the ServiceAccount that may use it (manifests/webhooks.yaml). */
+export const webhooksName = (swarm: string) => `${swarm}-webhooks`;

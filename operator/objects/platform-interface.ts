@@ -41,6 +41,8 @@ export interface Platform {
   readonly operatorNamespace?: string;
   /** Default auditor key for swarms that name none: a public RSA key in PEM. Devnet only. */
   readonly auditorKey?: string | undefined;
+  /** Path of the kubeconfig that pods use instead of a ServiceAccount. Devnet only. */
+  readonly kubeconfig?: string | undefined;
   /** The local user, to whom every command is attributed. Devnet only. */
   readonly localUser?: string;
   /** Whether callers without a certificate may name their institution in a header. Devnet only. */

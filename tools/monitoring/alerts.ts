@@ -159,12 +159,35 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
   {
     alert: "GatewayVolumeFillingUp",
     severity: "critical",
-    // The feeds of two chains may take five sixths.
     expr: `min by (swarm, pod) (${of("gateway_volume_free_ratio")}) < 0.1`,
     forMinutes: 5,
     summary: `The volume of {{ $labels.pod }} of ${swarm} fills up`,
     description:
-      "{{ $value | humanizePercentage }} of its capacity is free. A gateway with a full volume takes no payments, and the others hold much the same records.",
+      "{{ $value | humanizePercentage }} of its capacity is free. A gateway with a full volume takes no payments.",
+  },
+  {
+    alert: "GatewayStoreUnwritable",
+    severity: "critical",
+    expr: `min by (swarm, pod) (${of("gateway_store_writable")}) == 0`,
+    forMinutes: 2,
+    summary: `{{ $labels.pod }} of ${swarm} cannot record files`,
+    description: "It answers new files with 503. Its volume is full or failing.",
+  },
+  {
+    alert: "WebhookStalled",
+    severity: "warning",
+    expr: `max by (swarm, bic) (${of("gateway_webhook_lag_blocks")}) > 300`,
+    forMinutes: 10,
+    summary: `The webhook of {{ $labels.bic }} at ${swarm} is behind`,
+    description: "The bank learns of settled payments late, unless it reads its feeds.",
+  },
+  {
+    alert: "WebhookSenderMissing",
+    severity: "warning",
+    expr: `max by (swarm) (${of("gateway_webhook_sender")}) == 0`,
+    forMinutes: 5,
+    summary: `No gateway of ${swarm} sends webhooks`,
+    description: "The gateways cannot use their Lease.",
   },
   {
     alert: "SwarmSeatMissing",

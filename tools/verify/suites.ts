@@ -38,6 +38,7 @@ export const allSuites: readonly Suite[] = [
   { name: "keys", npm: script("e2e:keys"), minutes: 0.7 },
   { name: "audit-trail", npm: script("e2e:audit-trail"), minutes: 6 },
   { name: "gateways", npm: script("e2e:gateways"), minutes: 0.6 },
+  { name: "gateway-soak", npm: script("e2e:gateway-soak"), minutes: 8 },
   { name: "idempotency", npm: script("e2e:idempotency"), minutes: 6 },
   { name: "attacks", npm: script("e2e:attacks"), minutes: 5 },
   { name: "stores", npm: script("e2e:stores"), minutes: 3, needsPrograms: true },

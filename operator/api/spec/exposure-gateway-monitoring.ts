@@ -53,6 +53,17 @@ const gatewayInstitution = z.strictObject({
     description:
       "Element that identifies the institution's payments beside their UETR: `EndToEndId` for Pix, `none` if it reuses both. After a change, earlier payments are recognised only by a UETR of their own. Default: `TxId`.",
   }),
+  webhook: z
+    .strictObject({
+      url: text(/^https?:\/\/[^\s#@]+$/, 256, "must be an http or https URL without credentials").meta({
+        description: "URL to which each payment and report is posted. The operator's administrator must allow it.",
+      }),
+    })
+    .optional()
+    .meta({
+      description:
+        "Pushes the institution's feeds, signed with `<BIC>.webhook` from the Secret `<swarm>-institutions`. Needs the objects in manifests/webhooks.yaml.",
+    }),
 });
 
 /** `spec.gateway`. */
@@ -76,11 +87,7 @@ export const gateway = z
       .strictObject({
         size: volumeSize().default("20Gi").meta({
           description:
-            "Size of each gateway's volume. It can grow, but not shrink. A third of it holds the feeds of the institutions.",
-        }),
-        earlierChainDays: integer(1, 36_500).optional().meta({
-          description:
-            "How long a gateway keeps its records of a chain that another one has replaced, days. Records of a chain that the current one continues are kept. Default: forever.",
+            "Size of each gateway's volume. It can grow, but not shrink. A gateway uses about half of it at most, and no more than 1 GiB.",
         }),
         storageClassName: objectName().optional().meta({
           description:
@@ -90,16 +97,16 @@ export const gateway = z
       .prefault({})
       .meta({
         description:
-          "Volumes of the gateways: one for each, with the record of files and the feeds. `storage.retainPolicy` applies to them too.",
+          "Volumes of the gateways: one for each, with its open and recent files. `storage.retainPolicy` applies to them too.",
       }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
-        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone or second reference.",
+        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference or a webhook.",
     }),
     resources: resources().meta({ description: "Resource requests and limits of each gateway." }),
     serviceAccountName: objectName().optional().meta({
       description:
-        "ServiceAccount of the gateways, such as one that may sign with AWS KMS. Its token is never mounted. Default: `podTemplate.serviceAccountName`.",
+        "ServiceAccount of the gateways, such as one that may sign with AWS KMS. Its token is never mounted. With webhooks, `<swarm>-webhooks` is used instead. Default: `podTemplate.serviceAccountName`.",
     }),
     ...scheduling(),
     topologySpreadConstraints: topologySpreadConstraints().optional().meta({

@@ -127,12 +127,12 @@ export const zoneMutants: readonly Mutant[] = [
     breaks: "a zone that is down holds up a bank's other payments",
     edits: [
       {
-        file: "gateway/delivery/feed-dispatcher.ts",
-        search: "createFetcher(options, false)",
-        replace: "createFetcher(options, true)",
+        file: "gateway/delivery/message-fetcher.ts",
+        search: 'holders === "any" ||',
+        replace: 'holders !== "none" ||',
       },
     ],
     test: { file: "gateway/delivery/delayed-messages.test.ts", title: "feeds go on" },
-    failsWith: "expected +0 to be 2",
+    failsWith: "to match object",
   },
 ];

@@ -1,4 +1,4 @@
-import { yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
+import { yieldToEventLoop } from "./fair-cpu-scheduler.ts";
 
 /** Batches items: sends at once if no batch is in flight, otherwise when the previous batch completes. */
 export interface Batcher<Item, Answer> {

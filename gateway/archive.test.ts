@@ -1,0 +1,115 @@
+/** A new gateway answers for payments that only the archive still has. */
+import { join } from "node:path";
+import { Code } from "@connectrpc/connect";
+import { expect, test } from "vitest";
+import { startArchive } from "./testing/fake-archive.ts";
+import { failWith } from "./testing/fake-swarm.ts";
+import { harness, statusesIn } from "./testing/harness.ts";
+import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
+
+const it = harness();
+const [sender, receiver] = ["QSWADEFFXXX", "QSWDSESSXXX"];
+const HOUR = 3_600_000;
+const file = writeFile({ payments: [{}, {}] });
+const queries = [
+  ["/messages/FILE-1", sender],
+  [`/payments/${uetrAt(1)}`, sender],
+  [`/payments/${uetrAt(2)}`, sender],
+  [`/payments/${uetrAt(1)}`, receiver],
+] as const;
+
+const readAll = async () => ({
+  statuses: await Promise.all(
+    queries.map(async ([path, bic]) => ({ ...(await (await it.get(path, bic)).json()), time: 0 })),
+  ),
+  feeds: [await it.feedOf(receiver), await it.feedOf(sender, "", "reports")],
+});
+
+/** Settles a file of which the ledger rejects a part, and one of which the gateway refuses a part. */
+async function pay(): Promise<void> {
+  await it.post(
+    writeFile({
+      messageId: "PART",
+      payments: [
+        { uetr: uetrAt(3), creditorAgent: "QSWCSGSGXXX" },
+        { uetr: uetrAt(4), currency: "SEK" },
+      ],
+    }),
+  );
+  await it.post(file);
+  await it.settle((payment) => (payment === 1 ? 9 : 0));
+}
+
+/** Archives the chain, has validators drop it, and starts a gateway with an empty volume so many hours later. */
+async function age(hours: number, more = {}) {
+  const archive = await startArchive(it.swarm);
+  it.swarm.keptFrom = 2;
+  it.swarm.forgePrivate = failWith("pruned", Code.NotFound);
+  if (hours > 120) it.swarm.forget();
+  const now = Date.now() + hours * HOUR;
+  it.swarm.pass(now);
+  await it.restart({ ...archive.settings, dataDir: join(it.folder, "new"), ...more }, undefined, () => now);
+  return archive;
+}
+
+test.each([26, 30 * 24])(
+  "after %i hours, statuses, feeds and the answer to a resend are the first ones",
+  async (hours) => {
+    await pay();
+    const first = await readAll();
+    await age(hours);
+    expect(await readAll()).toEqual(first);
+    expect(await it.statusOf("PART")).toMatchObject({ status: "PART" });
+    expect((await it.get(`/payments/${uetrAt(9)}`)).status).toBe(404);
+    expect(await statusesIn(await it.post(file))).toBe("ACTC ACTC");
+    expect(await readAll()).toEqual(first);
+    expect(it.swarm.submissions).toHaveLength(2);
+  },
+);
+
+test("after the duplicate window, the same ids with a new date are a new payment", async () => {
+  await pay();
+  await age(30 * 24);
+  const now = Date.now() + 30 * 24 * HOUR;
+  const date = new Date(now).toISOString().slice(0, 10);
+  await it.post(writeFile({ payments: [{ date }, { date }] }));
+  expect(await it.statusOf()).toMatchObject({ status: "ACSP" });
+  await it.settle(undefined, now);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC", heights: [3] });
+});
+
+test.each([Code.Unavailable, Code.DataLoss])("an archive that fails with code %i denies nothing", async (code) => {
+  await pay();
+  const { failures } = await age(30 * 24, { submitTimeoutMs: 500 });
+  const feed = [`/institutions/${receiver}/feed`, receiver] as const;
+  for (const [method, ask] of [
+    ["getMessage", () => it.get(...queries[0])],
+    ["getPayment", () => it.get(...queries[1])],
+    ["getReceivedPayment", () => it.get(...queries[3])],
+    ["findPayments", () => it.post(file)],
+    ["watchSettlements", () => it.get(...feed)],
+    ["getPrivate", () => it.get(...feed)],
+  ] as const) {
+    failures.set(method, code);
+    expect((await ask()).status, method).toBe(503);
+    failures.clear();
+  }
+  expect(await it.feedOf(receiver, "?wait=30")).toHaveLength(1);
+});
+
+test("after an erasure a payment is still settled, its entry is a notice, and no partly refused file reads as settled", async () => {
+  await pay();
+  const [entry] = await it.feedOf(receiver);
+  (await age(30 * 24)).failures.set("getPrivate", Code.FailedPrecondition);
+  expect(await it.feedOf(receiver)).toMatchObject([{ kind: "erased", cursor: entry?.cursor, xml: "" }]);
+  expect(await (await it.get(...queries[1])).json()).toMatchObject({ status: "ACSC" });
+  expect(await it.statusOf("PART")).toMatchObject({ status: "ACSP", note: expect.stringContaining("ask for each") });
+});
+
+test("a file that was open while its gateway was down for six days gets its outcome from the archive", async () => {
+  await it.post(file);
+  await it.stop();
+  it.swarm.settle();
+  await age(150, { dataDir: join(it.folder, "data") });
+  await expect.poll(() => it.statusOf()).toMatchObject({ status: "ACSC" });
+});

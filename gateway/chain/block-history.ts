@@ -1,0 +1,126 @@
+/** Reads an institution's part of the chain from any height: from memory, the archive, or a quorum of validators. */
+import { Code, ConnectError } from "@connectrpc/connect";
+import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
+import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { followSettlements } from "./block-follower.ts";
+import { archiveScope, type LookupScope } from "./message-lookup.ts";
+import type { RecentBlocks } from "./recent-blocks.ts";
+
+export interface HistoryPage {
+  /** Blocks with the messages that the institution sent or received, and no others. */
+  readonly blocks: SettledBlock[];
+  /** The last height covered; below the requested one if no source answered. */
+  last: number;
+  /** True if no source keeps the blocks up to `last` any more. */
+  readonly isGap?: true;
+}
+
+/** A page ends after this many messages or this time, so that no stream waits for a slow reader. */
+const PAGE = { messages: 2_000, ms: 3_000 };
+/** Validators limit the streams of one certificate, which all replicas share. */
+const MAX_CONCURRENT_READS = 4;
+const withStreamSlot = createKeyedMutex();
+
+export async function readHistory(
+  scope: LookupScope,
+  recent: RecentBlocks,
+  from: number,
+  signal: AbortSignal,
+): Promise<HistoryPage> {
+  const { institution } = scope;
+  const end = from < recent.first ? recent.first - 1 : recent.height;
+  const page: HistoryPage = { blocks: [], last: from - 1 };
+  let count = 0;
+  const add: AddBlock = (block) => {
+    page.last = Math.min(end, Number(block.height));
+    const messages = block.messages.filter(
+      (one) => one.institution === institution || one.creditors.includes(institution),
+    );
+    if (messages.length > 0 && block.height <= end) page.blocks.push({ ...block, messages });
+    count += messages.length;
+    return count < PAGE.messages && page.last < end;
+  };
+  if (from >= recent.first) return recent.from(from).every(add) ? { ...page, last: end } : page;
+  return withStreamSlot(institution % MAX_CONCURRENT_READS, async () => {
+    const { covered = 0, keptFrom = 0 } = await withinPageTime(signal, (ended) => readArchive(scope, from, add, ended));
+    page.last = Math.max(page.last, Math.min(end, covered));
+    if (page.last >= from) return page;
+    const pruned = await withinPageTime(signal, (ended) => readValidators(scope, from, add, ended));
+    const last = Math.min(end, pruned, keptFrom - 1);
+    return page.last < from && last >= from ? { blocks: [], last, isGap: true } : page;
+  });
+}
+
+/** Returns false when the page is complete. */
+type AddBlock = (block: SettledBlock) => boolean;
+
+/** Ends the streams of `read` when it returns, or after the time for a page. */
+async function withinPageTime<T>(signal: AbortSignal, read: (ended: AbortSignal) => Promise<T>): Promise<T> {
+  const stop = new AbortController();
+  const timer = setTimeout(() => stop.abort(), PAGE.ms);
+  try {
+    return await read(AbortSignal.any([signal, stop.signal]));
+  } finally {
+    clearTimeout(timer);
+    stop.abort();
+  }
+}
+
+/** `covered`: the archived height, if all was read. `keptFrom`: the archive's first block, if it lacks `from`. */
+async function readArchive(
+  scope: LookupScope,
+  from: number,
+  add: AddBlock,
+  signal: AbortSignal,
+): Promise<{ readonly covered?: number; readonly keptFrom?: number }> {
+  const { institution } = scope;
+  const client = archiveScope(scope)?.validators[0]?.client;
+  if (client === undefined) return { keptFrom: Number.POSITIVE_INFINITY };
+  try {
+    // The stream omits blocks without messages, so it does not show where it ended.
+    const covered = Number((await client.findPayments({ institution }, { signal })).horizon?.height ?? 0);
+    if (covered < from) return {};
+    for await (const block of client.watchSettlements({ institution, fromHeight: BigInt(from) }, { signal }))
+      if (!add(block)) return {};
+    return signal.aborted ? {} : { covered };
+  } catch (error) {
+    const { code, metadata } = ConnectError.from(error);
+    return code === Code.OutOfRange ? { keptFrom: Number(metadata.get("kept-from")) } : {};
+  }
+}
+
+/** Returns the last height that too few validators keep; 0 if they have the blocks, or do not answer. */
+async function readValidators(scope: LookupScope, from: number, add: AddBlock, signal: AbortSignal): Promise<number> {
+  const done = new AbortController();
+  let pruned = 0;
+  await followSettlements({
+    ...scope,
+    directory: () => scope.directory,
+    height: from - 1,
+    onBlock: async (block) => void (add(block) || done.abort()),
+    gapDeadlineMs: () => 0,
+    onGap(_, last) {
+      pruned = last;
+      done.abort();
+    },
+    signal: AbortSignal.any([signal, done.signal]),
+  });
+  return pruned;
+}
+
+/** Returns the greatest height that more than F voting power has settled; undefined if too few validators answer. */
+export async function readSettledHeight({ validators, directory, institution, timeoutMs }: LookupScope) {
+  const heights = new Map<string, number>();
+  await Promise.allSettled(
+    validators.map(async ({ seat, client }) => {
+      const { settledHeight } = await client.findPayments({ institution }, { timeoutMs });
+      heights.set(seat, Math.max(heights.get(seat) ?? 0, Number(settledHeight)));
+    }),
+  );
+  let power = 0;
+  for (const [seat, height] of [...heights].sort(([, a], [, b]) => b - a)) {
+    power += directory.powers.get(seat) ?? 0;
+    if (power > directory.faultPower) return height;
+  }
+  return undefined;
+}

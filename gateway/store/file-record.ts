@@ -1,0 +1,129 @@
+/** What a gateway records of a file: references, hashes and outcomes. No names, accounts or amounts. */
+import { agentName } from "../iso20022/field-validation.ts";
+import type { StatusReason, StatusReport } from "../iso20022/pacs002-status-writer.ts";
+import type { PaymentKeys, PaymentReferences } from "../iso20022/payment-keys.ts";
+import type { MessageState } from "./message-state.ts";
+
+export interface FilePayment extends PaymentReferences, PaymentKeys {
+  /** Why the payment was refused; such a payment is in no message. */
+  readonly refused?: StatusReason | undefined;
+}
+
+interface FileMessage {
+  /** Hexadecimal. */
+  readonly key: string;
+  readonly hash: string;
+  readonly count: number;
+  /** `paymentsDigest` of the message. */
+  readonly paid?: string;
+  readonly expiry?: number;
+}
+
+/** Times are in ms since the Unix epoch. Optional fields are absent if the file was rebuilt from the chain. */
+export interface FileRecord {
+  /** Index of the sending institution. */
+  readonly institution: number;
+  readonly messageId: string;
+  /** SHA-256 of the file's bytes, hexadecimal. */
+  readonly digest: string;
+  /** Digest of the payments, whatever their envelope. */
+  readonly content?: string | undefined;
+  readonly version: number;
+  readonly received: number;
+  /** The newest block that the gateway had applied by then. */
+  readonly receivedAfter?: number;
+  readonly expiry: number;
+  readonly original: Omit<StatusReport["original"], "messageId">;
+  readonly payments: readonly FilePayment[];
+  /** They hold the payments that were not refused, in order. A file without any does not use up its message id. */
+  readonly messages: readonly FileMessage[];
+}
+
+/** A stored file. Only the store changes it. */
+export interface FileState extends FileRecord {
+  /** True once every message was accepted or refused, which fixes the answer to the sender. */
+  answered: boolean;
+  parts: MessageState[];
+}
+
+/** One message of a stored file. */
+export interface FilePart extends FileMessage, Pick<FileRecord, "institution" | "messageId"> {
+  readonly file: FileState;
+  readonly part: number;
+}
+
+export interface Refusal extends StatusReason {
+  readonly part: number;
+}
+
+/** Scopes the id of a file, message or payment to its institution. */
+export const keyOf = (institution: number, name: string): string => `${institution}/${name}`;
+
+export const stateOf = ({ file, part }: FilePart): MessageState => file.parts[part]!;
+
+export function partOf(file: FileState, part: number): FilePart {
+  return { file, institution: file.institution, messageId: file.messageId, part, ...file.messages[part]! };
+}
+
+export const REFERENCES = ["uetr", "transactionId", "endToEndId", "instructionId"] as const;
+
+/** References that a payment must all have. */
+export interface PaymentQuery extends PaymentReferences {
+  readonly messageId?: string | undefined;
+}
+
+export function matchesQuery(query: PaymentReferences, payment: PaymentReferences): boolean {
+  if (REFERENCES.some((name) => query[name] !== undefined && query[name] !== payment[name])) return false;
+  return query.debtorAgent === undefined || agentName(query.debtorAgent) === agentName(payment.debtorAgent ?? "");
+}
+
+/** Yields the payments that the ledger has not made. */
+export function* unpaidPayments({ payments, messages, parts }: FileState): Generator<FilePayment> {
+  let [part, position] = [0, 0];
+  for (const payment of payments) {
+    const state = parts[part];
+    if (payment.refused || state?.kind !== "settled" || state.reasons[position]) yield payment;
+    if (!payment.refused && ++position === messages[part]?.count) [part, position] = [part + 1, 0];
+  }
+}
+
+const ITEMS_PER_LINE = 256;
+
+/** Encodes a file as lines of JSON, each short enough to parse in one time slice. */
+export function* encodeFile({ payments, messages, ...head }: FileRecord): Generator<void, readonly Buffer[]> {
+  const lines: Buffer[] = [];
+  for (let at = 0; at === 0 || at < payments.length; at += ITEMS_PER_LINE) {
+    const items = [payments, messages].map((all) => all.slice(at, at + ITEMS_PER_LINE));
+    lines.push(Buffer.from(`${JSON.stringify([at === 0 ? head : null, ...items])}\n`));
+    yield;
+  }
+  return lines;
+}
+
+/** Decodes consecutive files, with all their messages pending. */
+export function* decodeFiles(bytes: Buffer): Generator<void, readonly FileState[]> {
+  const files: (FileState & { payments: FilePayment[]; messages: FileMessage[] })[] = [];
+  for (let at = 0, end = bytes.indexOf(10); end >= 0; at = end + 1, end = bytes.indexOf(10, at)) {
+    const [head, payments, messages] = JSON.parse(bytes.toString("utf8", at, end));
+    const parts = messages.map(() => ({ kind: "pending" }));
+    if (head) files.push(Object.assign(head, { payments, messages, parts, answered: false }));
+    else {
+      files.at(-1)?.payments.push(...payments);
+      files.at(-1)?.messages.push(...messages);
+      files.at(-1)?.parts.push(...parts);
+    }
+    yield;
+  }
+  return files;
+}
+
+export function encodeStates(files: readonly FileState[]): string {
+  const encode = (state: MessageState) =>
+    state.kind === "settled" ? { ...state, reasons: Buffer.from(state.reasons).toString("base64") } : state;
+  return JSON.stringify(files.map(({ answered, parts }) => [answered, parts.map(encode)]));
+}
+
+export function restoreStates(files: readonly FileState[], text: string): void {
+  const states = JSON.parse(text, (name, value) => (name === "reasons" ? Buffer.from(value, "base64") : value));
+  for (const [at, file] of files.entries()) [file.answered, file.parts] = states[at];
+}

@@ -1709,24 +1709,18 @@ spec:
                             type: string
                             maxLength: 16384
                     storage:
-                      description: "Volumes of the gateways: one for each, with the record of files and the feeds. `storage.retainPolicy` applies to them too."
+                      description: "Volumes of the gateways: one for each, with its open and recent files. `storage.retainPolicy` applies to them too."
                       type: object
                       default: {}
                       properties:
                         size:
-                          description: Size of each gateway's volume. It can grow, but not shrink. A third of it holds the feeds of the institutions.
+                          description: Size of each gateway's volume. It can grow, but not shrink. A gateway uses about half of it at most, and no more than 1 GiB.
                           type: string
                           default: 20Gi
                           maxLength: 15
                           x-kubernetes-validations:
                             - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
                               message: Must be a quantity of at least 1Gi, such as 20Gi.
-                        earlierChainDays:
-                          description: "How long a gateway keeps its records of a chain that another one has replaced, days. Records of a chain that the current one continues are kept. Default: forever."
-                          type: integer
-                          format: int32
-                          minimum: 1
-                          maximum: 36500
                         storageClassName:
                           description: "StorageClass of the volumes. Only a class whose volumes can move to another node lets a gateway survive the loss of its node. Default: `storage.storageClassName`."
                           type: string
@@ -1735,7 +1729,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     institutions:
-                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone or second reference."
+                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference or a webhook."
                       type: array
                       default: []
                       maxItems: 500
@@ -1765,6 +1759,19 @@ spec:
                               - TxId
                               - EndToEndId
                               - none
+                          webhook:
+                            description: Pushes the institution's feeds, signed with `<BIC>.webhook` from the Secret `<swarm>-institutions`. Needs the objects in manifests/webhooks.yaml.
+                            type: object
+                            required:
+                              - url
+                            properties:
+                              url:
+                                description: URL to which each payment and report is posted. The operator's administrator must allow it.
+                                type: string
+                                maxLength: 256
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^https?:\\/\\/[^\\s#@]+$')
+                                    message: Must be an http or https URL without credentials.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - bic
@@ -1820,7 +1827,7 @@ spec:
                                 - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
                                   message: Must be a quantity such as 500m, 2 or 4Gi.
                     serviceAccountName:
-                      description: "ServiceAccount of the gateways, such as one that may sign with AWS KMS. Its token is never mounted. Default: `podTemplate.serviceAccountName`."
+                      description: "ServiceAccount of the gateways, such as one that may sign with AWS KMS. Its token is never mounted. With webhooks, `<swarm>-webhooks` is used instead. Default: `podTemplate.serviceAccountName`."
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:

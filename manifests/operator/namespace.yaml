@@ -370,6 +370,12 @@ spec:
       expression: variables.chosen_restoreFrom_s3_endpoint[0].filter(it, it != '' && !(it in
         variables.chosen_restoreFrom_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
         it.startsWith(one + '/')))
+    - name: chosen_gateway_institutions_webhook_url
+      expression: variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?webhook.?url.orValue('')))
+    - name: refused_gateway_institutions_webhook_url
+      expression: variables.chosen_gateway_institutions_webhook_url[0].filter(it, it != '' && !(it in
+        variables.chosen_gateway_institutions_webhook_url[1]) && !variables.endpoints.exists(one, one == '*' || it ==
+        one || it.startsWith(one + '/')))
     - name: chosen_monitoring_prometheus_url
       expression: variables.specs.map(spec, [spec.?monitoring.?prometheus.?url.orValue('')])
     - name: refused_monitoring_prometheus_url
@@ -418,6 +424,10 @@ spec:
       messageExpression: "variables.refused_restoreFrom_s3_endpoint[0].split('=')[0] + ' is not allowed:
         spec.restoreFrom.s3.endpoint makes the swarm send data to that host. The administrator of the operator can add
         it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_gateway_institutions_webhook_url) == 0
+      messageExpression: "variables.refused_gateway_institutions_webhook_url[0].split('=')[0] + ' is not allowed:
+        spec.gateway.institutions[].webhook.url makes the swarm send data to that host. The administrator of the
+        operator can add it to editorPolicy.endpoints.'"
     - expression: size(variables.refused_monitoring_prometheus_url) == 0
       messageExpression: "variables.refused_monitoring_prometheus_url[0].split('=')[0] + ' is not allowed:
         spec.monitoring.prometheus.url makes the swarm send data to that host. The administrator of the operator can add

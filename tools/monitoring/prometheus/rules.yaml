@@ -124,8 +124,35 @@ groups:
           severity: critical
         annotations:
           summary: The volume of {{ $labels.pod }} of {{ $labels.swarm }} fills up
-          description: "{{ $value | humanizePercentage }} of its capacity is free. A gateway with a full volume takes no payments, and the others hold much the same records."
+          description: "{{ $value | humanizePercentage }} of its capacity is free. A gateway with a full volume takes no payments."
           runbook_url: /d/swarm-runbooks#gatewayvolumefillingup
+      - alert: GatewayStoreUnwritable
+        expr: min by (swarm, pod) (gateway_store_writable) == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.pod }} of {{ $labels.swarm }} cannot record files"
+          description: It answers new files with 503. Its volume is full or failing.
+          runbook_url: /d/swarm-runbooks#gatewaystoreunwritable
+      - alert: WebhookStalled
+        expr: max by (swarm, bic) (gateway_webhook_lag_blocks) > 300
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The webhook of {{ $labels.bic }} at {{ $labels.swarm }} is behind
+          description: The bank learns of settled payments late, unless it reads its feeds.
+          runbook_url: /d/swarm-runbooks#webhookstalled
+      - alert: WebhookSenderMissing
+        expr: max by (swarm) (gateway_webhook_sender) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: No gateway of {{ $labels.swarm }} sends webhooks
+          description: The gateways cannot use their Lease.
+          runbook_url: /d/swarm-runbooks#webhooksendermissing
       - alert: SwarmSeatMissing
         expr: sum by (swarm, seat, region) (operator_seat_power{voting=~"no|unknown"}) > 0 and on (swarm) swarm:seats_to_spare > 0
         for: 15m

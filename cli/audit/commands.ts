@@ -55,7 +55,7 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     );
   trailCommand(
     "residency",
-    "Show which members held and signed payments of residency zones, and in which regions they are.",
+    "Show which validators, gateways and other clients held payments of residency zones, and where they are.",
   )
     .option("--zone <name>", "show only this zone")
     .option("--payment <uetr>", "show only this payment, and those that became final with it")

@@ -1,5 +1,7 @@
-/** `swarm audit residency`: which members held and signed the payments of residency zones, and where they are. */
-import { createResidencyAnalyzer, type Holder, type ZonedBatch } from "../../protocol/audit/data-residency-analyzer.ts";
+/** `swarm audit residency`: which validators and clients held the payments of residency zones, and where they are. */
+import { createResidencyAnalyzer, type ZonedBatch } from "../../protocol/audit/data-residency-analyzer.ts";
+import { createZoneHolders, type ZoneHolder } from "../../protocol/audit/zone-holders.ts";
+import type { TrailVerdict } from "../../protocol/audit/trail-verification.ts";
 import { bold, dim, green, red } from "../client/terminal-formatting.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -22,47 +24,87 @@ export async function showResidency(
   const isWanted = ({ zone, payments }: Pick<ZonedBatch, "zone" | "payments">) =>
     (options.zone ?? zone) === zone && (uetr === undefined || payments?.includes(uetr) === true);
   const residency = createResidencyAnalyzer(isWanted);
-  let [count, gaps] = [0, 0];
+  const holders = createZoneHolders();
+  /** By zone: since when validators have had the payments shown, ms. */
+  const earliest = new Map<string, number>();
+  let gaps = 0;
+  const write = (each: ResidencyOutput) => {
+    if (output.json) writeJson(output, each);
+    else for (const line of formatResidency(each)) output.line(line);
+    gaps += each.gaps.length;
+  };
   const show = (batches: readonly ZonedBatch[]) => {
-    for (const each of batches.map(toResidencyOutput)) {
-      if (output.json) writeJson(output, each);
-      else for (const line of formatResidency(each)) output.line(line);
-      count += 1;
-      gaps += each.gaps.length;
+    for (const batch of batches) {
+      write(describeBatch(batch));
+      earliest.set(batch.zone, Math.min(earliest.get(batch.zone) ?? batch.time, batch.accepted));
     }
   };
   const read = await readChains(
     locations,
     options,
     output,
-    ({ record }) => residency.addRecord(record),
-    (blocks) => show(residency.addFinalBlocks(blocks)),
+    ({ record }) => {
+      holders.addRecord(record);
+      residency.addRecord(record);
+    },
+    (blocks) => {
+      holders.addFinalBlocks(blocks);
+      show(residency.addFinalBlocks(blocks));
+    },
   );
   if (typeof read === "number") return read;
   show(residency.end());
-  if (count > 0) return read.isIntact && gaps === 0 ? exitCodes.ok : exitCodes.failed;
+  for (const [zone, time] of earliest)
+    write(describeHolders(zone, holders.list(zone, time - marginMs), read.verdicts, time - marginMs));
+  if (earliest.size > 0) return read.isIntact && gaps === 0 ? exitCodes.ok : exitCodes.failed;
   return output.fail(exitCodes.notFound, "These trails prove no such payment of a residency zone.");
 }
 
-function toResidencyOutput({ zone, height, time, payments, count, signed }: ZonedBatch): ResidencyOutput {
-  const gaps = [
-    ...(payments
-      ? []
-      : ["the payments' UETRs are only in the trail of the validator that received them, which is missing"]),
-    ...(signed.length > 0
-      ? []
-      : [`no certificate in their block proves that more than two thirds of ${zone} hold them`]),
-  ];
-  return { zone, height, time: new Date(time).toISOString(), payments: payments ?? null, count, signed, gaps };
+/** Covers clock skew, and the time from a client's call to its batch. */
+const marginMs = 600_000;
+const iso = (time: number) => new Date(time).toISOString();
+
+function describeBatch({ zone, height, time, payments, count, members }: ZonedBatch): ResidencyOutput {
+  const gaps: string[] = [];
+  if (!payments)
+    gaps.push("the payments' UETRs are only in the trail of the validator that received them, which is missing");
+  if (!members.some(({ signed }) => signed))
+    gaps.push(`no certificate in their block proves that more than two thirds of ${zone} hold them`);
+  return { zone, batch: { height, time: iso(time), payments: payments ?? null, count, members }, gaps };
 }
 
-function formatResidency({ zone, height, time, count, payments, signed, gaps }: ResidencyOutput): readonly string[] {
-  const named = (members: readonly Holder[]) => members.map(({ seat, region }) => `${seat} (${region})`).join(", ");
-  const word = gaps.length > 0 ? red("GAP") : green("PROVEN");
+/** A validator's clients are known only from its own trail, which must be complete from the time `from` on. */
+function describeHolders(
+  zone: string,
+  holders: readonly ZoneHolder[],
+  trails: readonly TrailVerdict[],
+  from: number,
+): ResidencyOutput {
+  const isCovered = (seat: string) =>
+    trails.some(
+      ({ origin, gaps }) => origin.endsWith(`/${seat}`) && gaps.every(({ until }) => until > 0 && until < from),
+    );
+  const gaps = holders
+    .filter(({ role, name }) => role === "validator" && !isCovered(name))
+    .map(({ name }) => `the clients of ${name} are unknown, because its trail is missing or incomplete`);
+  return { zone, holders: holders.map((each) => ({ ...each, since: iso(each.since), until: iso(each.until) })), gaps };
+}
+
+function formatResidency({ zone, batch, holders = [], gaps }: ResidencyOutput): readonly string[] {
+  const title = `${gaps.length > 0 ? red("GAP") : green(batch ? "PROVEN" : "RECORDED")}  ${bold(zone)}`;
+  const missing = gaps.map((gap) => `  ${gap}`);
+  if (!batch)
+    return [
+      `${title}: validators and their clients that may hold these payments`,
+      ...missing,
+      ...holders.map(({ role, name, location, since, until }) => `  ${role} ${name} (${location}), ${since} to ${until}`),
+      dim("  Not covered: where a gateway or an archiver passed them on, such as to the banks of a payment."),
+    ];
+  const members = batch.members.map(({ seat, region, signed }) => `${seat} (${region}${signed ? ", signed" : ""})`);
   return [
-    `${word}  ${bold(zone)}, block ${height}, ${time}: ${count} payments`,
-    ...gaps.map((gap) => `  ${gap}`),
-    ...(signed.length > 0 ? [`  held by ${named(signed)}`] : []),
-    ...(payments ?? []).map((payment) => dim(`  ${payment}`)),
+    `${title}, block ${batch.height}, ${batch.time}: ${batch.count} payments`,
+    ...missing,
+    `  sent to ${members.join(", ")}`,
+    ...(batch.payments ?? []).map((payment) => dim(`  ${payment}`)),
   ];
 }

@@ -118,24 +118,42 @@ export const recordOutputSchema = z.object({
 });
 export type RecordOutput = Readonly<z.infer<typeof recordOutputSchema>>;
 
-const holder = z.object({
-  seat: text("Seat that signed."),
-  region: text("Region of the seat in the epoch's validator set."),
-});
-
-export const residencyOutputSchema = z.object({
-  zone: text("Residency zone of the payments."),
+const zonedBatch = z.object({
   height: count("Height of the block in which the payments became final."),
   time: text("Time of that block."),
   payments: z.array(z.string()).readonly().nullable().meta({
     description:
       "UETRs, hexadecimal. Null if these trails do not include that of the validator that received the payments.",
   }),
-  count: count("Payments that became final together."),
-  signed: z
-    .array(holder)
+  count: count("Number of payments."),
+  members: z
+    .array(
+      z.object({
+        seat: text("Name of the seat."),
+        region: text("Its region in the epoch's validator set."),
+        signed: flag("Whether it certified that it holds the payloads."),
+      }),
+    )
     .readonly()
-    .meta({ description: "Members that signed the finalization which proves this; empty if no trail here has it." }),
+    .meta({ description: "The zone's members at that block. All of them are sent the private payloads." }),
+});
+
+const zoneHolder = z.object({
+  role: z.enum(["validator", "sender", "reader"]).meta({
+    description: "A member of the zone; or a gateway, bank or archiver that submitted or fetched private payloads.",
+  }),
+  name: text("Seat, or subject of the client's certificate."),
+  location: text("Region of the seat, or IP address of the client."),
+  since: text("When it was first seen."),
+  until: text("Latest time at which it may have got a payload."),
+});
+
+export const residencyOutputSchema = z.object({
+  zone: text("Name of the residency zone."),
+  batch: zonedBatch.optional().meta({ description: "Payments that became final together." }),
+  holders: z.array(zoneHolder).readonly().optional().meta({
+    description: "In the zone's last line, instead of `batch`: everyone who may hold any of the payments shown.",
+  }),
   gaps: z.array(z.string()).readonly().meta({ description: "What these trails do not prove, a sentence each." }),
 });
 export type ResidencyOutput = Readonly<z.infer<typeof residencyOutputSchema>>;

@@ -229,14 +229,17 @@ test("payments of a residency zone are shown with the members that held them, an
   const { code, shown } = await show("--payment", uetrs[0]!);
   expect(code).toBe(0);
   const { members } = recorded.swarm.genesisConfig;
-  expect(shown).toMatchObject([{ zone: "EU", payments: uetrs, count: 2, gaps: [] }]);
-  expect(shown[0]!.signed.map(({ seat, region }) => [seat, region])).toEqual(
-    members.slice(0, 3).map(({ id, region }) => [id, region]),
-  );
+  const inside = members.slice(0, 3).map(({ id: seat, region }) => ({ seat, region, signed: true }));
+  const holders = [{ role: "reader", name: "CN=gateway" }, ...inside.map(({ seat: name }) => ({ name }))];
+  expect(shown).toMatchObject([
+    { zone: "EU", batch: { payments: uetrs, count: 2, members: inside }, gaps: [] },
+    { zone: "EU", holders, gaps: [] },
+  ]);
   expect((await show("--zone", "US")).code).toBe(3);
   // Members outside the zone saw the block, but not who is paid in it.
   const without = await show(join(volume(1), "audit"));
-  expect([without.code, without.shown[0]?.payments, without.shown[0]?.gaps.length]).toEqual([1, null, 1]);
+  expect([without.code, without.shown[0]?.batch?.payments]).toEqual([1, null]);
+  expect(without.shown.map(({ gaps }) => gaps.length)).toEqual([1, 2]);
 });
 
 test("a payment is followed from its batch, in one trail, to the blocks that others have of it", async () => {

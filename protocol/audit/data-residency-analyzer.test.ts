@@ -47,8 +47,8 @@ test.each([50, maxHeaders])("of %i blocks proven at once, each payment of a zone
   expect(maxHeld).toBeLessThan(1_000 + 3 * atOnce);
   reported.push(...residency.addFinalBlocks(proven), ...residency.end());
   expect(reported.map(({ height }) => height)).toEqual(Array.from({ length: blocks }, (_, i) => i + 1));
-  for (const { height, payments, signed } of reported) {
+  for (const { height, payments, members } of reported) {
     expect(payments).toEqual([uetrOf(height)]);
-    expect(signed.map(({ seat }) => seat)).toEqual(height % forgedBlocks === 0 ? [] : ["seat-1"]);
+    expect(members).toMatchObject([{ seat: "seat-1", signed: height % forgedBlocks !== 0 }]);
   }
 });

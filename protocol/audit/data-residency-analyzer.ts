@@ -1,19 +1,22 @@
 /**
- * Shows where data of a residency zone was: the members that attested each of its batches, proven by the zone's
- * certificate in a final block. Private payloads are sent only to members of the zone.
+ * Shows where data of a residency zone was: the members that each of its batches was sent to, and those that attested
+ * it in the zone's certificate in a final block.
  */
 import { createCache } from "../../lib/cache.ts";
 import { decodeGossip } from "../codec/gossip.ts";
 import type { BatchReference } from "../consensus/types.ts";
+import { seatsInZone } from "../consensus/voting-power.ts";
 import { verifyZoneCertificate } from "../crypto/zone-certificate.ts";
 import { type FinalBlock, maxHeaders } from "./final-blocks-from-trails.ts";
 import type { AuditRecord } from "./record.ts";
 import { extractSearchFields } from "./search-fields.ts";
 
-/** A signing member, as in the epoch's validator set. */
-export interface Holder {
+/** A member of the zone, as in the epoch's validator set. */
+interface Holder {
   readonly seat: string;
   readonly region: string;
+  /** Whether it is in the zone's certificate; false for all if that does not verify. */
+  readonly signed: boolean;
 }
 
 /** Payments of one batch, which became final together. */
@@ -25,8 +28,9 @@ export interface ZonedBatch {
   /** UETRs, hexadecimal; undefined without the trail of the validator that accepted them. */
   readonly payments: readonly string[] | undefined;
   readonly count: number;
-  /** Members in the zone's certificate; empty when it does not verify. */
-  readonly signed: readonly Holder[];
+  /** When a validator accepted them, ms since the Unix epoch; 0 without its trail. */
+  readonly accepted: number;
+  readonly members: readonly Holder[];
 }
 
 export interface ResidencyAnalyzer {
@@ -80,11 +84,11 @@ export function createResidencyAnalyzer(
         const found = { zone, height, time, payments: record && extractSearchFields(record).payments, count };
         if (!isWanted(found)) return [];
         const signers = certificate && verifyZoneCertificate(set, batch) ? certificate.signers : [];
-        const signed = signers.flatMap((seat) => {
-          const member = set.members[seat];
-          return member ? [{ seat: member.id, region: member.region }] : [];
+        const members = seatsInZone(set, zone).map((seat) => {
+          const { id, region } = set.members[seat]!;
+          return { seat: id, region, signed: signers.includes(seat) };
         });
-        return [{ ...found, signed }];
+        return [{ ...found, accepted: record?.time ?? 0, members }];
       }),
     );
   }

@@ -1,6 +1,7 @@
 /** Keeps the audit trail of one process from its start, before there is a chain, to its end (docs/operations/audit.md). */
 
 import { type AuditAction, createActionRecord } from "../protocol/audit/record.ts";
+import { privateAccessAct } from "../protocol/audit/zone-holders.ts";
 import type { Observer } from "./driver/service-interfaces.ts";
 import type { Chain } from "./genesis-file.ts";
 import type { RecordAction } from "./rpc/call-audit.ts";
@@ -57,6 +58,8 @@ export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
   }
 
   const note: RecordAction = (party, act) => {
+    // These have their own bound. Otherwise a client could hide one behind other calls.
+    if (act.act === privateAccessAct) return add(party, act);
     const now = Math.floor(Date.now() / 60_000);
     if (now !== minute) {
       for (const [who, count] of actionCounts)

@@ -77,8 +77,9 @@ function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilde
     .action((folder: string, options: OutputOptions) =>
       run(options, async (output) => (await import("./auditor-keys-command.ts")).generateAuditorKeys(folder, output)),
     );
-  command("sign", "Check the last checkpoint of a day, and sign that day's totals as the auditor.", audit)
-    .argument("<location>", "folder with checkpoints, or a configuration of the checkpoint program")
+  command("sign", "Add up whole days from the archive, and sign their totals as the auditor.", audit)
+    .argument("<location>", "folder with the archive, or a configuration of the checkpoint program for its bucket")
+.option("--checkpoints <location>", "the same for the checkpoints and signed days, if they are not beside the archive")
     .option(
       "--keys <folder>",
       "folder with the auditor's keys; default: the development auditor's, which npm start makes",
@@ -86,8 +87,8 @@ function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilde
     .requiredOption("--genesis <file>", "trusted genesis document")
     .option(...anchor)
     .option(...trustingPeriodOption)
-    .requiredOption("-o, --out <file>", "file for the signed totals")
-    .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: the oldest unsigned one that has ended", parseDay)
+    .requiredOption("-o, --out <file>", "file for the last day that is signed")
+    .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: all unsigned ones that have ended", parseDay)
     .option("--trails <folder>", "folder with the audit trails, if they are not beside the checkpoints")
     .action((location: string, options: SignDayOptions & OutputOptions) =>
       run(options, async (output) => (await import("./sign-and-verify-day.ts")).signDay(location, options, output)),

@@ -2,7 +2,7 @@
 
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { createDayBlocks, type DayCounts } from "../../protocol/audit/daily-block-counts.ts";
-import type { Day } from "../../protocol/audit/daily-snapshot.ts";
+import type { DailySnapshot } from "../../protocol/audit/daily-snapshot.ts";
 import { iterateRecordsBetween, readTrailMetadata } from "../../protocol/audit/trail-verification.ts";
 import { decodeHeader } from "../../protocol/codec/block.ts";
 import type { FinalityDocument } from "../../protocol/ledger/finality-proof.ts";
@@ -12,7 +12,7 @@ import { findTrailFolders, openTrailFolder } from "./trail-folders.ts";
 const maxClockSkewMs = 600_000;
 
 /** Returns an error message if no trail has all blocks of the day. `day` comes from `verifyDailySnapshot`. */
-export function countDayBlocks(day: Day, location: string): DayCounts | string {
+export function countDayBlocks(day: DailySnapshot, location: string): DayCounts | string {
   const [bytes = ""] = (day.finality as FinalityDocument).headers;
   const certified = decodeHeader(Buffer.from(bytes, "hex"));
   if (certified.kind === "refused") return certified.error.reason;

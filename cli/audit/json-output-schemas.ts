@@ -1,6 +1,6 @@
 /** JSON output of `swarm audit`. */
 import { z } from "zod";
-import { dailySnapshotSchema } from "../../protocol/audit/daily-snapshot-schema.ts";
+import { daySchema } from "../../protocol/audit/signed-day.ts";
 import { count, flag, text } from "../output/schema-fields.ts";
 
 const damage = z.object({
@@ -213,10 +213,10 @@ export type IncidentOutput = Readonly<z.infer<typeof incidentOutputSchema>>;
 
 export const dayResultSchema = z.object({
   valid: flag(
-    "Whether both keys of the auditor signed the snapshot, and its state root is proven from the genesis document.",
+    "Whether both keys of the auditor signed the day, and its state root, if any, is proven from the genesis document.",
   ),
-  reason: text("Why the snapshot is not valid.").optional(),
+  reason: text("Why the day is not valid.").optional(),
   signedAt: text("When the auditor signed.").optional(),
-  snapshot: dailySnapshotSchema.optional().meta({ description: "The signed snapshot; amounts in minor units." }),
+  report: daySchema.optional().meta({ description: "The signed day; amounts in minor units." }),
 });
 export type DayResult = Readonly<z.infer<typeof dayResultSchema>>;

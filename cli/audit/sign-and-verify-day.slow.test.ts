@@ -1,5 +1,5 @@
 /**
- * An auditor signs a day from a real checkpoint; the day is verified with only the public keys and the genesis
+ * An auditor signs a day from a real archive and checkpoint; the day is verified with only the public keys and the genesis
  * document.
  */
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -8,7 +8,11 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { trustGenesis } from "../../operator/settlement-proof-verification.ts";
 import { encodeAnchor } from "../../protocol/ledger/trust-anchor.ts";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
-import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
+import { storeSwarm } from "../../validator/archive/testing/served-swarm.ts";
+import { runArchiver, serveChain, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
+import { decodeSignedDay, type SignedDay } from "../../protocol/audit/signed-day.ts";
+import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome, type Home } from "../testing/run-cli-process.ts";
@@ -16,11 +20,11 @@ import { createHome, type Home } from "../testing/run-cli-process.ts";
 let auditor: Home;
 let reader: Home;
 
-beforeAll(async () => {
+beforeAll(() => {
   [auditor, reader] = [createHome(), createHome()];
-  const scratch = join(auditor.path, "scratch");
-  mkdirSync(scratch);
-  const genesis = await archiveCheckpoint(join(auditor.path, "checkpoints"), scratch);
+});
+
+function trustChain(genesis: Uint8Array): void {
   for (const { path } of [auditor, reader]) writeFileSync(join(path, "genesis.json"), genesis);
   const trusted = trustGenesis(Buffer.from(genesis).toString());
   if (trusted.kind === "invalid") throw new Error(trusted.reason);
@@ -28,7 +32,8 @@ beforeAll(async () => {
     join(auditor.path, "anchor.json"),
     encodeAnchor("test", { ...trusted.genesis.anchor, time: Date.now() }),
   );
-});
+}
+
 afterAll(() => {
   auditor[Symbol.dispose]();
   reader[Symbol.dispose]();
@@ -37,16 +42,16 @@ afterAll(() => {
 const trust = ["--auditor", "auditor.pub", "--genesis", "genesis.json"];
 
 test("a day is signed from a proven checkpoint and verified with only public keys and the genesis; tampering is rejected", async () => {
+  const stored = await storeSwarm(join(auditor.path, "checkpoints"));
+  trustChain(stored.genesis);
   expect(await auditor.run(["audit", "keys", "keys"])).toMatchObject({ code: 0, err: "" });
   const sign = ["audit", "sign", "checkpoints", "--keys", "keys", "--genesis", "genesis.json", "-o", "day.json"];
   expect(await auditor.run(sign)).toMatchObject(failure(4, "the trust anchor expired"));
   sign.push("--anchor", "anchor.json");
   expect(await auditor.run([...sign, "--day", "2026-12-24"])).toMatchObject(
-    failure(1, "has no checkpoint of 2026-12-24"),
+    failure(3, "does not have that day"),
   );
-  expect(await auditor.run(sign)).toMatchObject({ code: 0, err: "" });
-  // Nothing is left to sign.
-  expect(await auditor.run(sign)).toMatchObject(failure(1, "no checkpoint of an unsigned"));
+  expect(await auditor.run([...sign, "--day", stored.day])).toMatchObject({ code: 0, err: "" });
   const archive = openDirectoryStore(join(auditor.path, "checkpoints"));
   const [filed] = await Array.fromAsync(archive.list("days/"));
   const signed = readFileSync(join(auditor.path, "day.json"));
@@ -56,39 +61,38 @@ test("a day is signed from a proven checkpoint and verified with only public key
 
   await reader.run(["audit", "verify-day", "day.json", ...trust, "--html", "day.html"]);
   const page = readFileSync(join(reader.path, "day.html"), "utf8");
-  for (const text of ["<h1>Totals of 20", "<td>none</td><td>", "QSWADEFFXXX</td><td>EUR</td><td>", "<td>seat-3</td>"])
+  for (const text of ["<h1>Totals of 20", "<td>none</td><td>", "incomplete", "<td>seat-3</td>"])
     expect(page).toContain(text);
 
   const verify = async (file: string) => {
     const { code, out } = await reader.run(["audit", "verify-day", file, ...trust, "--json"]);
     return { code, ...parseDocumentedOutput(outputSchemas["audit verify-day"], out) };
   };
-  const { code, valid, snapshot } = await verify("day.json");
+  const { code, valid, report } = await verify("day.json");
   expect({ code, valid }).toEqual({ code: 0, valid: true });
-  expect(snapshot!.settledPayments).toBeGreaterThan(0);
-  const paid = snapshot!.totals.reduce((sum, total) => sum + total.paid, 0);
-  expect(paid).toBeGreaterThan(0);
-  expect(snapshot!.zones).toEqual([{ zone: "", payments: snapshot!.settledPayments }]);
-
-  expect(snapshot!.blocks!.final).toBeGreaterThan(0);
-  expect(snapshot!.changes).toEqual([]);
+  const { payments } = report!.totals[0]!;
+  expect(payments).toBeGreaterThan(report!.snapshot!.settledPayments);
+  expect(report!.zones).toEqual([{ zone: "", payments }]);
+  expect(report!.snapshot!.blocks!.final).toBeGreaterThan(0);
 
   const text = readFileSync(join(reader.path, "day.json"), "utf8");
-  const forge = async (change: (signed: { snapshot: NonNullable<typeof snapshot>; note: string }) => unknown) => {
+  const forge = async (change: (signed: SignedDay) => unknown) => {
     const signed = JSON.parse(text);
     change(signed);
     writeFileSync(join(reader.path, "forged.json"), JSON.stringify(signed));
     return verify("forged.json");
   };
   const refused = { code: 1, valid: false, reason: "the auditor did not sign this" };
-  expect(await forge(({ snapshot: day }) => Object.assign(day.totals[0]!, { paid: paid + 1 }))).toEqual(refused);
-  expect(await forge(({ snapshot: day }) => Object.assign(day, { settledPayments: 1 }))).toEqual(refused);
+  expect(await forge(({ report: day }) => Object.assign(day.totals[0]!, { paid: "1" }))).toEqual(refused);
+  expect(await forge(({ report: day }) => Object.assign(day, { hasEnded: true }))).toEqual(refused);
+  for (const ambiguous of [text.replace('"paid"', '"paid":"1","paid"'), text.replace("{", '{"approved":true,')])
+    expect(decodeSignedDay(Buffer.from(ambiguous))).toBeUndefined();
   // One of the two signatures alone is not enough.
   const without = (line: number) => (signed: { note: string }) => {
     signed.note = signed.note.split("\n").toSpliced(line, 1).join("\n");
   };
   for (const line of [4, 5]) expect(await forge(without(line))).toEqual(refused);
-  expect(await forge(({ snapshot: day }) => Object.assign(day, { stateRoot: "ab".repeat(32) }))).toMatchObject({
+  expect(await forge(({ report: day }) => Object.assign(day.snapshot!, { stateRoot: "ab".repeat(32) }))).toMatchObject({
     reason: "its state root is not the one that was certified",
   });
 });
@@ -101,10 +105,10 @@ test("a day whose audit trails were not copied completely is signed without its 
     mkdirSync(join(auditor.path, "copied"), { recursive: true });
     writeFileSync(join(auditor.path, "copied", name), (await archive.get(key, size))!);
   }
-  const { snapshot } = JSON.parse(readFileSync(join(auditor.path, "day.json"), "utf8"));
+  const { report } = JSON.parse(readFileSync(join(auditor.path, "day.json"), "utf8"));
   const { err } = await auditor.run([
     ...["audit", "sign", "checkpoints", "--keys", "keys", "--genesis", "genesis.json", "-o", "again.json"],
-    ...["--day", snapshot.day, "--trails", "copied", "--anchor", "anchor.json"],
+    ...["--day", report.day, "--trails", "copied", "--anchor", "anchor.json"],
   ]);
   expect(err).toContain("in copied, copied is damaged: this tile of hashes is gone");
 });
@@ -115,4 +119,29 @@ test("another auditor's signature is rejected", async () => {
     ...["audit", "verify-day", "day.json", "--auditor", "other/auditor.pub", "--genesis", "genesis.json"],
   ]);
   expect(code).toBe(1);
+});
+
+test("signed days join without a gap and add up to all that settled, with no checkpoint at all", async () => {
+  const { chain, url, pay } = await serveChain();
+  trustChain(encodeGenesis(chain.genesis));
+  const folder = join(auditor.path, "archive");
+  const archiver = await runArchiver(settingsFor(chain.genesis, [url], folder));
+  const sign = () => auditor.run("audit sign archive --keys keys --genesis genesis.json --anchor anchor.json -o last.json".split(" "));
+  const midnight = chain.now() - (chain.now() % dayMs) + dayMs;
+  // Just before and exactly at midnight, in the evening, and after a day without payments.
+  const times = [-2_000, 0, 0.9 * dayMs, 2.5 * dayMs, 3.5 * dayMs];
+  for (const [i, time] of times.entries()) {
+    chain.skip(i === 2 ? 5_000 : 1, (midnight + time - 2_000 - chain.now()) / dayMs);
+    pay(`m${i}`, { amount: 2 ** i });
+    expect(chain.now()).toBe(midnight + time);
+    await archiver.sync();
+    if (i === 2) expect(await sign()).toMatchObject({ code: 0 });
+  }
+  expect(await sign()).toMatchObject({ code: 0, err: "" });
+  expect(await sign()).toMatchObject(failure(3, "an unsigned day"));
+  const store = openDirectoryStore(folder);
+  const paid: string[] = [];
+  for await (const { key, size } of store.list("days/"))
+    paid.push(decodeSignedDay((await store.get(key, size))!)!.report.totals[0]?.paid ?? "none");
+  expect(paid).toEqual(["1", "6", "none", "8"]);
 });

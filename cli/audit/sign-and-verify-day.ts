@@ -6,16 +6,19 @@ import { hash } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { cosign, openCosigned, parseAuditorKeys } from "../../protocol/audit/auditor-cosignature.ts";
-import { buildDailySnapshot, type Day, dayOrigin, verifyDailySnapshot } from "../../protocol/audit/daily-snapshot.ts";
-import { renderDailySnapshot } from "../../protocol/audit/daily-snapshot-html.ts";
-import { formatList } from "../../protocol/audit/html.ts";
-import { listSetChangesOnDay } from "../../protocol/audit/validator-set-changes.ts";
+import { type AuditorKey, cosign, openCosigned, parseAuditorKeys } from "../../protocol/audit/auditor-cosignature.ts";
+import { buildDailySnapshot, type DailySnapshot, verifyDailySnapshot } from "../../protocol/audit/daily-snapshot.ts";
+import { type Day, dayOrigin, decodeSignedDay, encodeDay } from "../../protocol/audit/signed-day.ts";
+import { renderSignedDay } from "../../protocol/audit/signed-day-html.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import { createBlobReader } from "../../validator/archive/blobs.ts";
+import { findFirstDay, readDays } from "../../validator/archive/days.ts";
+import { loadHead } from "../../validator/archive/head.ts";
+import { type ArchiveSnapshot, checkTrust, openSnapshot } from "../../validator/archive/snapshot.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
-import { dayKey, dayMs, findCheckpointOfDay, findNextToSign } from "../../validator/checkpoint/auditor-signed-days.ts";
+import { dayKey, findCheckpointOfDay, listSignedDays } from "../../validator/checkpoint/auditor-signed-days.ts";
 import { type ObjectStore, writeAndVerify } from "../../validator/checkpoint/object-store.ts";
 import { withOpenVolume } from "../../validator/checkpoint/restore-rehearsal.ts";
 import { openManifest, verifyStoredCheckpoint } from "../../validator/checkpoint/verify.ts";
@@ -36,14 +39,17 @@ export interface SignDayOptions extends Pick<TrustOptions, "anchor" | "trustingP
   /** Folder with the auditor's keys; absent: the development auditor's. */
   readonly keys?: string;
   readonly genesis: string;
+  /** File for the last day that is signed. */
   readonly out: string;
+  /** Location of the checkpoints and the signed days; absent: that of the archive. */
+  readonly checkpoints?: string;
   /** Folder with audit trails, if they are not beside the checkpoints. */
   readonly trails?: string;
-  /** Beginning of the day, ms since the Unix epoch; absent: the oldest unsigned one that has ended. */
+  /** Beginning of the day, ms since the Unix epoch; absent: all unsigned ones that have ended. */
   readonly day?: number;
 }
 
-/** Verifies the day's last checkpoint as for a restore, computes its totals, and signs them. */
+/** Adds up days from the verified archive, and signs each with the state at its last checkpoint. */
 export async function signDay(location: string, options: SignDayOptions, output: Output): Promise<ExitCode> {
   const trusted = loadGenesisFile(options.genesis);
   if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
@@ -54,64 +60,84 @@ export async function signDay(location: string, options: SignDayOptions, output:
   if (expired)
     return output.fail(exitCodes.refused, `Nothing is signed: ${expired.reason}. ${remedies["anchor-expired"]}`);
   return withSigners(options.keys ?? developmentAuditorDirectory(), output, async (signers) => {
-    const store = openCheckpointLocation(location);
+    const archive = await openArchive(openCheckpointLocation(location), current.genesis.anchor, options);
+    const { checkpoints = location, trails = checkpoints } = options;
+    const store = openCheckpointLocation(checkpoints);
     const { anchor } = trusted.genesis;
-    const key = await findDayCheckpoint(store, anchor.config.chainId, options.day);
-    const proven = await proveDay(store, key, anchor, current.genesis.anchor);
-    const trails = options.trails ?? location;
-    const counts = countDayBlocks(proven, trails);
-    if (typeof counts === "string")
-      output.error(`The totals have no blocks and no payments by residency zone: in ${trails}, ${counts}.`);
-    const day = typeof counts === "string" ? proven : { ...proven, ...counts };
-    const note = await cosign(dayOrigin(day), bytesOf(day), signers, Math.floor(Date.now() / 1_000));
-    const signed = Buffer.from(`${JSON.stringify({ snapshot: day, note })}\n`);
-    writeFileSync(options.out, signed);
-    for (const line of formatDay(day)) output.line(line);
-    return storeSignedDay(store, day, signed, output);
+    let count = 0;
+    for await (const totals of selectDays(archive, store, anchor, options.day)) {
+      const key = await findCheckpointOfDay(store, totals.chainId, Date.parse(totals.day));
+      const proven = key === undefined ? undefined : await proveSnapshot(store, key, anchor, current.genesis.anchor);
+      if (typeof proven === "string") output.error(`${totals.day} is signed without balances: ${proven}.`);
+      const report = typeof proven === "object" ? { ...totals, snapshot: withBlocks(proven, trails, output) } : totals;
+      const note = await cosign(dayOrigin(report), encodeDay(report), signers, Math.floor(Date.now() / 1_000));
+      const signed = encodeDay({ report, note });
+      writeFileSync(options.out, signed);
+      for (const line of formatDay(report)) output.line(line);
+      const failure = await storeSignedDay(store, dayKey({ ...report, height: archive.head.height }), signed);
+      if (failure !== undefined) return output.fail(exitCodes.failed, failure);
+      count += 1;
+    }
+    if (count > 0) return exitCodes.ok;
+    const wanted = options.day === undefined ? "an unsigned day that has ended" : "that day from its beginning";
+    return output.fail(exitCodes.notFound, `The archive does not have ${wanted}. --day names another one.`);
   });
 }
 
-/** Returns the key of the checkpoint. Throws when no checkpoint is of that day, or no day is left to sign. */
-async function findDayCheckpoint(store: ObjectStore, chainId: string, day: number | undefined): Promise<string> {
-  const key = await (day === undefined
-    ? findNextToSign(store, chainId, Date.now())
-    : findCheckpointOfDay(store, chainId, day));
-  if (key !== undefined) return key;
-  if (day !== undefined) throw new Error(`${store.name} has no checkpoint of ${isoDay(day)}`);
-  throw new Error(`${store.name} has no checkpoint of an unsigned day that has ended; --day names another one`);
+/** Throws unless the store has an archive whose newest header follows from the anchor. */
+async function openArchive(store: ObjectStore, anchor: TrustAnchor, options: SignDayOptions): Promise<ArchiveSnapshot> {
+  const head = await loadHead(store, anchor.config.chainId);
+  const archive = head && (await openSnapshot(createBlobReader(store), head));
+  if (!archive) throw new Error(`${store.name} has no archive of this chain`);
+  const untrusted = checkTrust(archive, anchor, { ...options, now: Date.now() });
+  if (untrusted !== undefined) throw new Error(`the archive's newest header is not trusted: ${untrusted}`);
+  return archive;
 }
 
-const isoDay = (time: number) => new Date(time).toISOString().slice(0, 10);
+/** Yields the day that begins at `only`, or else all unsigned days that have ended. */
+async function* selectDays(archive: ArchiveSnapshot, store: ObjectStore, genesis: TrustAnchor, only?: number) {
+  if (archive.newest.header.chainId !== genesis.config.chainId) throw new Error("the anchor is of another chain");
+  let first = await findFirstDay(archive, genesis.time);
+  if (only !== undefined) {
+    const next = only < first ? undefined : await readDays(archive, only).next();
+    if (next && !next.done) yield next.value;
+    return;
+  }
+  const signed = new Set(await listSignedDays(store, genesis.config.chainId));
+  while (signed.has(first)) first += dayMs;
+  for await (const day of readDays(archive, first)) if (day.hasEnded && !signed.has(Date.parse(day.day))) yield day;
+}
 
-/** The auditor may have read-only access. */
-async function storeSignedDay(store: ObjectStore, day: Day, signed: Uint8Array, output: Output): Promise<ExitCode> {
-  const key = dayKey({ ...day, hasEnded: Date.parse(day.day) + dayMs <= Date.now() });
+function withBlocks(snapshot: DailySnapshot, trails: string, output: Output): DailySnapshot {
+  const counts = countDayBlocks(snapshot, trails);
+  if (typeof counts !== "string") return { ...snapshot, ...counts };
+  output.error(`The blocks of ${snapshot.day} are not counted: in ${trails}, ${counts}.`);
+  return snapshot;
+}
+
+/** Returns an error message if the store refuses: the auditor may have read-only access. */
+async function storeSignedDay(store: ObjectStore, key: string, signed: Uint8Array): Promise<string | undefined> {
   try {
     await writeAndVerify(store, key, signed);
-    return exitCodes.ok;
+    return undefined;
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    output.error(
-      `The totals are signed, but could not be stored: ${error.message}. Store the file in ${store.name} as ${key}.`,
-    );
-    return exitCodes.failed;
+    return `The totals are signed, but could not be stored: ${error.message}. Store the file in ${store.name} as ${key}.`;
   }
 }
 
-const bytesOf = (day: Day) => Buffer.from(canonicalJson(day));
-
 /**
  * Includes the blocks above the checkpoint, as far as they are of its epoch: their headers have the heads of audit
- * trails.
+ * trails. Returns the reason if the checkpoint does not verify.
  */
-async function proveDay(store: ObjectStore, key: string, anchor: TrustAnchor, current: TrustAnchor): Promise<Day> {
+async function proveSnapshot(store: ObjectStore, key: string, anchor: TrustAnchor, current: TrustAnchor): Promise<DailySnapshot | string> {
   const opened = await openManifest(store, key, { chainId: anchor.config.chainId });
-  if (opened.kind === "failed") throw new Error(opened.message);
+  if (opened.kind === "failed") return opened.message;
   const { manifest } = opened;
   const scratch = mkdtempSync(join(tmpdir(), "audit-day-"));
   try {
     const verified = await withOpenVolume(scratch, (volume) => verifyStoredCheckpoint(store, opened, volume, current));
-    if (verified.kind === "failed") throw new Error(verified.message);
+    if (verified.kind === "failed") return verified.message;
     const handovers = verified.handovers.map(({ bytes }) => Buffer.from(bytes).toString("hex"));
     const { header, certificate, replay } = manifest;
     const dayWith = (headers: readonly string[], finalization: string) =>
@@ -122,9 +148,7 @@ async function proveDay(store: ObjectStore, key: string, anchor: TrustAnchor, cu
     const after = replay.blocks.map((block) => block.header);
     const long = dayWith(after.slice(Math.max(0, after.indexOf(header))), replay.certificate);
     // The epoch may have ended between the checkpoint and its last block.
-    const day = typeof long === "string" ? dayWith([header], certificate) : long;
-    if (typeof day === "string") throw new Error(day);
-    return { ...day, changes: listSetChangesOnDay(Date.parse(day.day), anchor, verified.handovers) };
+    return typeof long === "string" ? dayWith([header], certificate) : long;
   } finally {
     rmSync(scratch, { recursive: true });
   }
@@ -141,66 +165,68 @@ export interface VerifyDayOptions {
 export function verifyDay(file: string, options: VerifyDayOptions, output: Output): ExitCode {
   const trusted = loadGenesisFile(options.genesis);
   const keys = parseAuditorKeys(tryReadFile(options.auditor)?.toString("utf8") ?? "");
-  const text = tryReadFile(file)?.toString("utf8");
-  if (trusted.kind === "failed" || !keys || text === undefined) {
+  const bytes = tryReadFile(file);
+  if (trusted.kind === "failed" || !keys || bytes === undefined) {
     output.error(trusted.kind === "failed" ? trusted.reason : `${keys ? file : options.auditor} cannot be read.`);
     return exitCodes.usage;
   }
-  const { snapshot, note } = parseSignedDay(text);
-  const day = verifyDailySnapshot(snapshot, trusted.genesis.anchor);
-  const signed =
-    typeof day === "string"
-      ? undefined
-      : openCosigned(note, dayOrigin(day), bytesOf(day), keys, verifyAuditorSignature);
-  const reason = typeof day === "string" ? day : "the auditor did not sign this";
-  if (typeof day === "string" || signed === undefined) {
-    if (output.json) writeJson(output, { valid: false, reason } satisfies DayResult);
-    else output.line(`${red("NOT VALID")}: ${reason}.`);
+  const opened = openSignedDay(bytes, keys, trusted.genesis.anchor);
+  if (typeof opened === "string") {
+    if (output.json) writeJson(output, { valid: false, reason: opened } satisfies DayResult);
+    else output.line(`${red("NOT VALID")}: ${opened}.`);
     return exitCodes.failed;
   }
-  const signedAt = new Date(signed * 1_000).toISOString();
-  if (options.html !== undefined) {
-    const digest = hash("sha256", text);
-    writeFileSync(options.html, renderDailySnapshot({ day, signedAt, digest, money }));
-  }
-  if (output.json) writeJson(output, { valid: true, signedAt, snapshot: day } satisfies DayResult);
-  else for (const line of [`${green("VALID")}, signed ${signedAt}`, ...formatDay(day)]) output.line(line);
+  const { report, signedAt } = opened;
+  if (options.html !== undefined)
+    writeFileSync(options.html, renderSignedDay({ day: report, signedAt, digest: hash("sha256", bytes), money }));
+  if (output.json) writeJson(output, { valid: true, signedAt, report } satisfies DayResult);
+  else for (const line of [`${green("VALID")}, signed ${signedAt}`, ...formatDay(report)]) output.line(line);
   return exitCodes.ok;
 }
 
-function parseSignedDay(text: string): { readonly snapshot?: unknown; readonly note: string } {
-  try {
-    const { snapshot, note } = JSON.parse(text) as { readonly snapshot?: unknown; readonly note?: unknown };
-    return { snapshot, note: String(note) };
-  } catch {
-    return { note: "" };
-  }
+/** Returns the day with the time of signing, or why it is not valid. */
+function openSignedDay(bytes: Uint8Array, keys: readonly AuditorKey[], anchor: TrustAnchor) {
+  const signed = decodeSignedDay(bytes);
+  if (!signed) return "it is not a signed day, or was reformatted or edited";
+  const { report, note } = signed;
+  if (report.chainId !== anchor.config.chainId) return "it is of another chain";
+  const snapshot = report.snapshot && verifyDailySnapshot(report.snapshot, anchor);
+  if (typeof snapshot === "string") return snapshot;
+  const seconds = openCosigned(note, dayOrigin(report), encodeDay(report), keys, verifyAuditorSignature);
+  if (seconds === undefined) return "the auditor did not sign this";
+  return { report, signedAt: new Date(seconds * 1_000).toISOString() };
 }
 
-function formatDay(snapshot: Day): readonly string[] {
-  const { day, time, height, stateRoot, settledPayments, totals, institutions, members, zones = [] } = snapshot;
-  const { blocks, limits, changes } = snapshot;
-  const until = new Date(time).toISOString().slice(11, 19);
-  const of = ({ currency, balance, paid }: Day["totals"][number]) =>
-    `${money(balance, currency)}, paid that day ${money(paid, currency)}`;
+function formatDay({ day, hasEnded, totals, accounts, zones, governance, snapshot }: Day): readonly string[] {
+  const count = totals.reduce((sum, { payments }) => sum + payments, 0);
+  const period = hasEnded ? "00:00 to 24:00 UTC" : "incomplete, as far as archived";
   return [
-    `${bold(day)} until ${until} UTC, height ${height}: ${settledPayments} payments since genesis, ${members.length} validators`,
+    `${bold(day)}, ${period}: ${count} payments, ${governance.length} governance actions`,
+    ...totals.map(({ paid, currency }) => `all  paid ${money(BigInt(paid), currency)}`),
+    ...accounts.map(
+      ({ bic, currency, paid, received }) =>
+        `${bic}  paid ${money(BigInt(paid), currency)}, received ${money(BigInt(received), currency)}`,
+    ),
+    ...zones.map(({ zone, payments }) => `${zone === "" ? "no zone" : `zone ${zone}`}  ${payments} payments`),
+    ...(snapshot ? formatSnapshot(snapshot) : [dim("no balances: no checkpoint of that day was verified")]),
+  ];
+}
+
+function formatSnapshot(snapshot: DailySnapshot): readonly string[] {
+  const { time, height, stateRoot, settledPayments, totals, institutions, members, blocks, limits } = snapshot;
+  const until = new Date(time).toISOString().slice(11, 19);
+  return [
+    `At ${until} UTC, height ${height}: ${settledPayments} payments since genesis, ${members.length} validators`,
     dim(`state root ${stateRoot}`),
-    ...totals.map((total) => `all  ${of(total)}`),
-    ...institutions.flatMap(({ bic, accounts }) => accounts.map((total) => `${bic}  ${of(total)}`)),
-    ...zones.map(({ zone, payments }) => `${zone === "" ? "no zone" : `zone ${zone}`}  ${payments} payments that day`),
+    ...[{ bic: "all", accounts: totals }, ...institutions].flatMap(({ bic, accounts }) =>
+      accounts.map(({ balance, currency }) => `${bic}  held ${money(balance, currency)}`),
+    ),
     ...(blocks
-      ? [
-          `${blocks.final} blocks that day, ${blocks.viewsWithout} views without one, longest pause ${blocks.longestPause} ms`,
-        ]
+      ? [`${blocks.final} blocks, ${blocks.viewsWithout} views without one, longest pause ${blocks.longestPause} ms`]
       : []),
     ...limits.map(
       ({ bic, currency, of, limit, used }) =>
         `${bic}  used ${money(used, currency)} of its limit for ${of === "day" ? "a day" : "debt"}, ${money(limit, currency)}`,
-    ),
-    ...changes.map(
-      ({ epoch, joined, left, changed }) =>
-        `epoch ${epoch}: joined ${formatList(joined)}; left ${formatList(left)}; changed ${formatList(changed)}`,
     ),
   ];
 }

@@ -4,21 +4,20 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { buildKubectlPlugin, pluginName } from "../../tools/release/kubectl-plugin.ts";
-import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
+import { storeSwarm } from "../../validator/archive/testing/served-swarm.ts";
 
 const source = join(import.meta.dirname, "../../cli/main.ts");
 
 /** Throws if the program refuses the day, or accepts one with a forged total. */
 export async function testStandaloneVerification(directory: string): Promise<string> {
   const [auditor, reader] = [join(directory, "auditor"), join(directory, "reader")];
-  for (const folder of [auditor, reader, join(auditor, "scratch")]) mkdirSync(folder);
-  writeFileSync(
-    join(auditor, "genesis.json"),
-    await archiveCheckpoint(join(auditor, "store"), join(auditor, "scratch")),
-  );
+  for (const folder of [auditor, reader]) mkdirSync(folder);
+  const stored = await storeSwarm(join(auditor, "store"));
+  writeFileSync(join(auditor, "genesis.json"), stored.genesis);
+  const simulated = ["--day", stored.day, "--trusting-period", "36500"];
   for (const args of [
     ["keys", "keys"],
-    ["sign", "store", "--keys", "keys", "--genesis", "genesis.json", "-o", "day.json"],
+    ["sign", "store", "--keys", "keys", "--genesis", "genesis.json", "-o", "day.json", ...simulated],
   ])
     execFileSync(process.execPath, [source, "audit", ...args], { cwd: auditor, stdio: "pipe" });
 
@@ -26,7 +25,7 @@ export async function testStandaloneVerification(directory: string): Promise<str
   for (const name of ["day.json", "genesis.json"]) copyFileSync(join(auditor, name), join(reader, name));
   copyFileSync(join(auditor, "keys/auditor.pub"), join(reader, "auditor.pub"));
   const day = JSON.parse(readFileSync(join(reader, "day.json"), "utf8"));
-  day.snapshot.totals[0].paid += 1;
+  day.report.totals[0].paid += "0";
   writeFileSync(join(reader, "forged.json"), JSON.stringify(day));
 
   const verify = (file: string) => {

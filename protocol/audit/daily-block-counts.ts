@@ -1,14 +1,14 @@
 /**
- * Counts what a day's blocks contain. Each header has the hashes of the block before it and of its own content, so a
+ * Counts a day's blocks. Each header has the hashes of the block before it and of its own content, so a
  * certified header proves all blocks below it.
  */
 import { decodeGossip } from "../codec/gossip.ts";
-import type { Block, Digest, Header } from "../consensus/types.ts";
+import type { Digest, Header } from "../consensus/types.ts";
 import { anchorHash } from "../ledger/genesis-parent-hash.ts";
-import type { Day } from "./daily-snapshot-schema.ts";
+import type { DailySnapshot } from "./daily-snapshot-schema.ts";
 import { type AuditRecord, isProposal } from "./record.ts";
 
-export type DayCounts = { readonly [Name in "zones" | "blocks"]: NonNullable<Day[Name]> };
+export type DayCounts = { readonly blocks: NonNullable<DailySnapshot["blocks"]> };
 
 export interface DayBlocks {
   addRecord(record: AuditRecord): void;
@@ -19,7 +19,7 @@ export interface DayBlocks {
   count(certified: Header, to: number, since: number): DayCounts | number;
 }
 
-type BlockSummary = Pick<Header, "parent" | "height" | "time" | "view" | "parentView"> & Pick<Block["body"], "batches">;
+type BlockSummary = Pick<Header, "parent" | "height" | "time" | "view" | "parentView">;
 
 export function createDayBlocks(): DayBlocks {
   const blocks = new Map<Digest, BlockSummary>();
@@ -27,13 +27,12 @@ export function createDayBlocks(): DayBlocks {
     addRecord(record) {
       const decoded = isProposal(record) ? decodeGossip(record.content) : undefined;
       if (decoded?.kind !== "ok" || decoded.value.kind !== "proposal") return;
-      const { hash, header, body } = decoded.value.proposal.block;
+      const { hash, header } = decoded.value.proposal.block;
       const { parent, height, time, view, parentView } = header;
-      blocks.set(hash, { parent, height, time, view, parentView, batches: body.batches });
+      blocks.set(hash, { parent, height, time, view, parentView });
     },
     count(certified, to, since) {
       const beginning = anchorHash(certified.chainId);
-      const zones = new Map<string, number>();
       const counts = { final: 0, viewsWithout: 0, longestPause: 0 };
       let next = Number.NEGATIVE_INFINITY;
       let { parent, height } = certified;
@@ -43,15 +42,13 @@ export function createDayBlocks(): DayBlocks {
         counts.longestPause = Math.max(counts.longestPause, next - Math.max(block.time, since));
         if (block.time < since) break;
         if (block.height <= to) {
-          for (const { zone, payments } of block.batches) zones.set(zone, (zones.get(zone) ?? 0) + payments);
           counts.final += 1;
           counts.viewsWithout += block.view - block.parentView - 1;
           next = block.time;
         }
         ({ parent, height } = block);
       }
-      const byName = [...zones].sort(([a], [b]) => (a < b ? -1 : 1));
-      return { zones: byName.map(([zone, payments]) => ({ zone, payments })), blocks: counts };
+      return { blocks: counts };
     },
   };
 }

@@ -1,31 +1,28 @@
 import { expect, test } from "vitest";
 import { encodeHeader } from "../codec/block.ts";
 import { anchoringBlock, emptyBlock } from "../codec/testing/samples.ts";
-import type { Member } from "../consensus/types.ts";
 import { createAccounts } from "../ledger/accounts.ts";
 import type { ChainState } from "../ledger/chain-state.ts";
-import { buildDailySnapshot, collectTrailHeads, type Day } from "./daily-snapshot.ts";
-import { renderDailySnapshot } from "./daily-snapshot-html.ts";
-import { listSetChanges } from "./validator-set-changes.ts";
+import { buildDailySnapshot, collectTrailHeads, type DailySnapshot } from "./daily-snapshot.ts";
+import { renderSignedDay } from "./signed-day-html.ts";
 
 const { header } = anchoringBlock;
 const trail = header.trail!;
 const hex = (...headers: (typeof header)[]) => headers.map((each) => Buffer.from(encodeHeader(each)).toString("hex"));
 const members = ["ann", "bob", "<eve>"].map((seat) => ({ seat, region: "eu-west", power: 1, zones: ["EU"] }));
-const day: Day = {
+const day: DailySnapshot = {
   chainId: header.chainId,
   day: "2026-12-24",
   height: 7,
   time: header.time,
   stateRoot: header.root,
   settledPayments: 12,
-  totals: [{ currency: "EUR", balance: 1_234_567, paid: 99 }],
-  institutions: [{ bic: "QSWADEFFXXX", suspended: true, accounts: [{ currency: "EUR", balance: 1, paid: 2 }] }],
+  totals: [{ currency: "EUR", balance: 1_234_567 }],
+  institutions: [{ bic: "QSWADEFFXXX", suspended: true, accounts: [{ currency: "EUR", balance: 1 }] }],
   epoch: header.epoch,
   members,
   blocks: { final: 86_000, viewsWithout: 31, longestPause: 4_200 },
   limits: [{ bic: "QSWADEFFXXX", currency: "EUR", of: "day", limit: 1_000, used: 970 }],
-  changes: [{ epoch: 1, time: header.time, joined: ["dan"], left: [], changed: [] }],
   offenders: [],
   degradedRegions: [],
   finality: {
@@ -38,13 +35,16 @@ test("a daily snapshot has each leader's trail head from its newest block", () =
 });
 
 test("the HTML document has every total and escapes names", () => {
-  const money = (minor: number, currency: string) => `${minor / 100} ${currency}`;
-  const page = renderDailySnapshot({ day, signedAt: "2026-12-25T08:00:00Z", digest: "ab", money });
-  const own = ["<dd>31</dd>", "<dd>4.2 s</dd>", "9.7 EUR", "<td>dan</td><td>none</td>"];
+  const money = (minor: number | bigint, currency: string) => `${Number(minor) / 100} ${currency}`;
+  const totals = [{ currency: "EUR", payments: 3, paid: "99" }];
+  const governance = [{ height: 2, time: day.time, action: "<eve>" }];
+  const report = { ...day, hasEnded: true, totals, accounts: [], zones: [], governance, snapshot: day };
+  const page = renderSignedDay({ day: report, signedAt: "2026-12-25T08:00:00Z", digest: "ab", money });
+  const own = ["<dd>31</dd>", "<dd>4.2 s</dd>", "9.7 EUR", "<td>3</td><td>0.99 EUR</td>"];
   for (const text of [
     ...own,
     "12345.67 EUR",
-    "ann, bob, &lt;eve&gt;",
+    "&lt;eve&gt;",
     `<td>${trail.root}</td>`,
     "<dd>QSWADEFFXXX</dd>",
   ])
@@ -76,17 +76,4 @@ test("a day lists accounts that used nine tenths of a limit", () => {
     { ...bank, of: "day", limit: 100, used: 90 },
     { ...bank, of: "debt", limit: 1_000, used: 900 },
   ]);
-});
-
-test("validator set changes are reported on their day", () => {
-  const member = (id: string, power = 1) => ({ id, power, zones: [] }) as unknown as Member;
-  const sets = [
-    { epoch: 0, time: 0, members: [member("ann"), member("bob")] },
-    { epoch: 1, time: 10, members: [member("ann"), member("eve")] },
-    { epoch: 2, time: 20, members: [member("ann"), member("eve")] },
-    { epoch: 3, time: 29, members: [member("ann", 2), member("eve")] },
-  ];
-  expect(listSetChanges(sets, 0, 10)).toEqual([]);
-  expect(listSetChanges(sets, 10, 20)).toEqual([{ epoch: 1, time: 10, joined: ["eve"], left: ["bob"], changed: [] }]);
-  expect(listSetChanges(sets, 20, 30)).toEqual([{ epoch: 3, time: 29, joined: [], left: [], changed: ["ann"] }]);
 });

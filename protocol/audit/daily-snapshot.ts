@@ -7,20 +7,20 @@ import { currencyByNumber } from "../ledger/currencies.ts";
 import { type FinalityDocument, verifyFinality } from "../ledger/finality-proof.ts";
 import type { TrustAnchor } from "../ledger/settlement-proof.ts";
 import { dayOf } from "../ledger/transfers.ts";
-import { type Day, dailySnapshotSchema } from "./daily-snapshot-schema.ts";
+import { type DailySnapshot, dailySnapshotSchema } from "./daily-snapshot-schema.ts";
 
-export type { Day };
-export type DayTotal = Day["totals"][number];
+export type { DailySnapshot };
+type DayTotal = DailySnapshot["totals"][number];
 
 /** Share of a limit from which it is listed. */
 const nearlyUsed = 0.9;
 
-/** Returns the day; `ledger` is the state at the root that `finality` proves. The caller fills in `changes`. */
+/** `ledger` is the state at the root that `finality` proves. */
 export function buildDailySnapshot(
   { state, accounts }: Pick<SettlementLedger, "state" | "accounts">,
-  { height, time, stateRoot }: Pick<Day, "height" | "time" | "stateRoot">,
+  { height, time, stateRoot }: Pick<DailySnapshot, "height" | "time" | "stateRoot">,
   finality: FinalityDocument,
-): Day {
+): DailySnapshot {
   const date = dayOf(time);
   const all = new Map<string, DayTotal>();
   const institutions = state.institutions.map(({ bic, suspended }) => ({
@@ -28,7 +28,7 @@ export function buildDailySnapshot(
     suspended,
     accounts: new Map<string, DayTotal>(),
   }));
-  const limits: Day["limits"] = [];
+  const limits: DailySnapshot["limits"] = [];
   for (let i = 0; i < accounts.count; i++) {
     const { institution, currency: number, balance, day, dayTotal, perDayLimit, debitCap } = accounts.fields(i);
     const currency = currencyByNumber(number)?.code ?? String(number);
@@ -41,7 +41,7 @@ export function buildDailySnapshot(
       if (used > 0 && used >= nearlyUsed * limit) limits.push({ bic, currency, of, limit, used });
     for (const totals of [all, institutions[institution]?.accounts]) {
       const before = totals?.get(currency);
-      totals?.set(currency, { currency, balance: (before?.balance ?? 0) + balance, paid: (before?.paid ?? 0) + paid });
+      totals?.set(currency, { currency, balance: (before?.balance ?? 0) + balance });
     }
   }
   return {
@@ -56,15 +56,11 @@ export function buildDailySnapshot(
     limits,
     epoch: state.set.epoch,
     members: state.set.members.map(({ id, region, power, zones }) => ({ seat: id, region, power, zones: [...zones] })),
-    changes: [],
     offenders: [...state.set.offenders],
     degradedRegions: [...state.coverage.degraded],
     finality,
   };
 }
-
-/** Returns the name of the log whose only entry is the day. */
-export const dayOrigin = ({ chainId, day }: Pick<Day, "chainId" | "day">) => `validator-swarm/${chainId}/day/${day}`;
 
 /** The head of a validator's audit trail. */
 export interface TrailInDay {
@@ -79,7 +75,7 @@ export interface TrailInDay {
  * Returns the newest head of each validator that led one of the day's proven blocks. `day` comes from
  * `verifyDailySnapshot`.
  */
-export function collectTrailHeads({ finality, members, epoch }: Day): readonly TrailInDay[] {
+export function collectTrailHeads({ finality, members, epoch }: DailySnapshot): readonly TrailInDay[] {
   const found = new Map<string, TrailInDay>();
   for (const text of (finality as FinalityDocument).headers) {
     const header = decodeHeader(Buffer.from(text, "hex"));
@@ -92,7 +88,7 @@ export function collectTrailHeads({ finality, members, epoch }: Day): readonly T
 }
 
 /** Returns the snapshot if it is proven from this genesis; otherwise the reason why not. */
-export function verifyDailySnapshot(value: unknown, anchor: TrustAnchor): Day | string {
+export function verifyDailySnapshot(value: unknown, anchor: TrustAnchor): DailySnapshot | string {
   const parsed = dailySnapshotSchema.safeParse(value);
   if (!parsed.success) return "it is no snapshot of a day";
   const day = parsed.data;

@@ -146,13 +146,9 @@ test("a day's counts cover all blocks below a certified one, or the first missin
     return blocks.count(header, header.height, since);
   };
   const counts = countsIn(records) as DayCounts;
-  expect(counts.zones).toEqual([
-    { zone: "", payments: 40 },
-    { zone: "EU", payments: zoned.payments },
-  ]);
   expect(counts.blocks.final).toBe(header.height - 1);
   expect(counts.blocks.longestPause).toBeGreaterThan(0);
-  expect(countsIn(records, header.time)).toMatchObject({ zones: [], blocks: { final: 0, longestPause: 0 } });
+  expect(countsIn(records, header.time)).toMatchObject({ blocks: { final: 0, longestPause: 0 } });
   const lacking = countsIn(records.slice(records.length / 2));
   expect(lacking).toBeGreaterThan(0);
   expect(lacking).toBeLessThan(header.height);

@@ -1,8 +1,8 @@
 /** Turns verified block ranges into double-entry bookings, which add up to the ledger's balances. */
 
-import { readRecord, strideOf } from "../codec/payment-message.ts";
+import { type PaymentRecord, readRecord, strideOf } from "../codec/payment-message.ts";
 import { isEvidence } from "../consensus/governance-transaction-header.ts";
-import type { BlockRange, RangeBlock } from "./block-range-codec.ts";
+import type { BlockRange, RangeBlock, RangeMessage } from "./block-range-codec.ts";
 import { type Genesis, genesisSchema, parseCanonicalJson } from "./genesis.ts";
 import { parseTransaction } from "./governance-transaction.ts";
 import type { ReceiptBlock } from "./receipt-tree.ts";
@@ -77,16 +77,15 @@ function openAccount(
   };
 }
 
+export function* settledRecords({ signed: { header, records }, codes }: RangeMessage): Generator<PaymentRecord> {
+  for (const [i, code] of codes.entries())
+    if (code === 0) yield readRecord(records.subarray(i * strideOf(header.kind)), 0);
+}
+
 function* paymentsIn({ messages }: RangeBlock): Generator<Movement> {
-  for (const { signed, codes } of messages)
-    for (const [i, code] of codes.entries()) {
-      if (code !== 0) continue;
-      const { debtor, creditor, amount, uetr } = readRecord(
-        signed.records.subarray(i * strideOf(signed.header.kind)),
-        0,
-      );
+  for (const message of messages)
+    for (const { debtor, creditor, amount, uetr } of settledRecords(message))
       yield { kind: "payment", debit: debtor, credit: creditor, amount, uetr };
-    }
 }
 
 /** Appends opened accounts to `accounts`. */

@@ -15,29 +15,7 @@ import { createClients, scriptedHost, startTestServer } from "../rpc/testing/ser
 import { utcDayOf } from "../storage/archive-progress.ts";
 import { timelessClock } from "./config.ts";
 import { runArchiver, settingsFor, temporaryFolder } from "./testing/archive-fixture.ts";
-
-/** Serves a simulated swarm's validators, and runs its virtual time while the test waits for sockets. */
-async function serveSwarm(swarm: Swarm) {
-  const servers = await Promise.all(
-    swarm.nodes.map(({ store }, i) =>
-      startTestServer({ ...scriptedHost(swarm.driver(i).services), readTrail: (known) => store?.trail?.read(known) }),
-    ),
-  );
-  let isRunning = true;
-  const running = (async () => {
-    while (isRunning) {
-      const until = swarm.nodes[0]!.clock.now().monotonic + 5;
-      swarm.nodes[0]!.clock.after(5, () => {});
-      await swarm.until(() => swarm.nodes[0]!.clock.now().monotonic >= until, 10_000);
-      await delay(2);
-    }
-  })();
-  onTestFinished(async () => {
-    isRunning = false;
-    await Promise.all([running, ...servers.map(({ rpc }) => rpc.close())]);
-  });
-  return servers.map(({ url }) => url);
-}
+import { serveSwarm } from "./testing/served-swarm.ts";
 
 test("validators of every region serve all bookings, and each archiver stores only its zone's personal data", async () => {
   const swarm = createSwarm({ seed: 1, zones: [["EU"], [], [], ["EU"]], trails: true });
@@ -62,7 +40,10 @@ test("validators of every region serve all bookings, and each archiver stores on
     await swarm.until(() => swarm.status(1).settledHeight > until, 60_000);
   }
   expect(swarm.status(1).epoch).toBeGreaterThan(0);
-  const urls = await serveSwarm(swarm);
+  const accesses: string[] = [];
+  const urls = await serveSwarm(swarm, (_, { act, zone, access }) => {
+    if (act === "private-access") accesses.push(`${zone} ${access}`);
+  });
 
   const outside = createClients(urls[1]!).settlement;
   const anchor = genesisAnchor(genesis, chainId, signatureChecks);
@@ -94,10 +75,13 @@ test("validators of every region serve all bookings, and each archiver stores on
   await main.sync();
   expect(readdirSync(join(folder, "audit", chainId))).toHaveLength(4);
   expect(swarm.status(1).archive).toMatchObject({ height: 0, problem: "", pending: true });
+  expect(accesses).toEqual([]);
   const zone = await runArchiver({ ...settingsFor(genesis, urls, temporaryFolder()), zone: "EU" });
   await zone.sync();
   expect(swarm.status(1).archive?.height).toBeGreaterThan(15);
   expect(swarm.status(1).archive?.pending).toBe(false);
+
+  expect(accesses).toEqual(["EU read"]);
 
   const locate = async (institution: number, id: string) => {
     const { height, outcome } = await main.client.getMessage({ institution, messageKey: messageKey(id) });
@@ -105,6 +89,10 @@ test("validators of every region serve all bookings, and each archiver stores on
   };
   const [ofZone, first, second] = [await locate(0, "zone"), await locate(0, "entry"), await locate(1, "entry")];
   expect(await zone.client.getPrivate(ofZone)).toEqual(await createClients(urls[0]!).settlement.getPrivate(ofZone));
+  const inside = createClients(urls[3]!).settlement;
+  await inside.getPrivate(ofZone);
+  await inside.submit({ message: signed, private: swarm.privateOf(inZone)! });
+  expect(accesses).toEqual(["EU read", "EU read", "EU submit"]);
   await expect(main.client.getPrivate(ofZone)).rejects.toMatchObject({ code: Code.NotFound });
   for (const entry of [first, second])
     expect(await main.client.getPrivate(entry)).toEqual(await outside.getPrivate(entry));

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
-import { dayKey, findCheckpointOfDay, findNextToSign, readSignedUntil } from "./auditor-signed-days.ts";
+import { dayKey, findCheckpointOfDay, readSignedUntil } from "./auditor-signed-days.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 import type { ObjectStore } from "./object-store.ts";
 
@@ -34,30 +34,21 @@ async function addCheckpoint(height: number): Promise<void> {
 
 const sign = (day: number, hasEnded = true) =>
   store.put(dayKey({ chainId, day: `2026-12-0${day}`, height: 7, hasEnded }), Buffer.from("signed"));
-/** The height whose checkpoint is to be signed on this day of December at noon. */
-async function next(on: number): Promise<number | undefined> {
-  const key = await findNextToSign(store, chainId, december(on) + dayMs / 2);
-  return key === undefined ? undefined : Number(key.split("/").at(-1)!.slice(0, 16));
-}
 
-test("the oldest unsigned day is next, and no later signature hides it", async () => {
-  expect(await next(1)).toBeUndefined();
-  expect(await next(3)).toBe(6);
+test("no later signature hides an unsigned day", async () => {
   expect(await readSignedUntil(store, chainId)).toBe(0);
   await sign(2);
-  expect(await next(3)).toBeUndefined();
   await sign(3, false);
   expect(await readSignedUntil(store, chainId)).toBe(december(3));
   await sign(5);
   expect(await readSignedUntil(store, chainId)).toBe(december(3));
-  expect(await next(8)).toBe(9);
   await sign(3);
-  // The 4th cannot be signed.
+  expect(await readSignedUntil(store, chainId)).toBe(december(4));
+  await sign(4);
   expect(await readSignedUntil(store, chainId)).toBe(december(6));
-  expect(await next(8)).toBe(18);
 });
 
-test("a day is signed from its last complete checkpoint", async () => {
+test("a day has the balances of its last complete checkpoint", async () => {
   expect(await findCheckpointOfDay(store, chainId, december(4))).toBeUndefined();
   expect(await findCheckpointOfDay(store, chainId, december(7))).toBe(manifestKey(named(21)));
   await store.put(manifestKey(named(21)), Buffer.from("damaged"));

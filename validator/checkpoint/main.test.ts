@@ -8,6 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { startBucket } from "./testing/fake-bucket.ts";
+import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { archiveCheckpoint } from "./testing/recorded-checkpoint.ts";
 
 const main = join(import.meta.dirname, "main.ts");
@@ -34,7 +35,8 @@ async function run(cwd: string, config: object, ...args: readonly string[]) {
 
 test("finds a checkpoint in the store without its cluster, and signs a recovery statement for it", async () => {
   const folder = makeFolder();
-  const genesis = await archiveCheckpoint(join(folder, "store"), join(folder, "scratch"));
+  const { chain } = await archiveCheckpoint(join(folder, "store"), join(folder, "scratch"));
+  const genesis = encodeGenesis(chain.genesis);
   const config = { chainId: sha256Hex(genesis), destination: { directory: "store" } };
   const { manifest, manifestDigest, height } = JSON.parse((await run(folder, config, "list")).stdout);
   for (const key of ["1", "2"]) writeFileSync(join(folder, `${key}.hex`), key.repeat(64));

@@ -124,6 +124,8 @@ export type PrivateResult =
   | {
       readonly kind: "found";
       readonly content: Uint8Array;
+      /** Name of its residency zone; "" or absent if none. */
+      readonly zone?: string | undefined;
       /** The signed message itself, header and records. */
       readonly signed: Uint8Array;
       /** Institution that may read the payload: the one that sent the message, or one that it credited. */
@@ -374,7 +376,7 @@ export interface ValidatorServices {
   /** Yields the whole private payloads that are kept here, by messageHash. */
   privatePayloads(
     wanted: readonly { readonly height: number; readonly message: Uint8Array }[],
-  ): AsyncIterable<{ readonly message: Uint8Array; readonly content: Uint8Array }>;
+  ): AsyncIterable<{ readonly message: Uint8Array; readonly content: Uint8Array; readonly zone?: string | undefined }>;
   reportArchive(report: ArchiveReport): Promise<void>;
   /** Returns the directory after the newest block. Cheap enough for every request: rebuilt only after a block. */
   directory(): Directory;

@@ -11,10 +11,11 @@ import type { BackupOptions } from "./backup-service.ts";
 import { forbidden, invalid, retryLater } from "./errors.ts";
 import { requireServices } from "./host-process-interface.ts";
 import type { Metrics } from "./metrics.ts";
+import type { AuditPrivateAccess } from "./private-access-audit.ts";
 import { createWatchers } from "./stream-limits.ts";
 
 /** `readers`: client subjects of archivers. */
-export function routeArchive(router: ConnectRouter, { host, calls, readers }: BackupOptions): void {
+export function routeArchive(router: ConnectRouter, { host, calls, readers }: BackupOptions, auditAccess: AuditPrivateAccess): void {
   const streams = createWatchers(128);
   router.rpc(
     AdminService.method.readPrivatePayloads,
@@ -27,7 +28,11 @@ export function routeArchive(router: ConnectRouter, { host, calls, readers }: Ba
         throw retryLater(Code.Unavailable, "a block has not settled here yet", 1_000);
       const release = streams.acquire(caller);
       try {
-        yield* services.privatePayloads(messages.map(({ height, message }) => ({ height: Number(height), message })));
+        const wanted = messages.map(({ height, message }) => ({ height: Number(height), message }));
+        for await (const { zone = "", ...payload } of services.privatePayloads(wanted)) {
+          auditAccess(caller, zone, "read");
+          yield payload;
+        }
       } finally {
         release();
       }

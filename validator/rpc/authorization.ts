@@ -15,7 +15,7 @@ export type Caller =
   /** There is no TLS: the port is bound to the loopback address, so callers run on this machine. */
   | { readonly kind: "local" }
   /** A certificate of the configured authority. `subject`: its distinguished name as in RFC 4514. */
-  | { readonly kind: "certificate"; readonly subject: string };
+  | { readonly kind: "certificate"; readonly subject: string; readonly address?: string | undefined };
 
 /** Carries the caller from the connection to the implementation. By default it allows nothing. */
 export const callerKey: ContextKey<Caller> = createContextKey<Caller>(
@@ -28,7 +28,7 @@ export function callerOf(session: Http2Session): Caller {
   const socket = session.socket as Partial<TLSSocket>;
   if (socket.encrypted !== true) return { kind: "local" };
   const raw = socket.getPeerX509Certificate?.()?.raw;
-  return { kind: "certificate", subject: raw ? subjectOf(raw) : "" };
+  return { kind: "certificate", subject: raw ? subjectOf(raw) : "", address: socket.remoteAddress };
 }
 
 /** Returns the certificate that the caller showed. */

@@ -38,6 +38,7 @@ import { callerGone, forbidden, invalid, queueFull, retryLater } from "./errors.
 import type { Metrics } from "./metrics.ts";
 import type { Middleware } from "./middleware.ts";
 import type { Telemetry } from "./payment-tracing.ts";
+import type { AuditPrivateAccess } from "./private-access-audit.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";
 import type { Watchers } from "./stream-limits.ts";
 import { accountsMessage, directoryMessage, messageStateMessage, paymentStateMessage } from "./to-proto.ts";
@@ -73,6 +74,8 @@ export interface ReadOptions {
   /** Throws UNAVAILABLE while there is nothing to serve. */
   readonly services: () => ReadServices;
   readonly calls: Middleware;
+  /** Absent where there is no audit trail. */
+  readonly auditAccess?: AuditPrivateAccess;
   /** Client subjects that may read block ranges. */
   readonly readers: readonly string[];
   readonly watchers: Watchers;
@@ -137,15 +140,17 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       if (request.message.length > maxPaymentMessageBytes)
         throw invalid("message", `at most ${maxPaymentMessageBytes} bytes`);
       const caller = context.values.get(callerKey);
+      const message = parseMessage(request.message);
       // Callers on this machine may submit for anyone, because the message's own signature decides what it moves.
       if (caller.kind === "certificate") {
-        const message = parseMessage(request.message);
         if (message.kind === "refused") throw invalid("message", message.error.reason);
         if (!maySubmit(context, message.value)) {
           metrics.count("ingress_messages_total", { outcome: "forbidden" });
           throw forbidden("submit for this institution");
         }
       }
+      const zone = message.kind === "ok" ? message.value.header.zone : 0;
+      if (zone > 0) options.auditAccess?.(caller, services().directory().zones[zone - 1] ?? "", "submit");
       const started = performance.now();
       const span = telemetry.submission(request.traceparent);
       const content = request.private.length > 0 ? request.private : undefined;
@@ -221,6 +226,7 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
         const found = await services().privatePayload(message, of);
         // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.
         const isTheirs = found.kind === "none" || actsFor(context, [found.institution, ...found.creditors]);
+        if (isTheirs && found.kind === "found") options.auditAccess?.(context.values.get(callerKey), found.zone ?? "", "read");
         return isTheirs ? found : { kind: "none", reason: "no private payload of this message for this caller" };
       });
     }),

@@ -15,6 +15,7 @@ import type { Metrics } from "./metrics.ts";
 import { createMiddleware } from "./middleware.ts";
 import type { Telemetry } from "./payment-tracing.ts";
 import { maxPaymentMessageBytes, routeSettlement } from "./settlement-service.ts";
+import { createPrivateAccessAudit } from "./private-access-audit.ts";
 import { createWatchers } from "./stream-limits.ts";
 
 export interface RpcOptions {
@@ -44,6 +45,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const named = [...operators, ...gateways, ...backups, ...archivers, ...readers];
   const knows = (caller: Caller) => isKnownCaller(caller, named, () => host.services()?.directory());
   const calls = createMiddleware({ metrics, log, knows, note: host.note });
+  const auditAccess = createPrivateAccessAudit(host.note);
   const maxBytesByMethod: Readonly<Record<string, number>> = {
     Submit: maxPaymentMessageBytes + config.limits.privateBytes + framingBytes,
     RefreshProof: 1 << 20,
@@ -68,8 +70,8 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     log,
     routes: (router) => {
       const roles = { operators, gateways, readers: [...readers, ...archivers] };
-      routeSettlement(router, { services: () => requireServices(host), calls, metrics, telemetry, watchers, ...roles });
-      routeArchive(router, { host, calls, readers: archivers });
+      routeSettlement(router, { services: () => requireServices(host), calls, metrics, telemetry, watchers, auditAccess, ...roles });
+      routeArchive(router, { host, calls, readers: archivers }, auditAccess);
       routeBackup(router, { host, calls, readers: [...operators, ...backups] }, archivers);
       const { settlementLatency, release } = options;
       routeAdmin(router, { host, calls, log, watchers, operators, settlementLatency, release });

@@ -152,7 +152,7 @@ export function createSignedChain(
       const empty = blockLeaf({ height: 0, time: 0, messages: [], governance: [] });
       for (let i = 1; i < count; i++) history.append(empty);
       ledger = openLedger(options, { ...content, history, height: history.count });
-      time += days * 86_400_000;
+      time += Math.round(days * 86_400_000);
       execute([]);
     },
     range: (first: number, last = Math.min(eraEndOf(first), ledger.executed.height)): BlockRange => ({

@@ -100,15 +100,14 @@ export function writeParts(
   return withOpenVolume(scratch, (volume) => writeCheckpoint({ ...options, source: recordedSource(parts), volume }));
 }
 
-/** Writes a checkpoint and the audit trails to a folder, as to a store. Returns the genesis document. */
-export async function archiveCheckpoint(folder: string, scratch: string): Promise<Uint8Array> {
+/** Writes a checkpoint and the audit trails to a folder, as to a store. */
+export async function archiveCheckpoint(folder: string, scratch: string): Promise<Swarm> {
   const { chainId, parts, swarm } = await recordCheckpoint({ trails: true });
   const store = openDirectoryStore(folder);
   const written = await writeParts(parts, scratch, { store, chainId, notBelow: 0 });
-  const [head] = parts;
-  if (written.kind !== "written" || head?.kind !== "head") throw new Error("no checkpoint was written");
+  if (written.kind !== "written") throw new Error("no checkpoint was written");
   await archiveSwarmTrails(swarm, store);
-  return head.genesis;
+  return swarm;
 }
 
 /** Stores what the store lacks of all nodes' audit trails. All nodes have to run. */

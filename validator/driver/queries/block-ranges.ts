@@ -3,7 +3,7 @@
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
-import { decodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
+import { createMessageReader } from "./message-reader.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { encodedLength, encodeRange, type RangeBlock } from "../../../protocol/ledger/block-range-codec.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
@@ -23,6 +23,7 @@ export function createRangeQueries(
   proofs: Proofs,
 ): Pick<ValidatorServices, "blockRange" | "privatePayloads"> {
   const { clock, store, settlement, ledger, chain } = options;
+  const messages = createMessageReader(store, options.batches);
 
   async function readSettled(at: number): Promise<RangeBlock> {
     await clock.yield();
@@ -68,9 +69,9 @@ export function createRangeQueries(
     async *privatePayloads(wanted) {
       for (const { height, message } of wanted) {
         await clock.yield();
-        // The store keeps audit entries and evidence under such names, too.
-        const content = await store.privatePayload(toHex(message), toHeight(height));
-        if (content && decodePrivatePayload(content).kind === "ok") yield { message, content };
+        const signed = await messages.readSigned(toHeight(height), message);
+        const content = signed && (await store.privatePayload(toHex(message), toHeight(height)));
+        if (content) yield { message, content, zone: ledger().state.zones[signed.header.zone - 1] };
       }
     },
   };

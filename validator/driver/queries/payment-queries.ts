@@ -143,12 +143,13 @@ export function createQueries(options: QueriesOptions): Queries {
     const { institution, creditors } = found.outcome;
     const bic = options.chain.directory().institutions[institution]?.bic ?? "";
     if (store.archive.isErased(bic, whole.time)) return { kind: "erased", institution, creditors };
-    if (found.entry === undefined) return { kind: "found", content, signed: signed.bytes, institution, creditors };
+    const about = { kind: "found", institution, creditors, zone: options.chain.zoneName(signed.header.zone) } as const;
+    if (found.entry === undefined) return { ...about, content, signed: signed.bytes };
     // A client that may read one entry may not read the others.
     const entry = signed.records.slice(found.entry * entryLength, (found.entry + 1) * entryLength);
     const item = items[found.entry];
     const own = item ? encodePrivatePayload([item]) : new Uint8Array(0);
-    return { kind: "found", content: own, signed: entry, institution, creditors };
+    return { ...about, content: own, signed: entry };
   }
 
   return {

@@ -3,9 +3,8 @@
  * members may disagree about who is in it while only one has executed the change.
  */
 import { isInZone } from "./member-monitor.ts";
-import { drawZone, zoneName } from "./scenario-generator.ts";
+import { drawZone, isZoneBlocked, zoneName } from "./scenario-generator.ts";
 import { epochEnding } from "./strategies/epoch-change-replay.ts";
-import { zoneBlocking } from "./strategies/zone-blocking.ts";
 import type { HostileWorld } from "./world.ts";
 
 /** Returns a function that moves the zone to other members by governance, or repeats a pending change. */
@@ -42,7 +41,7 @@ export function createZoneMoves({ swarm, scenario, correct, isUp, log }: Hostile
 export async function checkPrivateDelivery(world: HostileWorld): Promise<void> {
   const { swarm, correct, submit, until, recorder } = world;
   // Its zone never signs, so correct members refuse the message.
-  if (world.scenario.faulty.values().some((strategy) => strategy === zoneBlocking)) return;
+  if (isZoneBlocked(world.scenario)) return;
   const isInside = (node: number) => isInZone(swarm, node);
   let message = "";
   const lacking = () => correct.filter((node) => isInside(node) && !swarm.nodes[node]?.store?.hasPrivate(message));

@@ -208,3 +208,5 @@ export function drawZone(
     if (!faulty.has(seat) && !coversResidency(total(zone), total([...byzantine, ...zone]))) zone.push(seat);
   return [...byzantine, ...zone].sort((a, b) => a - b);
 }
+
+export const isZoneBlocked = ({ faulty }: Scenario): boolean => faulty.values().some((each) => each === zoneBlocking);

@@ -2,7 +2,8 @@
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
-import { entryLength, messageHash, messageHeaderLength } from "../../protocol/codec/payment-message.ts";
+import { entryLength, messageHash, messageHeaderLength, parseMessage } from "../../protocol/codec/payment-message.ts";
+import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { defaultLifetimeMs, type MessageOptions } from "../driver/testing/payment-messages.ts";
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import type { Recorder } from "./run-history-recorder.ts";
@@ -12,9 +13,14 @@ export interface ClientsOptions {
   readonly swarm: Swarm;
   readonly recorder: Recorder;
   readonly correct: readonly number[];
+  /**
+   * A faulty member can keep the residency zone from signing. Its messages may then wait for ever, even those that were
+   * accepted while that member had lost its power.
+   */
+  readonly isZoneBlocked: boolean;
 }
 
-export function createClients({ swarm, recorder, correct }: ClientsOptions) {
+export function createClients({ swarm, recorder, correct, isZoneBlocked }: ClientsOptions) {
   const made = new Map<string, Uint8Array>();
   const submitted = new Map<string, SubmittedMessage>();
 
@@ -36,6 +42,7 @@ export function createClients({ swarm, recorder, correct }: ClientsOptions) {
     const alive = watchProcess(swarm, node);
     void swarm.nodes[node]?.driver?.services.submit(message, content, "").then((result) => {
       if (!alive() || result.kind !== "accepted" || !correct.includes(node)) return;
+      if (isZoneBlocked && unwrap(parseMessage(message)).header.zone !== 0) return;
       for (const name of names) recorder.record({ kind: "acknowledged", node, message: name });
     });
   }

@@ -16,7 +16,7 @@ import { checkPayloadStored, checkPushStored, createMemberMonitor } from "./memb
 import { createRecorder, type Recorder } from "./run-history-recorder.ts";
 import type { Fact, History, Violation } from "./run-history-types.ts";
 import type { Trace } from "./run-log.ts";
-import { type Scenario, zoneName } from "./scenario-generator.ts";
+import { isZoneBlocked, type Scenario, zoneName } from "./scenario-generator.ts";
 import { createClients } from "./simulated-banks.ts";
 
 /** A world to which faults and clients are applied. Nodes are seats, followed by the second processes of twins. */
@@ -184,7 +184,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       written.check(fact);
     },
   );
-  const clients = createClients({ swarm, recorder, correct });
+  const clients = createClients({ swarm, recorder, correct, isZoneBlocked: isZoneBlocked(scenario) });
   const monitor = createMemberMonitor({ swarm, recorder, written });
   const diskFaults = createDiskFaults(swarm, log, (node) => attackers.add(node));
   if (scenario.divided) divideTwins(swarm, powers.length, twinned, newcomer);

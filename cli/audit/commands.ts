@@ -79,7 +79,10 @@ function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilde
     );
   command("sign", "Add up whole days from the archive, and sign their totals as the auditor.", audit)
     .argument("<location>", "folder with the archive, or a configuration of the checkpoint program for its bucket")
-.option("--checkpoints <location>", "the same for the checkpoints and signed days, if they are not beside the archive")
+    .option(
+      "--checkpoints <location>",
+      "the same for the checkpoints and signed days, if they are not beside the archive",
+    )
     .option(
       "--keys <folder>",
       "folder with the auditor's keys; default: the development auditor's, which npm start makes",

@@ -1,7 +1,7 @@
 /** `swarm audit residency`: which validators and clients held the payments of residency zones, and where they are. */
 import { createResidencyAnalyzer, type ZonedBatch } from "../../protocol/audit/data-residency-analyzer.ts";
-import { createZoneHolders, type ZoneHolder } from "../../protocol/audit/zone-holders.ts";
 import type { TrailVerdict } from "../../protocol/audit/trail-verification.ts";
+import { createZoneHolders, type ZoneHolder } from "../../protocol/audit/zone-holders.ts";
 import { bold, dim, green, red } from "../client/terminal-formatting.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -97,7 +97,9 @@ function formatResidency({ zone, batch, holders = [], gaps }: ResidencyOutput): 
     return [
       `${title}: validators and their clients that may hold these payments`,
       ...missing,
-      ...holders.map(({ role, name, location, since, until }) => `  ${role} ${name} (${location}), ${since} to ${until}`),
+      ...holders.map(
+        ({ role, name, location, since, until }) => `  ${role} ${name} (${location}), ${since} to ${until}`,
+      ),
       dim("  Not covered: where a gateway or an archiver passed them on, such as to the banks of a payment."),
     ];
   const members = batch.members.map(({ seat, region, signed }) => `${seat} (${region}${signed ? ", signed" : ""})`);

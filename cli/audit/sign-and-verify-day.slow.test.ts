@@ -6,13 +6,13 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { trustGenesis } from "../../operator/settlement-proof-verification.ts";
-import { encodeAnchor } from "../../protocol/ledger/trust-anchor.ts";
-import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
-import { storeSwarm } from "../../validator/archive/testing/served-swarm.ts";
-import { runArchiver, serveChain, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
 import { decodeSignedDay, type SignedDay } from "../../protocol/audit/signed-day.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
+import { encodeAnchor } from "../../protocol/ledger/trust-anchor.ts";
+import { runArchiver, serveChain, settingsFor } from "../../validator/archive/testing/archive-fixture.ts";
+import { storeSwarm } from "../../validator/archive/testing/served-swarm.ts";
+import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import { failure, parseDocumentedOutput } from "../testing/api-server-fixture.ts";
 import { createHome, type Home } from "../testing/run-cli-process.ts";
@@ -48,9 +48,7 @@ test("a day is signed from a proven checkpoint and verified with only public key
   const sign = ["audit", "sign", "checkpoints", "--keys", "keys", "--genesis", "genesis.json", "-o", "day.json"];
   expect(await auditor.run(sign)).toMatchObject(failure(4, "the trust anchor expired"));
   sign.push("--anchor", "anchor.json");
-  expect(await auditor.run([...sign, "--day", "2026-12-24"])).toMatchObject(
-    failure(3, "does not have that day"),
-  );
+  expect(await auditor.run([...sign, "--day", "2026-12-24"])).toMatchObject(failure(3, "does not have that day"));
   expect(await auditor.run([...sign, "--day", stored.day])).toMatchObject({ code: 0, err: "" });
   const archive = openDirectoryStore(join(auditor.path, "checkpoints"));
   const [filed] = await Array.fromAsync(archive.list("days/"));
@@ -126,7 +124,8 @@ test("signed days join without a gap and add up to all that settled, with no che
   trustChain(encodeGenesis(chain.genesis));
   const folder = join(auditor.path, "archive");
   const archiver = await runArchiver(settingsFor(chain.genesis, [url], folder));
-  const sign = () => auditor.run("audit sign archive --keys keys --genesis genesis.json --anchor anchor.json -o last.json".split(" "));
+  const sign = () =>
+    auditor.run("audit sign archive --keys keys --genesis genesis.json --anchor anchor.json -o last.json".split(" "));
   const midnight = chain.now() - (chain.now() % dayMs) + dayMs;
   // Just before and exactly at midnight, in the evening, and after a day without payments.
   const times = [-2_000, 0, 0.9 * dayMs, 2.5 * dayMs, 3.5 * dayMs];

@@ -12,12 +12,12 @@ import { type Day, dayOrigin, decodeSignedDay, encodeDay } from "../../protocol/
 import { renderSignedDay } from "../../protocol/audit/signed-day-html.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
 import { createBlobReader } from "../../validator/archive/blobs.ts";
 import { findFirstDay, readDays } from "../../validator/archive/days.ts";
 import { loadHead } from "../../validator/archive/head.ts";
 import { type ArchiveSnapshot, checkTrust, openSnapshot } from "../../validator/archive/snapshot.ts";
-import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
-import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
 import { dayKey, findCheckpointOfDay, listSignedDays } from "../../validator/checkpoint/auditor-signed-days.ts";
 import { type ObjectStore, writeAndVerify } from "../../validator/checkpoint/object-store.ts";
 import { withOpenVolume } from "../../validator/checkpoint/restore-rehearsal.ts";
@@ -130,7 +130,12 @@ async function storeSignedDay(store: ObjectStore, key: string, signed: Uint8Arra
  * Includes the blocks above the checkpoint, as far as they are of its epoch: their headers have the heads of audit
  * trails. Returns the reason if the checkpoint does not verify.
  */
-async function proveSnapshot(store: ObjectStore, key: string, anchor: TrustAnchor, current: TrustAnchor): Promise<DailySnapshot | string> {
+async function proveSnapshot(
+  store: ObjectStore,
+  key: string,
+  anchor: TrustAnchor,
+  current: TrustAnchor,
+): Promise<DailySnapshot | string> {
   const opened = await openManifest(store, key, { chainId: anchor.config.chainId });
   if (opened.kind === "failed") return opened.message;
   const { manifest } = opened;

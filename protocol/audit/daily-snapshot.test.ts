@@ -41,13 +41,7 @@ test("the HTML document has every total and escapes names", () => {
   const report = { ...day, hasEnded: true, totals, accounts: [], zones: [], governance, snapshot: day };
   const page = renderSignedDay({ day: report, signedAt: "2026-12-25T08:00:00Z", digest: "ab", money });
   const own = ["<dd>31</dd>", "<dd>4.2 s</dd>", "9.7 EUR", "<td>3</td><td>0.99 EUR</td>"];
-  for (const text of [
-    ...own,
-    "12345.67 EUR",
-    "&lt;eve&gt;",
-    `<td>${trail.root}</td>`,
-    "<dd>QSWADEFFXXX</dd>",
-  ])
+  for (const text of [...own, "12345.67 EUR", "&lt;eve&gt;", `<td>${trail.root}</td>`, "<dd>QSWADEFFXXX</dd>"])
     expect(page).toContain(text);
   expect(page).not.toContain("<eve>");
 });

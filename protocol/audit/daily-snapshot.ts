@@ -10,6 +10,7 @@ import { dayOf } from "../ledger/transfers.ts";
 import { type DailySnapshot, dailySnapshotSchema } from "./daily-snapshot-schema.ts";
 
 export type { DailySnapshot };
+
 type DayTotal = DailySnapshot["totals"][number];
 
 /** Share of a limit from which it is listed. */

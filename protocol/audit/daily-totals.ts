@@ -1,7 +1,8 @@
 /** Adds up what verified blocks settled. */
+
+import { isEvidence } from "../consensus/governance-transaction-header.ts";
 import type { RangeBlock } from "../ledger/block-range-codec.ts";
 import { settledRecords } from "../ledger/bookings.ts";
-import { isEvidence } from "../consensus/governance-transaction-header.ts";
 import { currencyByNumber } from "../ledger/currencies.ts";
 import { canonicalJson } from "../ledger/genesis.ts";
 import { parseTransaction } from "../ledger/governance-transaction.ts";
@@ -14,7 +15,10 @@ export interface DailyTotals {
 }
 
 /** The directory and the zones' names may be of any later height: both only grow. */
-export function createDailyTotals({ institutions, owners }: ProvenDirectory, zoneNames: readonly string[]): DailyTotals {
+export function createDailyTotals(
+  { institutions, owners }: ProvenDirectory,
+  zoneNames: readonly string[],
+): DailyTotals {
   const accounts = new Map<number, { currency: string; payments: number; paid: bigint; received: bigint }>();
   const zones = new Map<number, number>();
   const governance: Day["governance"] = [];

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { anchorOf } from "../../validator/driver/testing/trust-anchor.ts";
 import { testBlock, testCertificate } from "../../validator/storage/testing.ts";
-import { type RecordedTrails, recordTrails, zoned } from "../../validator/testing/recorded-trails.ts";
+import { type RecordedTrails, recordTrails } from "../../validator/testing/recorded-trails.ts";
 import { sealBlock } from "../codec/block.ts";
 import { encodeGossip, type Gossip } from "../codec/gossip.ts";
 import type { Block } from "../consensus/types.ts";

@@ -7,8 +7,8 @@ import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
-import { startBucket } from "./testing/fake-bucket.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
+import { startBucket } from "./testing/fake-bucket.ts";
 import { archiveCheckpoint } from "./testing/recorded-checkpoint.ts";
 
 const main = join(import.meta.dirname, "main.ts");

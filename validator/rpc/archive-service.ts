@@ -15,7 +15,11 @@ import type { AuditPrivateAccess } from "./private-access-audit.ts";
 import { createWatchers } from "./stream-limits.ts";
 
 /** `readers`: client subjects of archivers. */
-export function routeArchive(router: ConnectRouter, { host, calls, readers }: BackupOptions, auditAccess: AuditPrivateAccess): void {
+export function routeArchive(
+  router: ConnectRouter,
+  { host, calls, readers }: BackupOptions,
+  auditAccess: AuditPrivateAccess,
+): void {
   const streams = createWatchers(128);
   router.rpc(
     AdminService.method.readPrivatePayloads,

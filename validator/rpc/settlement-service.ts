@@ -226,7 +226,8 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
         const found = await services().privatePayload(message, of);
         // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.
         const isTheirs = found.kind === "none" || actsFor(context, [found.institution, ...found.creditors]);
-        if (isTheirs && found.kind === "found") options.auditAccess?.(context.values.get(callerKey), found.zone ?? "", "read");
+        if (isTheirs && found.kind === "found")
+          options.auditAccess?.(context.values.get(callerKey), found.zone ?? "", "read");
         return isTheirs ? found : { kind: "none", reason: "no private payload of this message for this caller" };
       });
     }),

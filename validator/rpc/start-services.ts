@@ -14,8 +14,8 @@ import type { Log } from "./logging.ts";
 import type { Metrics } from "./metrics.ts";
 import { createMiddleware } from "./middleware.ts";
 import type { Telemetry } from "./payment-tracing.ts";
-import { maxPaymentMessageBytes, routeSettlement } from "./settlement-service.ts";
 import { createPrivateAccessAudit } from "./private-access-audit.ts";
+import { maxPaymentMessageBytes, routeSettlement } from "./settlement-service.ts";
 import { createWatchers } from "./stream-limits.ts";
 
 export interface RpcOptions {
@@ -70,7 +70,15 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     log,
     routes: (router) => {
       const roles = { operators, gateways, readers: [...readers, ...archivers] };
-      routeSettlement(router, { services: () => requireServices(host), calls, metrics, telemetry, watchers, auditAccess, ...roles });
+      routeSettlement(router, {
+        services: () => requireServices(host),
+        calls,
+        metrics,
+        telemetry,
+        watchers,
+        auditAccess,
+        ...roles,
+      });
       routeArchive(router, { host, calls, readers: archivers }, auditAccess);
       routeBackup(router, { host, calls, readers: [...operators, ...backups] }, archivers);
       const { settlementLatency, release } = options;

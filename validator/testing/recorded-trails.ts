@@ -1,7 +1,7 @@
 /** Trails of a simulated swarm, anchored in its chain. */
 
-import type { Files } from "../../protocol/audit/testing/trails.ts";
 import { createActionRecord } from "../../protocol/audit/record.ts";
+import type { Files } from "../../protocol/audit/testing/trails.ts";
 import { privateAccessAct } from "../../protocol/audit/zone-holders.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
@@ -40,6 +40,9 @@ export async function recordTrails(): Promise<RecordedTrails> {
   const publish = () => Promise.all(swarm.nodes.map(({ store }) => store?.trail?.publish()));
   const height = () => swarm.driver(0).services.status().finalizedHeight;
   await swarm.startAll();
+  const { store, clock } = swarm.nodes[2]!;
+  const access = { act: privateAccessAct, zone: "EU", access: "read", address: "10.0.0.1" };
+  store?.trail?.logRecord(createActionRecord(clock.now().wall, "CN=gateway", access));
   let earlier: Files = new Map();
   for (let round = 0; round < 4; round++) {
     await submitUntilAccepted(swarm, 0, `round ${round}`);
@@ -54,9 +57,6 @@ export async function recordTrails(): Promise<RecordedTrails> {
     await swarm.start(1);
   }
   await expectSameRoots(swarm);
-  const { store, clock } = swarm.nodes[2]!;
-  const access = { act: privateAccessAct, zone: "EU", access: "read", address: "10.0.0.1" };
-  store?.trail?.logRecord(createActionRecord(clock.now().wall, "CN=gateway", access));
   await publish();
   const trails = await Promise.all([0, 1, 2, 3].map((node) => readTrailFiles(swarm, node)));
   return { swarm, genesis: canonicalJson(swarm.chain.genesis), trails, earlier };

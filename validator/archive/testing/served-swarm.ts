@@ -11,7 +11,11 @@ import { runArchiver, settingsFor, temporaryFolder } from "./archive-fixture.ts"
 export async function serveSwarm(swarm: Swarm, note: RecordAction = () => {}) {
   const servers = await Promise.all(
     swarm.nodes.map(({ store }, i) =>
-      startTestServer({ ...scriptedHost(swarm.driver(i).services), note, readTrail: (known) => store?.trail?.read(known) }),
+      startTestServer({
+        ...scriptedHost(swarm.driver(i).services),
+        note,
+        readTrail: (known) => store?.trail?.read(known),
+      }),
     ),
   );
   let isRunning = true;
@@ -36,5 +40,8 @@ export async function storeSwarm(folder: string) {
   const { genesis } = swarm.chain;
   const archiver = await runArchiver(settingsFor(genesis, await serveSwarm(swarm), folder));
   await archiver.sync();
-  return { genesis: encodeGenesis(genesis), day: new Date(swarm.nodes[0]!.clock.now().wall).toISOString().slice(0, 10) };
+  return {
+    genesis: encodeGenesis(genesis),
+    day: new Date(swarm.nodes[0]!.clock.now().wall).toISOString().slice(0, 10),
+  };
 }

@@ -3,7 +3,6 @@
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
-import { createMessageReader } from "./message-reader.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { encodedLength, encodeRange, type RangeBlock } from "../../../protocol/ledger/block-range-codec.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
@@ -13,6 +12,7 @@ import { baseHeight } from "../execution/open-ledger.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { DriverContext } from "../options.ts";
 import { BlockPrunedError, type RangeQuery, type RangeResult, type ValidatorServices } from "../service-interfaces.ts";
+import { createMessageReader } from "./message-reader.ts";
 import type { Proofs, ProofsOptions } from "./settlement-proofs.ts";
 
 /** A range ends with the block that brings it to this size, bytes. */

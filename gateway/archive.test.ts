@@ -113,3 +113,14 @@ test("a file that was open while its gateway was down for six days gets its outc
   await age(150, { dataDir: join(it.folder, "data") });
   await expect.poll(() => it.statusOf()).toMatchObject({ status: "ACSC" });
 });
+
+test("a recent payment has its status while the archive is down", async () => {
+  await pay();
+  const { failures, settings } = await startArchive(it.swarm);
+  it.swarm.forget();
+  for (const method of ["getPayment", "findPayments"] as const) failures.set(method, Code.Unavailable);
+  await it.restart(settings);
+  await it.post(writeFile({ messageId: "NEW", payments: [{ uetr: uetrAt(9) }] }));
+  await it.settle();
+  expect(await (await it.get(`/payments/${uetrAt(9)}`, receiver)).json()).toMatchObject({ status: "ACSC" });
+});

@@ -125,3 +125,17 @@ test("a reader that disconnects frees its place", async () => {
   await stream.body?.cancel();
   await expect.poll(async () => (await read()).status).toBe(200);
 });
+
+test("readers that do not read hold a bounded number of a feed's payments", async () => {
+  it.swarm.scriptAll({
+    report: (block) => ({ ...block, messages: block.messages.map((one) => ({ ...one, settled: 8_000 })) }),
+  });
+  await pay(1);
+  const fetches = vi.spyOn(it.gateway.validators[0]!.client, "getPrivate");
+  const readers = [1, 2, 3, 4].map(() => it.gateway.readFeed(3, "feed", 0n, new AbortController().signal));
+  const entries = readers.map((reader) => reader.next().then(() => reader.next()));
+  await Promise.all(entries.slice(0, 3));
+  expect(fetches).toHaveBeenCalledTimes(3);
+  await readers[0]?.return(undefined);
+  expect(await entries[3]).toMatchObject({ value: { kind: "pacs.008" } });
+});

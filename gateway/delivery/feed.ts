@@ -52,12 +52,17 @@ export type ReadFeed = (
 const RETRY_MS = 250;
 /** Groups of messages that are fetched at once, and their payments: a round trip may take longer than a block. */
 const READ_AHEAD = { groups: 16, payments: 4_000 };
+/** Payments that the readers of one feed may hold in memory. Beyond that they wait for each other. */
+const MAX_HELD_PAYMENTS = 24_000;
 
 export function createFeedReader(sources: FeedSources): ReadFeed {
   const { recent, scopeOf } = sources;
   /** The first height that may have an entry after a cursor, so that a quiet bank's polls read each block once. */
   const searched = createCache<string, number>(20_000);
+  const heldBy = new Map<string, { payments: number }>();
   return async function* (institution, name, after, signal) {
+    const held = heldBy.get(`${institution}/${name}`) ?? { payments: 0 };
+    heldBy.set(`${institution}/${name}`, held);
     let cursor = after;
     const memo = () => `${institution}/${name}/${cursor}`;
     for (let from = searched.get(memo()) ?? heightAfter(cursor); !signal.aborted; ) {
@@ -77,7 +82,7 @@ export function createFeedReader(sources: FeedSources): ReadFeed {
       }
       if (page.last < from) await sleep(RETRY_MS, signal);
       const reader = { ...sources, institution, name, signal };
-      for await (const entry of runSteps(await planPage(reader, page, from, cursor), signal)) {
+      for await (const entry of runSteps(await planPage(reader, page, from, cursor), held, signal)) {
         cursor = cursorOf(entry);
         sources.metrics.deliveries.inc({ kind: entry.kind });
         yield entry;
@@ -122,20 +127,35 @@ async function planPage(reader: Reader, { blocks, last }: HistoryPage, first: nu
   return steps.sort((a, b) => a.height - b.height || a.position - b.position);
 }
 
-async function* runSteps(steps: readonly Step[], signal: AbortSignal): AsyncGenerator<FeedEntry> {
+async function* runSteps(
+  steps: readonly Step[],
+  held: { payments: number },
+  signal: AbortSignal,
+): AsyncGenerator<FeedEntry> {
   const running: ReturnType<Step["run"]>[] = [];
   let [next, payments] = [0, 0];
-  for (const step of steps) {
-    for (; next < steps.length && running.length < READ_AHEAD.groups && payments < READ_AHEAD.payments; next++) {
-      payments += steps[next]!.payments;
-      running.push(steps[next]!.run());
-      // The reader gets the error when it reaches this step.
-      running.at(-1)?.catch(() => {});
+  const hold = (more: number) => {
+    payments += more;
+    held.payments += more;
+  };
+  const hasRoom = () =>
+    running.length < READ_AHEAD.groups && payments < READ_AHEAD.payments && held.payments < MAX_HELD_PAYMENTS;
+  try {
+    for (const step of steps) {
+      while (running.length === 0 && !hasRoom() && !signal.aborted) await sleep(RETRY_MS, signal);
+      for (; next < steps.length && hasRoom(); next++) {
+        hold(steps[next]!.payments);
+        running.push(steps[next]!.run());
+        // The reader gets the error when it reaches this step.
+        running.at(-1)?.catch(() => {});
+      }
+      const entries = await running.shift()!;
+      if (signal.aborted) return;
+      yield* entries;
+      hold(-step.payments);
     }
-    const entries = await running.shift()!;
-    if (signal.aborted) return;
-    yield* entries;
-    payments -= step.payments;
+  } finally {
+    hold(-payments);
   }
 }
 

@@ -99,9 +99,10 @@ async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpRes
 /** How far back a reference is sought that is not a key of the ledger: in blocks, and in the institution's payments. */
 const MAX_SCANNED = { blocks: 4_096, payments: 10_000 };
 
-/** Returns the matching payments that the institution sent in the blocks above `after`; undefined after a timeout. */
+/** Returns the matching payments that the institution sent in the blocks above `after`; undefined if it cannot now. */
 async function scanRecentBlocks(query: StatusQuery, wanted: PaymentQuery) {
   const { recent, institution } = query;
+  if (!query.reserveCapacity(MAX_SCANNED.payments)) return undefined;
   const signal = AbortSignal.timeout(5 * query.timeoutMs);
   const newest = recent.height;
   let after = Math.max(0, Math.min(recent.first - 1, newest - MAX_SCANNED.blocks));

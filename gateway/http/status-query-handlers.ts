@@ -60,7 +60,7 @@ export async function runStatusQuery(
   const { store, recent } = gateway;
   const directory = gateway.directory();
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
-  return handle({
+  const query = {
     ...gateway.scopeOf(institution),
     timeoutMs: QUERY_TIMEOUT_MS,
     store,
@@ -68,7 +68,12 @@ export async function runStatusQuery(
     bank,
     xml,
     reserveCapacity,
-  });
+  };
+  const answer = await handle(query);
+  if (answer !== TRY_AGAIN || !query.archives?.length) return answer;
+  // An archive that fails must not hide what validators or the store know. Without it, "not found" is no answer.
+  const known = await handle({ ...query, archives: [] });
+  return known.status === 200 ? known : answer;
 }
 
 export const TRY_AGAIN = retryLater(503, 1000, NO_VERDICT);

@@ -434,7 +434,9 @@ async function hasOutcome(attempt: SubmissionAttempt, key: Uint8Array): Promise<
   const created = parseDateTime(attempt.transfer.group.creationTime ?? "") ?? 0;
   if (!attempt.options.recent.mayHave(attempt.institution, key, created)) return false;
   const scope = lookupScopeOf(attempt);
-  return (await isMessageKnown(scope, key)) === true && (await readSettledMessage(scope, key)) !== undefined;
+  const found = (await isMessageKnown(scope, key)) ? await readSettledMessage(scope, key) : undefined;
+  // Only the outcome of an applied block can be adopted.
+  return found !== undefined && found.height <= scope.store.appliedHeight;
 }
 
 async function submitAll(

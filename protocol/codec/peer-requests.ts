@@ -73,6 +73,8 @@ export interface FetchCheckpointRequest {
   /** 0 for the newest checkpoint. */
   readonly height: Height;
   readonly part: number;
+  /** Asks instead for executed keys of blocks up to `height`: after those up to `above`, and `skip` more. */
+  readonly keys?: { readonly above: number; readonly skip: number };
 }
 
 export interface FetchCheckpointReply {
@@ -87,7 +89,7 @@ export interface FetchCheckpointReply {
 const maxDigests = 64;
 const maxPrivates = 8_000;
 const maxBlocks = 1_024;
-/** Parts of a checkpoint, 1 MiB each: more executed keys than a validator has memory for. */
+/** Parts of a checkpoint's state, 1 MiB each: more than a validator has memory for. */
 const maxParts = 1 << 20;
 /** A vote and a certificate, with room for additions of later releases. */
 const maxSigned = 8;
@@ -194,14 +196,16 @@ export function decodeBlocks(bytes: Uint8Array): Decoded<FetchBlocksReply> {
   });
 }
 
-export function encodeFetchCheckpoint({ height, part }: FetchCheckpointRequest): Uint8Array {
-  return toBinary(FetchCheckpointRequestSchema, create(FetchCheckpointRequestSchema, { height: BigInt(height), part }));
+export function encodeFetchCheckpoint({ height, part, keys }: FetchCheckpointRequest): Uint8Array {
+  const fields = { height: BigInt(height), part, ...(keys && { keys: { ...keys, above: BigInt(keys.above) } }) };
+  return toBinary(FetchCheckpointRequestSchema, create(FetchCheckpointRequestSchema, fields));
 }
 
 export function decodeFetchCheckpoint(bytes: Uint8Array): Decoded<FetchCheckpointRequest> {
   const wire = parse(FetchCheckpointRequestSchema, bytes);
-  if (!wire || wire.height > maxNumber) return refused("fetch-checkpoint: out of bounds");
-  return decoded({ height: toHeight(Number(wire.height)), part: wire.part });
+  if (!wire || wire.height > maxNumber || (wire.keys?.above ?? 0n) > maxNumber) return refused("fetch-checkpoint: out of bounds");
+  const keys = wire.keys && { above: Number(wire.keys.above), skip: wire.keys.skip };
+  return decoded({ height: toHeight(Number(wire.height)), part: wire.part, ...(keys && { keys }) });
 }
 
 export function encodeCheckpointPart(reply: FetchCheckpointReply): Uint8Array {

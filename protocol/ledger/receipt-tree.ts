@@ -5,7 +5,7 @@
  */
 import { hash } from "@chainsafe/hashtree";
 import { concat, copyWords, viewOf, writeU64 } from "../codec/binary-reader-writer.ts";
-import { chunksRoot, hashChunks, merkleRoot, unmixedRoot } from "../codec/merkle.ts";
+import { hashChunks, merkleRoot, unmixedRoot } from "../codec/merkle.ts";
 import { entryOffset } from "../codec/payment-bundle.ts";
 import {
   creditBundle,
@@ -17,6 +17,7 @@ import {
   recordLength,
   recordOffset,
 } from "../codec/payment-message.ts";
+import { sha256 } from "../crypto/hash.ts";
 import { messageHashKind, messageKeyKind, referenceKind } from "./executed-key-kinds.ts";
 import { placeOf, tagOf } from "./executed-key-layout.ts";
 import { consumesNoKey } from "./receipt-codes.ts";
@@ -196,7 +197,7 @@ export interface KeyList {
 
 /** Begins a list of at most so many keys. The next list may use the same memory. */
 export function openKeyList(keys: number): KeyList {
-  const bytes = listedKeyBytes * keys + 64;
+  const bytes = listedKeyBytes * keys;
   return { view: viewOf(bytes <= scratch.length ? scratch : new Uint8Array(bytes)), length: 0 };
 }
 
@@ -209,9 +210,9 @@ export function listKey(list: KeyList, source: DataView, at: number, tag: number
   list.length = length + listedKeyBytes;
 }
 
-/** Returns the mixed Merkle root of the list in chunks of 64 bytes. The last is padded with zeros, which no tag is. */
-export function keyListRoot({ view, length }: KeyList): Uint8Array {
-  return chunksRoot(new Uint8Array(view.buffer, 0, 64 * Math.ceil(length / 64)).fill(0, length));
+/** Returns the SHA-256 of the list. No proof is about a single key, so a tree would only cost more. */
+export function keyListDigest({ view, length }: KeyList): Uint8Array {
+  return sha256(new Uint8Array(view.buffer, 0, length));
 }
 
 /** Returns the digest of the keys that a block consumed. A bundle entry has those of the message it stands for. */
@@ -222,7 +223,7 @@ export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
     (source.kind === creditBundle ? listEntries : listMessage)(list, source, position);
     position += source.codes.length;
   }
-  return keyListRoot(list);
+  return keyListDigest(list);
 }
 
 const idKind = creditTransfer | messageKeyKind;

@@ -1,82 +1,54 @@
-/** Reads the files named by a checkpoint's key manifest, for a restart and for a peer. */
-import type { Disk, PartReader } from "./disk-interface.ts";
-import type { HashSeed, KeyFilter } from "./executed-key-hash-table.ts";
-import {
-  addToFileFilter,
-  addToFilter,
-  createFileFilter,
-  entryWords,
-  secondaryHash,
-} from "./executed-key-hash-table.ts";
+/** Reads the executed keys of a checkpoint in block order, for a peer or a backup. */
+import { concat } from "../../protocol/codec/binary-reader-writer.ts";
+import { exportedKeyBytes, type KeyCursor, keysPerPart } from "../../protocol/ledger/executed-keys-verification.ts";
+import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
+import type { Disk } from "./disk-interface.ts";
 import type { KeyManifest } from "./executed-key-manifest.ts";
-import { type KeySegment, noCeiling, pageBytes, pageEntries, readEntries } from "./executed-key-segment.ts";
-import { StorageFaultError } from "./storage-errors.ts";
+import { bytesOf, entrySection, readRows } from "./executed-key-pages.ts";
+import { countUpTo } from "./executed-key-segment.ts";
+import { withFile } from "./file-helpers.ts";
 
-/** Number of pages in one part. */
-const exportPages = 256;
-
-/** Returns the keys of a checkpoint in parts. Its files must stay meanwhile. */
-export function exportKeys(disk: Disk, path: (number: number) => string, manifest: KeyManifest): PartReader {
-  const partsOf = (row: KeyManifest["segments"][number]) => Math.ceil(Math.ceil(row.count / pageEntries) / exportPages);
-  return {
-    parts: manifest.segments.reduce((sum, row) => sum + partsOf(row), 0),
-    part: async (index) => {
-      let left = index;
-      for (const row of manifest.segments) {
-        if (left >= partsOf(row)) {
-          left -= partsOf(row);
-          continue;
-        }
-        const pages = Math.ceil(row.count / pageEntries);
-        const from = left * exportPages;
-        const to = Math.min(pages, from + exportPages);
-        const out = new Uint32Array((to - from) * pageEntries * entryWords);
-        let at = 0;
-        const file = await disk.open(path(row.number), { create: false });
-        try {
-          await readEntries({ ...row, file }, manifest.seed, from, to, (slot) => {
-            for (let i = 0; i < entryWords; i++) out[at + i] = slot[1 + i]!;
-            at += entryWords;
-          });
-        } finally {
-          await file.close();
-        }
-        return new Uint8Array(out.buffer, 0, at * 4);
-      }
-      throw new RangeError(`there is no part ${index}`);
-    },
-  };
+export interface KeyExport {
+  /**
+   * Returns the next `keysPerPart` keys of blocks up to `upTo`, or fewer at the end; undefined if the checkpoint does
+   * not have all of these blocks' keys.
+   */
+  read(cursor: KeyCursor, upTo: number): Promise<Uint8Array | undefined>;
+  /** Yields all keys. Each era begins a part, so successive backups share the parts of closed eras. */
+  parts(): AsyncIterable<Uint8Array>;
 }
 
-/** Opens and verifies a file named by a manifest, and adds its keys to `runFilter`. Throws `StorageFaultError`. */
-export async function restoreSegment(
-  disk: Disk,
-  path: string,
-  row: KeyManifest["segments"][number],
-  seed: HashSeed,
-  runFilter: KeyFilter,
-  withFilter: boolean,
-): Promise<KeySegment> {
-  const fault = (kind: "missing" | "corrupt", message: string) =>
-    new StorageFaultError({ kind, path, offset: undefined, message });
-  if (!(await disk.exists(path))) throw fault("missing", "a file of executed keys is gone");
-  const file = await disk.open(path, { create: false });
-  const pages = Math.ceil(row.count / pageEntries);
-  const fences = new Uint32Array(pages);
-  const filter = withFilter ? createFileFilter(row.count) : undefined;
-  let last = -1;
-  let whole = 0;
-  await readEntries({ ...row, file, ceiling: noCeiling }, seed, 0, pages, (slot, height, page) => {
-    whole++;
-    if (page !== last) {
-      fences[page] = slot[0]!;
-      last = page;
+/** The manifest's files must stay while the export is read. */
+export function exportKeys(disk: Disk, path: (number: number) => string, manifest: KeyManifest): KeyExport {
+  const { segments, forgotten, height } = manifest;
+
+  async function read({ above, skip }: KeyCursor, upTo: number): Promise<Uint8Array> {
+    const found: Uint8Array[] = [];
+    /** Keys above `above` in earlier files. */
+    let passed = 0;
+    for (const row of segments) {
+      if (row.ceiling <= above || row.minHeight > upTo || passed >= skip + keysPerPart) continue;
+      await withFile(disk, path(row.number), async (file) => {
+        const [start, end] = [await countUpTo(file, row, above), await countUpTo(file, row, upTo)];
+        const [from, to] = [start + Math.max(0, skip - passed), Math.min(end, start + skip + keysPerPart - passed)];
+        if (from < to) found.push(bytesOf(await readRows(file, entrySection(row.count), from, to)));
+        passed += end - start;
+      });
     }
-    if (height > row.ceiling) return;
-    if (filter) addToFileFilter(filter, slot[0]!);
-    addToFilter(runFilter, slot[0]!, secondaryHash(seed, slot[0]!, slot[1]!, slot[4]!));
-  });
-  if (whole !== row.count || (await file.size()) !== pages * pageBytes)
-    throw fault("corrupt", "a file of executed keys has another length");
-  return { ...row, file, fences, filter, sync: "done" };
+    return concat(...found);
+  }
+
+  return {
+    read: async (cursor, upTo) =>
+      forgotten <= cursor.above && cursor.above <= upTo && upTo <= height ? read(cursor, upTo) : undefined,
+    async *parts() {
+      const first = Math.max(forgotten, (segments[0]?.minHeight ?? height) - 1);
+      for (let above = first - (first % eraBlocks); above < height; above += eraBlocks)
+        for (let skip = 0, isFull = true; isFull; skip += keysPerPart) {
+          const part = await read({ above, skip }, above + eraBlocks);
+          if (part.length > 0) yield part;
+          isFull = part.length === keysPerPart * exportedKeyBytes;
+        }
+    },
+  };
 }

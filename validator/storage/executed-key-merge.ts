@@ -1,94 +1,98 @@
-/** Merges sorted files of executed keys into one, a bounded piece at a time, by sorting ranges of the hash. */
-import type { Disk } from "./disk-interface.ts";
-import type { KeyFiles } from "./executed-key-file-tracker.ts";
-import { type HashSeed, slotWords, sortedSlots } from "./executed-key-hash-table.ts";
-import { createSegmentWriter, type KeySegment, lowerPage, readEntries } from "./executed-key-segment.ts";
+/** Merges consecutive files of executed keys: joins their entries, and sorts their indexes by ranges of the hash. */
+import type { NewKeyFile } from "./executed-key-file-tracker.ts";
+import {
+  chunkRows,
+  createSectionWriter,
+  entrySection,
+  indexSection,
+  indexWords,
+  readRows,
+  scanRows,
+} from "./executed-key-pages.ts";
+import { countUpTo, type KeySegment, lowerPage, sortIndex, summarizeIndex } from "./executed-key-segment.ts";
 
-export interface KeyMerge {
-  readonly number: number;
-  /** Processes about this many entries. Returns the merged file once all are done. */
-  step(entries: number): Promise<KeySegment | undefined>;
-  abandon(): Promise<void>;
-}
-
-/** Entries sorted at a time. */
-const rangeEntries = 65_536;
-
-/** Starts a merge. It leaves out keys of blocks up to `forgotten`, and entries above a segment's ceiling. */
-export async function startMerge(
-  disk: Disk,
-  path: string,
-  number: number,
-  seed: HashSeed,
-  inputs: readonly KeySegment[],
-  forgotten: number,
-  withFilter: boolean,
-): Promise<KeyMerge> {
-  const total = inputs.reduce((sum, input) => sum + input.count, 0);
-  const newest = Math.max(...inputs.map((input) => input.maxHeight));
-  const writer = await createSegmentWriter(disk, path, number, total, withFilter);
-  const ranges = Math.max(1, Math.ceil(total / rangeEntries));
-  const span = Math.ceil(2 ** 32 / ranges);
-  let range = 0;
-  // Hashes are spread evenly, so a range has hardly more than its share.
-  let words = new Uint32Array((Math.min(total, rangeEntries) + 2_048) * slotWords);
-  return {
-    number,
-    step: async (entries) => {
-      const last = Math.min(ranges, range + Math.max(1, Math.ceil(entries / rangeEntries)));
-      for (; range < last; range++) {
-        const low = range * span;
-        const high = Math.min(2 ** 32, low + span);
-        let count = 0;
-        for (const input of inputs) {
-          const from = lowerPage(input.fences, low);
-          let to = from;
-          while (to < input.fences.length && input.fences[to]! < high) to++;
-          await readEntries(input, seed, from, to, (slot, height) => {
-            if (slot[0]! < low || slot[0]! >= high || height <= forgotten) return;
-            if ((count + 1) * slotWords > words.length) {
-              const bigger = new Uint32Array(words.length * 2);
-              bigger.set(words);
-              words = bigger;
-            }
-            const at = count * slotWords;
-            for (let i = 0; i < slotWords; i++) words[at + i] = slot[i]!;
-            count++;
-          });
-        }
-        await writer.add(words, sortedSlots(words, count, low, span), newest);
-      }
-      return range === ranges ? await writer.finish() : undefined;
-    },
-    abandon: () => writer.abandon(),
-  };
+/** The entries [from, to) of an input, which begin at `start` in the merged file. */
+interface Kept {
+  readonly input: KeySegment;
+  readonly from: number;
+  readonly to: number;
+  readonly start: number;
 }
 
 /**
- * Makes a file durable. If its sync has failed once, the next one would succeed without the lost pages, so the entries
- * go to a new file, which is returned. Every page is checked on the way.
+ * Writes the merged file, without keys of blocks up to `forgotten` or above an input's ceiling. Yields after about
+ * every `chunkRows` entries or index rows. A result with fewer keys than `filterBelow` gets a filter.
  */
-export async function makeDurable(
-  disk: Disk,
-  files: Pick<KeyFiles, "next" | "path">,
-  seed: HashSeed,
-  segment: KeySegment,
-): Promise<KeySegment> {
-  if (segment.sync === "done") return segment;
-  if (segment.sync === "due") {
-    segment.sync = "failed";
-    await segment.file.sync();
-    segment.sync = "done";
-    return segment;
+export async function* mergeSegments(
+  output: NewKeyFile,
+  inputs: readonly KeySegment[],
+  forgotten: number,
+  filterBelow: number,
+): AsyncGenerator<void, KeySegment> {
+  const kept: Kept[] = [];
+  let count = 0;
+  for (const input of inputs) {
+    const from = await countUpTo(input.file, input, forgotten);
+    const to = await countUpTo(input.file, input, input.ceiling);
+    if (from < to) kept.push({ input, from, to, start: count });
+    count += to - from;
   }
-  const number = files.next();
-  const copying = await startMerge(disk, files.path(number), number, seed, [segment], -1, segment.filter !== undefined);
-  try {
-    const copy = (await copying.step(Number.POSITIVE_INFINITY))!;
-    await copy.file.sync();
-    return { ...copy, sync: "done" };
-  } catch (error) {
-    await copying.abandon().catch(() => {});
-    throw error;
+  const writeEntries = createSectionWriter(output.file, entrySection(count));
+  let words = 0;
+  for (const { input, from, to } of kept) {
+    const section = entrySection(input.count);
+    for await (const rows of scanRows(input.file, section, from, to)) {
+      await writeEntries(rows);
+      for (words += rows.length; words >= chunkRows * section.width; words -= chunkRows * section.width) yield;
+    }
   }
+  const writeIndex = createSectionWriter(output.file, indexSection(count));
+  const { summary, add } = summarizeIndex(count, count < filterBelow);
+  const span = Math.ceil(2 ** 32 / Math.max(1, kept.reduce((sum, { input }) => sum + input.count, 0) / chunkRows));
+  for (let low = 0; low < 2 ** 32; low += span) {
+    if (low > 0) yield;
+    const rows = sortIndex(await readRange(kept, low, low + span), low, span);
+    add(rows);
+    await writeIndex(rows);
+  }
+  const { ceiling } = inputs.at(-1)!;
+  const minHeight = Math.max(inputs[0]!.minHeight, forgotten + 1);
+  return { ...output, ...summary, count, minHeight, maxHeight: ceiling, ceiling, sync: "due" };
+}
+
+/** Returns the index rows of kept entries with hashes in [low, high), renumbered for the merged file. */
+async function readRange(kept: readonly Kept[], low: number, high: number): Promise<Uint32Array> {
+  const read: Uint32Array[] = [];
+  for (const { input } of kept) {
+    const section = indexSection(input.count);
+    const end = Math.min(input.count, (lowerPage(input.fences, high) + 1) * section.pageRows);
+    read.push(await readRows(input.file, section, lowerPage(input.fences, low) * section.pageRows, end));
+  }
+  const all = new Uint32Array(read.reduce((sum, rows) => sum + rows.length, 0));
+  const length = kept.reduce((at, each, i) => at + copyKept(read[i]!, each, low, high, all.subarray(at)), 0);
+  return all.subarray(0, length);
+}
+
+/** Returns the number of words copied. */
+function copyKept(rows: Uint32Array, { from, to, start }: Kept, low: number, high: number, into: Uint32Array): number {
+  let length = 0;
+  for (let at = 0; at < rows.length; at += indexWords) {
+    if (rows[at]! < low || rows[at]! >= high || rows[at + 2]! < from || rows[at + 2]! >= to) continue;
+    into[length++] = rows[at]!;
+    into[length++] = rows[at + 1]!;
+    into[length++] = rows[at + 2]! - from + start;
+  }
+  return length;
+}
+
+/** Number of files of a similar size at which those of the open run are merged. */
+const fanIn = 32;
+
+/** Returns the newest files if enough of them are of a similar size; so each key is rewritten only a few times. */
+export function pickSimilar(segments: readonly KeySegment[]): readonly KeySegment[] | undefined {
+  for (let bound = 4_096; bound <= 2 ** 32; bound *= fanIn) {
+    const newest = segments.slice(segments.findLastIndex(({ count }) => count >= bound) + 1);
+    if (newest.length >= fanIn) return newest;
+  }
+  return undefined;
 }

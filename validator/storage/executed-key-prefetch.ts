@@ -1,5 +1,5 @@
 /**
- * Executed keys that are looked up, hashed once each. Filters and tables have many megabytes and a key may be anywhere
+ * Executed keys that are looked up, hashed once each. Tables have many megabytes and a key may be anywhere
  * in them, so a lookup by itself waits for memory several times. A loop that does nothing but read has a dozen reads
  * under way, and leaves what the lookups need in the processor's cache.
  */
@@ -9,14 +9,14 @@ import type { KeyColumn } from "../../protocol/ledger/types.ts";
 import {
   type HashSeed,
   hashKey,
-  type KeyFilter,
   type KeyTable,
-  prefetchFilterBlocks,
   prefetchSlots,
   secondaryHash,
 } from "./executed-key-hash-table.ts";
+import { prefetchBuckets } from "./executed-key-run-table.ts";
+import type { KeyRuns } from "./executed-key-runs.ts";
 
-/** Number of words of a key that is looked up: the first six of its slot, its second hash, and one unused. */
+/** Number of words of a key that is looked up: its hash, its 16 bytes, its tag, its second hash, and one unused. */
 export const lookupKeyWords = 8;
 /**
  * Number of keys read ahead. Each touches two pages of memory, and the processor has to keep the addresses of these for
@@ -33,10 +33,10 @@ export function loadLookupKey(
   offset: number,
   identity: number,
 ): void {
-  const a = source.getUint32(offset, true);
-  const b = source.getUint32(offset + 4, true);
-  const c = source.getUint32(offset + 8, true);
-  const d = source.getUint32(offset + 12, true);
+  const a = source.getInt32(offset, true);
+  const b = source.getInt32(offset + 4, true);
+  const c = source.getInt32(offset + 8, true);
+  const d = source.getInt32(offset + 12, true);
   const h = hashKey(seed, a, b, c, d, identity);
   keys[at] = h;
   keys[at + 1] = a;
@@ -44,7 +44,7 @@ export function loadLookupKey(
   keys[at + 3] = c;
   keys[at + 4] = d;
   keys[at + 5] = identity;
-  keys[at + 6] = secondaryHash(seed, h, a, d);
+  keys[at + 6] = secondaryHash(seed, a, b, c, d, identity);
 }
 
 /**
@@ -54,7 +54,7 @@ export function loadLookupKey(
 export function createColumnPrefetcher(
   seed: HashSeed,
   { kind, institutions, source, offset, stride }: KeyColumn,
-  filters: readonly { readonly filter: KeyFilter }[],
+  runs: KeyRuns,
   table: KeyTable,
 ) {
   const { length } = institutions;
@@ -63,8 +63,6 @@ export function createColumnPrefetcher(
   /** The keys in memory: from this one on, up to the other, which is not there. */
   let first = 0;
   let end = 0;
-  /** The filters answer nearly all lookups, so only a column that inserts needs the table. */
-  let isInserting = false;
 
   function readFrom(index: number): void {
     first = index;
@@ -74,8 +72,8 @@ export function createColumnPrefetcher(
       loadLookupKey(seed, keys, lookupKeyWords * (i - first), view, offset + stride * i, identity);
     }
     const next = end - first === prefetchKeys ? keys : keys.subarray(0, lookupKeyWords * (end - first));
-    let read = isInserting ? prefetchSlots(table, next) : 0;
-    for (const { filter } of filters) read ^= prefetchFilterBlocks(filter, next);
+    let read = prefetchSlots(table, next, lookupKeyWords);
+    for (const each of runs.tables) read ^= prefetchBuckets(each, next, lookupKeyWords);
     // The unused word takes the result, because the compiler may leave out reads on which nothing depends.
     keys[7] = read;
   }
@@ -85,9 +83,5 @@ export function createColumnPrefetcher(
     return lookupKeyWords * (index - first);
   }
 
-  function wordToInsert(index: number): number {
-    isInserting = true;
-    return wordOf(index);
-  }
-  return { keys, wordOf, wordToInsert };
+  return { keys, wordOf };
 }

@@ -1,169 +1,90 @@
 /**
- * Keeps the executed keys on disk in runs of bounded size. Each run has one filter in memory and files that are merged
- * into one in the background. The newest run is open and takes the tables from memory.
+ * Groups consecutive files of executed keys into runs, each with an id in a table. One table holds the declared
+ * capacity. Keys beyond it get further tables, which cost memory and time but change no result.
  */
 import type { KeyLocation } from "../../protocol/ledger/types.ts";
-import type { Disk } from "./disk-interface.ts";
-import { restoreSegment } from "./executed-key-export.ts";
-import type { KeyFiles } from "./executed-key-file-tracker.ts";
-import { createFilter, type HashSeed, type KeyFilter, mayFileContain } from "./executed-key-hash-table.ts";
-import type { KeyManifest } from "./executed-key-manifest.ts";
-import { type KeyMerge, makeDurable, startMerge } from "./executed-key-merge.ts";
+import {
+  createRunTable,
+  dropId,
+  hasFreeId,
+  maxTableKeys,
+  type RunTable,
+  runsOf,
+  runsPerTable,
+  tableHeadroom,
+  takeId,
+} from "./executed-key-run-table.ts";
 import { findInSegment, type KeySegment } from "./executed-key-segment.ts";
 import { asStorageFault } from "./storage-errors.ts";
 
 export interface Run {
-  readonly filter: KeyFilter;
+  readonly table: RunTable;
+  readonly id: number;
+  /** In block order. */
   segments: KeySegment[];
+  /** Number of keys in the table, also of those forgotten since. */
   keys: number;
-  /** Number of keys in the filter, also of those forgotten since. */
-  filtered: number;
 }
 
-/** Number of small files in the open run at which they are merged into one. */
-const maxSmallSegments = 40;
-
-/** `keys`: size of a full run. `small`: files with fewer entries count as small. */
-export function createKeyRuns(disk: Disk, files: KeyFiles, keys: number, small: number) {
-  const newRun = (): Run => ({ filter: createFilter(keys), segments: [], keys: 0, filtered: 0 });
+export interface KeyRuns {
   /** Oldest first; the last one is open. */
-  const all = [newRun()];
-  let merge: { readonly run: Run; readonly inputs: readonly KeySegment[]; readonly work: KeyMerge } | undefined;
-  /** Keys of blocks up to this height are gone, or will be after the next merge. */
-  let forgotten = 0;
+  all: Run[];
+  tables: RunTable[];
+  /** False for keys that are only stored, which need no memory. */
+  readonly searchable: boolean;
+  /** Capacity of the smallest table. */
+  readonly minKeys: number;
+}
 
-  const open = () => all.at(-1)!;
-  const segments = () => all.flatMap((run) => run.segments);
+/** Returns the size below which a file has a filter. A lookup reads at most four of a run's larger files. */
+export const smallFileKeys = ({ table }: Run): number => table.capacity / runsPerTable / 4;
 
-  function pickMerge(): { readonly run: Run; readonly inputs: readonly KeySegment[] } | undefined {
-    const closed = all.find((run) => run !== open() && run.segments.length > 1);
-    if (closed) return { run: closed, inputs: [...closed.segments] };
-    const inputs = open().segments.filter((segment) => segment.count < small);
-    return inputs.length >= maxSmallSegments ? { run: open(), inputs } : undefined;
+/** Returns the run for the next file, with room for its keys. `wanted`: the capacity that all tables should have. */
+export function reserveRun(runs: KeyRuns, count: number, wanted: number): Run {
+  const hasRoom = (table: RunTable) =>
+    runs.all.reduce((sum, run) => sum + (run.table === table ? run.keys : 0), count) <= table.capacity * tableHeadroom;
+  let run = runs.all.at(-1);
+  if (!run || run.keys >= run.table.capacity / runsPerTable || !hasRoom(run.table)) {
+    let table = runs.tables.find((each) => hasFreeId(each) && hasRoom(each));
+    if (!table) {
+      const total = runs.tables.reduce((sum, { capacity }) => sum + capacity, 0);
+      // All validators grow at the same time, so doubling could take them all past their memory limit.
+      const capacity = Math.max(wanted - total, total / 4, runs.minKeys, count);
+      table = createRunTable(Math.min(maxTableKeys, capacity), runs.searchable);
+      runs.tables.push(table);
+    }
+    run = { table, id: takeId(table), segments: [], keys: 0 };
+    runs.all.push(run);
   }
+  run.keys += count;
+  return run;
+}
 
-  async function abandonMerge(): Promise<void> {
-    const work = merge?.work;
-    merge = undefined;
-    await work?.abandon();
-  }
+/** Drops runs without files, and tables without runs. */
+export function dropEmptyRuns(runs: KeyRuns): void {
+  for (const { table, id, segments } of runs.all) if (segments.length === 0) dropId(table, id);
+  runs.all = runs.all.filter(({ segments }) => segments.length > 0);
+  runs.tables = runs.tables.filter(({ live }) => live !== 0);
+}
 
-  async function closeAll(): Promise<void> {
-    await abandonMerge();
-    for (const { file } of segments()) await file.close();
-    all.length = 0;
-  }
+/** Looks up the key that begins at `at` of `keys`, in blocks above `forgotten`. Throws `StorageFaultError`. */
+export function findInRuns(runs: KeyRuns, keys: Uint32Array, at: number, forgotten: number): KeyLocation | undefined {
+  const { tables } = runs;
+  for (let i = 0; i < tables.length; i++)
+    if (runsOf(tables[i]!, keys, at) !== 0) return findInFiles(runs, keys, at, forgotten);
+  return undefined;
+}
 
-  return {
-    all,
-    get forgotten() {
-      return forgotten;
-    },
-    /** Closes the open run and begins the next. */
-    begin: () => void all.push(newRun()),
-    /** Continues the current merge, or starts one that is due, for about this many entries. */
-    async merge(seed: HashSeed, entries: number) {
-      if (merge === undefined) {
-        const next = pickMerge();
-        if (next === undefined) return;
-        const number = files.next();
-        const alone = next.run !== open() && next.inputs.length === next.run.segments.length;
-        const work = await startMerge(disk, files.path(number), number, seed, next.inputs, forgotten, !alone);
-        merge = { ...next, work };
-      }
-      const { run, inputs, work } = merge;
-      let merged: KeySegment | undefined;
+function findInFiles({ all }: KeyRuns, keys: Uint32Array, at: number, forgotten: number): KeyLocation | undefined {
+  for (const { table, id, segments } of all.toReversed()) {
+    if ((runsOf(table, keys, at) & (1 << id)) === 0) continue;
+    for (const segment of segments.toReversed()) {
       try {
-        merged = await work.step(entries);
+        const found = findInSegment(segment, keys, at, forgotten);
+        if (found !== undefined) return found;
       } catch (error) {
-        await abandonMerge().catch(() => {});
-        throw error;
+        throw asStorageFault(error, segment.file.path);
       }
-      if (merged === undefined) return;
-      merge = undefined;
-      run.segments = run.segments.filter((segment) => !inputs.includes(segment));
-      if (merged.count > 0) run.segments.unshift(merged);
-      else files.drop([merged]);
-      run.keys -= inputs.reduce((sum, input) => sum + input.count, 0) - merged.count;
-      files.drop(inputs);
-    },
-    forget(upToHeight: number) {
-      if (upToHeight <= forgotten) return;
-      forgotten = upToHeight;
-      for (const run of all) {
-        // The merge still reads this run's files, and drops forgotten keys itself.
-        if (merge?.run === run) continue;
-        const gone = run.segments.filter((segment) => segment.maxHeight <= forgotten);
-        run.segments = run.segments.filter((segment) => !gone.includes(segment));
-        run.keys -= gone.reduce((sum, segment) => sum + segment.count, 0);
-        files.drop(gone);
-      }
-      all.splice(0, all.length, ...all.filter((run) => run === open() || run.segments.length > 0));
-    },
-    /** Makes all files with keys up to this height durable, and returns them. */
-    async sync(height: number, seed: HashSeed): Promise<KeyManifest["segments"]> {
-      const named: KeyManifest["segments"][number][] = [];
-      for (const [run, held] of all.entries()) {
-        for (const [at, segment] of held.segments.entries()) {
-          if (segment.minHeight > height) continue;
-          const durable = await makeDurable(disk, files, seed, segment);
-          if (durable !== segment) {
-            // The merge may read the old file.
-            await abandonMerge();
-            held.segments[at] = durable;
-            files.drop([segment]);
-          }
-          const { number, count, minHeight, maxHeight, ceiling } = durable;
-          named.push({ number, run, count, minHeight, maxHeight, ceiling: Math.min(height, ceiling) });
-        }
-      }
-      return named;
-    },
-    async restore(manifest: KeyManifest) {
-      await closeAll();
-      forgotten = manifest.forgotten;
-      for (const row of manifest.segments) {
-        while (all.length <= row.run) all.push(newRun());
-        const run = all[row.run]!;
-        const path = files.path(row.number);
-        addToRun(run, await restoreSegment(disk, path, row, manifest.seed, run.filter, !isMerged(manifest, row.run)));
-      }
-      if (all.length === 0) all.push(newRun());
-    },
-    /** Returns the numbers of all files being read or written. */
-    used: () => [...segments().map(({ number }) => number), ...(merge ? [merge.work.number] : [])],
-    close: closeAll,
-  };
-}
-
-/** Returns whether the run is closed and has one file. That needs no filter besides the run's. */
-const isMerged = ({ segments }: KeyManifest, run: number): boolean =>
-  run !== segments.at(-1)?.run && segments.filter((row) => row.run === run).length === 1;
-
-/** Adds a file whose keys are in the run's filter. */
-export function addToRun(run: Run, segment: KeySegment): void {
-  run.segments.push(segment);
-  run.keys += segment.count;
-  run.filtered += segment.count;
-}
-
-/**
- * Looks up in the run's files the key that begins at `at` of `keys`, in blocks above `forgotten`. Throws
- * `StorageFaultError`.
- */
-export function findInRun(
-  { segments }: Run,
-  keys: Uint32Array,
-  at: number,
-  forgotten: number,
-): KeyLocation | undefined {
-  for (const segment of segments) {
-    if (segment.filter !== undefined && !mayFileContain(segment.filter, keys[at]!)) continue;
-    try {
-      const found = findInSegment(segment, keys, at, forgotten);
-      if (found !== undefined) return found;
-    } catch (error) {
-      throw asStorageFault(error, segment.file.path);
     }
   }
   return undefined;

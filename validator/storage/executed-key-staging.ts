@@ -1,85 +1,143 @@
 /**
- * Keeps the executed keys of a peer's checkpoint on disk until they are verified, in a folder of their own that is
- * removed at a restart.
+ * Keeps a peer's executed keys apart from the store's own until its checkpoint is installed. They are written as files
+ * that the store takes over without a copy. Certified eras are named by a manifest of their own, so they survive a
+ * failed transfer and a crash, and any peer can continue from there.
  */
+import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
 import type { Disk } from "./disk-interface.ts";
-import { type DurableExecutedKeys, type ExecutedKeysOptions, openExecutedKeys } from "./executed-keys.ts";
-import { rethrowAsFault } from "./storage-errors.ts";
+import { appendFiles, appendTable, dropAbove, type KeyFileSet, mergeFiles, syncFiles } from "./executed-key-file-set.ts";
+import { appendEntries, createTable, type HashSeed } from "./executed-key-hash-table.ts";
+import { decodeManifest, encodeManifest, type KeyManifest } from "./executed-key-manifest.ts";
+import { wordsOf } from "./executed-key-pages.ts";
+import { readChecksummed, writeChecksummed } from "./file-helpers.ts";
+import { asStorageFault } from "./storage-errors.ts";
+
+/** The keys wanted for a checkpoint. */
+export interface StagedRange {
+  /** Keys of blocks up to this height are forgotten, or the store has them. */
+  readonly above: number;
+  /** The checkpoint's height, the height up to which it has forgotten keys, and its duplicate window in ms. */
+  readonly height: number;
+  readonly forgotten: number;
+  readonly window: number;
+}
 
 /** All functions reject with `StorageFaultError` when the disk fails. */
 export interface StagedKeys {
-  /**
-   * Takes a part of a peer's export with the keys of blocks up to `height`, leaving out those up to `above`. Returns
-   * `malformed` if the part is none, or has later keys.
-   */
-  add(part: Uint8Array, range: { readonly above: number; readonly height: number }): Promise<"ok" | "malformed">;
-  /**
-   * Returns whether half of the space that was free before the first part is used. The other half is for votes and
-   * everything else on the volume, and for the keys themselves, which `adopt` copies.
-   */
+  /** Begins a transfer. Returns the height above which keys are needed: `above`, or the end of a later, staged era. */
+  begin(range: StagedRange): Promise<number>;
+  /** Takes the next keys in block order. `certified`: the height up to which all keys taken are now certified. */
+  add(keys: Uint8Array, certified: number): Promise<void>;
+  /** Returns whether uncertified keys have taken half of the space that was free before them. */
   isFull(): Promise<boolean>;
-  /**
-   * Returns all keys taken, in parts of at most 1 MiB. Each call starts from the beginning. No keys may be added after
-   * the first call.
-   */
-  parts(): AsyncIterable<Uint8Array>;
-  /** Adds all keys taken to the store's. May be repeated after a fault. */
+  /** Makes the keys the store's own, once all are certified. May be repeated after a fault. */
   adopt(): Promise<void>;
-  /** Removes everything. After that other keys may be added. */
-  discard(): Promise<void>;
+  /** Ends the transfer. Certified eras that were not adopted stay for the next one. */
+  end(): Promise<void>;
 }
 
-/** `own` are the store's executed keys. The folder is emptied before the first key is added. */
-export function stageKeys(
-  disk: Disk,
-  directory: string,
-  options: ExecutedKeysOptions,
-  own: Pick<DurableExecutedKeys, "import">,
-): StagedKeys {
-  let keys: DurableExecutedKeys | undefined;
-  let newest = 0;
-  let forgotten = 0;
-  let whole = false;
-  let minFreeBytes = 0;
+export interface StagingOptions {
+  readonly disk: Disk;
+  /** Path of the manifest, whose `forgotten` is the height above which its keys begin. */
+  readonly path: string;
+  readonly set: KeyFileSet;
+  /** Number of keys in a new file. A crash loses at most so many certified ones. */
+  readonly fileKeys: number;
+  readonly seed: () => HashSeed;
+  readonly adopt: (staged: KeyManifest, range: StagedRange) => Promise<void>;
+}
 
-  const fault = rethrowAsFault(directory);
+/** Returns the manifest of an earlier process's transfer. A damaged one counts as missing. */
+export async function readStagedManifest(disk: Disk, path: string): Promise<KeyManifest | undefined> {
+  const bytes = (await disk.exists(path)) ? await readChecksummed(disk, path) : undefined;
+  return bytes && decodeManifest(bytes);
+}
 
-  async function clear(): Promise<void> {
-    for (const name of await disk.list(directory)) await disk.remove(`${directory}/${name}`);
+async function discard({ disk, path, set }: StagingOptions): Promise<void> {
+  await dropAbove(set, -1);
+  if (!set.files.pinned.has("staged")) return;
+  if (await disk.exists(path)) await disk.remove(path);
+  await set.files.syncDirectory();
+  set.files.pinned.delete("staged");
+  await set.files.sweep();
+}
+
+/** Leaves in the set what earlier transfers have certified of the range, and returns those heights. */
+async function resume(options: StagingOptions, { above, height }: StagedRange) {
+  const { set, seed, path } = options;
+  const saved = set.files.pinned.get("staged");
+  const newest = Math.min(saved?.height ?? 0, height);
+  const certified = newest - (newest % eraBlocks);
+  if (saved && saved.forgotten <= above && certified > above && saved.seed.join() === seed().join()) {
+    try {
+      if (set.all.length === 0) await appendFiles(set, saved.segments);
+      await dropAbove(set, certified);
+      return { base: saved.forgotten, certified };
+    } catch (error) {
+      // Damaged files are fetched again.
+      asStorageFault(error, path);
+    }
   }
+  await discard(options);
+  return { base: above, certified: above };
+}
 
-  async function begin(): Promise<DurableExecutedKeys> {
-    await disk.makeDirectory(directory);
-    await clear();
-    minFreeBytes = (await disk.free()) / 2;
-    whole = false;
-    return openExecutedKeys(disk, directory, options);
-  }
+/** Calls must not overlap with each other, or with other work on the files. */
+export function createStaging(options: StagingOptions): StagedKeys & { expire(height: number): Promise<void> } {
+  const { disk, path, set, fileKeys, seed } = options;
+  const { files } = set;
+  let table = createTable(1);
+  let transfer: { range: StagedRange; base: number; certified: number; minFreeBytes: number } | undefined;
+  /** False while the set may lack keys that the manifest names. */
+  let isWhole = true;
 
-  async function* parts(): AsyncGenerator<Uint8Array> {
-    if (keys && !whole) await keys.checkpoint(newest);
-    whole = true;
-    const exported = keys?.export(newest);
-    for (let part = 0; part < (exported?.parts ?? 0); part++) yield await exported!.part(part);
+  async function save(): Promise<KeyManifest> {
+    const { range, base, certified: height } = transfer!;
+    await appendTable(set, table);
+    const segments = await syncFiles(set, height);
+    const manifest = { height, forgotten: base, window: range.window, seed: seed(), segments };
+    await writeChecksummed(disk, path, encodeManifest(manifest));
+    files.pinned.set("staged", manifest);
+    isWhole = true;
+    await files.sweep();
+    return manifest;
   }
+  const hasProgress = () => transfer && transfer.certified > (files.pinned.get("staged")?.height ?? transfer.base);
 
   return {
-    async add(part, { above, height }) {
-      keys ??= await begin().catch(fault);
-      newest = height;
-      forgotten = above;
-      return keys.import(part, height, above);
+    async begin(range) {
+      [transfer, table] = [undefined, createTable(1)];
+      if (!isWhole) await dropAbove(set, -1);
+      isWhole = false;
+      transfer = { range, ...(await resume(options, range)), minFreeBytes: (await disk.free()) / 2 };
+      isWhole = transfer.certified >= (files.pinned.get("staged")?.height ?? 0);
+      return transfer.certified;
     },
-    isFull: async () => keys !== undefined && (await disk.free().catch(fault)) < minFreeBytes,
-    parts,
+    async add(keys, certified) {
+      const current = transfer!;
+      appendEntries(table, seed(), wordsOf(keys), current.range.height);
+      if (certified > current.certified) Object.assign(current, { certified, minFreeBytes: (await disk.free()) / 2 });
+      const { count } = table;
+      if (count < fileKeys) return;
+      await (hasProgress() ? save() : appendTable(set, table));
+      await mergeFiles(set, count);
+    },
+    isFull: async () => transfer !== undefined && (await disk.free()) < transfer.minFreeBytes,
     async adopt() {
-      for await (const part of parts()) await own.import(part, newest, forgotten);
+      await options.adopt(await save(), transfer!.range);
+      isWhole = false;
     },
-    async discard() {
-      const staged = keys;
-      keys = undefined;
-      await staged?.close();
-      if (staged) await clear().catch(fault);
+    async end() {
+      try {
+        if (hasProgress()) await save();
+      } finally {
+        [transfer, table] = [undefined, createTable(1)];
+        await dropAbove(set, isWhole ? (files.pinned.get("staged")?.height ?? -1) : -1);
+      }
+    },
+    /** Removes the staged keys if a durable checkpoint of this height has overtaken them. */
+    async expire(height) {
+      if (!transfer && height >= (files.pinned.get("staged")?.height ?? 0)) await discard(options);
     },
   };
 }

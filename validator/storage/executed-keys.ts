@@ -1,35 +1,24 @@
 /**
- * Stores the keys of executed payments in bounded memory: a table of the newest, immutable sorted files for the rest,
- * and Bloom filters in memory that answer for nearly every new key. Keys are grouped in runs of at most `runKeys`. Each
- * run has one filter, and its files are merged into one in the background, a bounded piece after each flush and
- * checkpoint. The store is not durable by itself: a checkpoint's manifest names the files with everything up to its
+ * Stores the keys of executed payments: the newest in memory, the rest in immutable files in block order, each with an
+ * index. One table, sized from the declared capacity, answers for nearly every new key and names the run of files for
+ * any other. The store is not durable by itself: a checkpoint's manifest names the files with everything up to its
  * height, and a restart continues from there.
  */
 import { createMutex } from "../../lib/async/mutex.ts";
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
-import { detailIn, fullHeight, identityMask, positionIn, tagOf } from "../../protocol/ledger/executed-key-layout.ts";
-import type { ExecutedKeys, KeyLocation } from "../../protocol/ledger/types.ts";
-import type { Disk, PartReader } from "./disk-interface.ts";
-import { exportKeys } from "./executed-key-export.ts";
+import { dayMs, duplicateWindowDays } from "../../protocol/ledger/duplicate-window.ts";
+import { keysInWindow } from "../../protocol/ledger/executed-key-capacity.ts";
+import { tagOf } from "../../protocol/ledger/executed-key-layout.ts";
+import type { ExecutedKeys } from "../../protocol/ledger/types.ts";
+import type { Disk } from "./disk-interface.ts";
+import { exportKeys, type KeyExport } from "./executed-key-export.ts";
+import { appendFiles, appendTable, countKeys, createFileSet, dropAbove, dropUpTo, mergeFiles, segmentsOf, syncFiles } from "./executed-key-file-set.ts";
 import { openKeyFiles } from "./executed-key-file-tracker.ts";
-import {
-  addToFilter,
-  createTable,
-  entryWords,
-  findSlot,
-  type HashSeed,
-  hashSeed,
-  insertEntry,
-  type KeyTable,
-  locationAt,
-  mayContain,
-  moveTable,
-  seedWords,
-} from "./executed-key-hash-table.ts";
-import { decodeManifest, encodeManifest } from "./executed-key-manifest.ts";
+import { createTable, findInTable, hashSeed, insertEntry, seedWords } from "./executed-key-hash-table.ts";
+import { decodeManifest, encodeManifest, type KeyManifest } from "./executed-key-manifest.ts";
 import { createColumnPrefetcher, loadLookupKey, lookupKeyWords } from "./executed-key-prefetch.ts";
-import { addToRun, createKeyRuns, findInRun, type Run } from "./executed-key-runs.ts";
-import { writeSegment } from "./executed-key-segment.ts";
+import { findInRuns } from "./executed-key-runs.ts";
+import { createStaging, readStagedManifest, type StagedKeys, type StagedRange } from "./executed-key-staging.ts";
 import { asStorageFault, rethrowAsFault, StorageFaultError } from "./storage-errors.ts";
 
 /**
@@ -37,8 +26,14 @@ import { asStorageFault, rethrowAsFault, StorageFaultError } from "./storage-err
  * `StorageFaultError` if a file is damaged.
  */
 export interface DurableExecutedKeys extends ExecutedKeys {
-  /** Number of keys held, without forgotten ones. */
+  /** Number of keys held. Forgotten ones count until their file is removed. */
   readonly size: number;
+  /** Number of keys that the declared rate leaves in the duplicate window. */
+  readonly capacity: number;
+  /** Memory of the tables over all files, bytes. */
+  readonly tableBytes: number;
+  /** Sets the duplicate window, ms, which governance can change. It affects only the size of tables. */
+  setWindow(window: number): void;
   /** True when the table is full. Await `flush` before the next block; the table may grow by one block until then. */
   readonly needsFlush: boolean;
   /** Writes the table to a file. Call `merge` after each. */
@@ -57,28 +52,23 @@ export interface DurableExecutedKeys extends ExecutedKeys {
   release(height: number): Promise<void>;
   /** Removes files that nothing refers to. */
   sweep(): Promise<void>;
-  /** Returns the keys of a pinned checkpoint in parts of at most 1 MiB, for a peer; undefined if it is not pinned. */
-  export(height: number): PartReader | undefined;
-  /**
-   * Adds the keys of blocks above `above` from a part of another validator's export, which has forgotten those up to
-   * it. Returns `malformed` if the part is none, or has keys of no kind or of no block up to `height`.
-   */
-  import(part: Uint8Array, height: number, above?: number): Promise<"ok" | "malformed">;
+  /** Returns the keys of a pinned checkpoint; undefined if it is not pinned. */
+  export(height: number): KeyExport | undefined;
+  /** Holds a peer's keys until they are verified. */
+  readonly staged: StagedKeys;
   close(): Promise<void>;
 }
 
 export interface ExecutedKeysOptions {
   readonly random: (bytes: number) => Uint8Array;
-  /** Number of keys in the table before `needsFlush`. Default 262,144. */
-  readonly keysInMemory?: number;
-  /** Number of keys in a run. Default 40 times `keysInMemory`, 10,485,760, with a filter of 16 MiB. */
-  readonly runKeys?: number;
+  /** Number of keys in memory before `needsFlush`. Default 131,072. */
+  readonly keysInMemory?: number | undefined;
+  /** The declared rate. Absent: tables are sized by the keys that there are. */
+  readonly paymentsPerDay?: number | undefined;
 }
 
-/** Number of entries merged for each entry flushed, so that a run is merged well before the next is full. */
-const mergeShare = 1.5;
-/** Slots with which the table for keys that come during a write begins. */
-const fewSlots = 16;
+/** Capacity of the smallest table in units of `keysInMemory`: by default 7.3 million keys, in 17 MiB. */
+const minTableFiles = 56;
 
 /** Opens an empty store. Call `restore` to load a checkpoint's keys, then `sweep`. */
 export async function openExecutedKeys(
@@ -86,86 +76,41 @@ export async function openExecutedKeys(
   directory: string,
   options: ExecutedKeysOptions,
 ): Promise<DurableExecutedKeys> {
-  const limit = options.keysInMemory ?? 1 << 18;
-  const runKeys = options.runKeys ?? 40 * limit;
+  const limit = options.keysInMemory ?? 1 << 17;
   const files = await openKeyFiles(disk, directory);
-  const runs = createKeyRuns(disk, files, runKeys, limit / 2);
-  const { all } = runs;
-  const newTable = () => createTable(2 ** Math.ceil(Math.log2(limit * 1.7)));
-  let seed: HashSeed = hashSeed(options.random(seedWords * 4));
-  let table: KeyTable = newTable();
-  const newTableWords = table.words.length;
+  const path = `${directory}/staged`;
+  const interrupted = await readStagedManifest(disk, path);
+  if (interrupted) files.pinned.set("staged", interrupted);
+  let seed = interrupted?.seed ?? hashSeed(options.random(seedWords * 4));
+  let window = duplicateWindowDays.default * dayMs;
+  const capacity = () => keysInWindow(options.paymentsPerDay ?? 0, window);
+  const newSet = (searchable: boolean) => createFileSet({ files, capacity, minKeys: minTableFiles * limit, searchable });
+  const own = newSet(true);
+  const staging = createStaging({ disk, path, set: newSet(false), fileKeys: 3 * limit, seed: () => seed, adopt });
+  const table = createTable(2 * limit);
   /** The key of a single lookup. */
   const one = new Uint32Array(lookupKeyWords);
-  /** The table that is being written to a file. */
-  let frozen: KeyTable | undefined;
   /** Height up to which keys count as absent. They are deleted after the next checkpoint. */
   let forgotten = 0;
+  /** The newest checkpoint taken from a peer. The keys that it had forgotten never came. */
+  let adopted = { height: 0, forgotten: 0 };
   const mutex = createMutex();
-
-  function find(keys: Uint32Array, at: number, above = forgotten): KeyLocation | undefined {
-    for (const run of all) {
-      const found = mayContain(run.filter, keys[at]! | 0, keys[at + 6]! | 0) ? findIn(run, keys, at, above) : undefined;
-      if (found !== undefined) return found;
-    }
-    return undefined;
-  }
-
-  function findIn(run: Run, keys: Uint32Array, at: number, above: number): KeyLocation | undefined {
-    if (run === all.at(-1)) {
-      for (const memory of frozen === undefined ? [table] : [table, frozen]) {
-        const slot = findSlot(memory, keys, at, above);
-        if (slot >= 0) return locationAt(memory.words, slot + 1, memory.newest);
-      }
-    }
-    return findInRun(run, keys, at, above);
-  }
-
-  function insert(keys: Uint32Array, at: number, height: number, position: number, detail: number): void {
-    addToFilter(all.at(-1)!.filter, keys[at]! | 0, keys[at + 6]! | 0);
-    insertEntry(table, keys, at, height, position, detail);
-  }
-
-  /** Runs asynchronous work one piece at a time. */
   const serially = <T>(work: () => Promise<T>): Promise<T> => mutex(work).catch(rethrowAsFault(directory));
 
-  async function writeTable(): Promise<void> {
-    if (frozen === undefined) {
-      if (table.count === 0) return;
-      frozen = table;
-      // Few keys come during the write, and a second table of full size would take 16 MiB for good.
-      table = createTable(fewSlots);
-    }
-    const number = files.next();
-    const segment = await writeSegment(disk, files.path(number), number, frozen);
-    const open = all.at(-1)!;
-    addToRun(open, segment);
-    if (table.words.length < newTableWords)
-      moveTable(table, frozen.words.length === newTableWords ? { ...frozen, words: frozen.words.fill(0) } : newTable());
-    frozen = undefined;
-    // Keys that arrived meanwhile are in this run's filter, so the next run begins only with an empty table.
-    if (open.filtered >= runKeys - limit && table.count === 0) runs.begin();
-  }
+  const find = (keys: Uint32Array, at: number) =>
+    findInTable(table, keys, at, forgotten) ?? findInRuns(own, keys, at, forgotten);
 
-  /**
-   * Merges a bounded piece. What fails now is merged later: otherwise a damaged file would hold up execution for ever.
-   * The next lookup in it ends the process, and the next start names it.
-   */
-  async function merge(): Promise<void> {
-    await runs.merge(seed, mergeShare * limit).catch((error: unknown) => asStorageFault(error, directory));
-    await files.removeDropped();
-  }
+  /** What fails now is merged later: otherwise a damaged file would hold up execution for ever. */
+  const merge = () => mergeFiles(own, limit).catch((error: unknown) => void asStorageFault(error, directory));
 
   async function checkpoint(height: number): Promise<Uint8Array> {
-    // A table left over from a failed write is written first, then the current one.
-    if (frozen !== undefined) await writeTable();
-    await writeTable();
-    const segments = await runs.sync(height, seed);
-    await disk.syncDirectory(directory);
-    const manifest = { height, forgotten: runs.forgotten, seed, segments };
+    await appendTable(own, table);
+    const segments = await syncFiles(own, height);
+    const missing = Math.max(own.forgotten, height >= adopted.height ? adopted.forgotten : 0);
+    const manifest = { height, forgotten: missing, window, seed, segments };
     files.pinned.set(height, manifest);
     // A restart executes from the checkpoint and needs the keys again, so they go only after its manifest is made.
-    runs.forget(forgotten);
+    await dropUpTo(own, forgotten).catch((error: unknown) => asStorageFault(error, directory));
     // A quiet chain never fills the table and has a file for each checkpoint.
     await merge();
     return encodeManifest(manifest);
@@ -175,13 +120,18 @@ export async function openExecutedKeys(
     const manifest = decodeManifest(bytes);
     const message = "a manifest of executed keys is malformed";
     if (!manifest) throw new StorageFaultError({ kind: "corrupt", path: directory, offset: undefined, message });
-    seed = manifest.seed;
-    table = newTable();
-    frozen = undefined;
-    await runs.restore(manifest);
-    // The ledger says before its next block what it forgets.
-    forgotten = 0;
+    ({ seed, window } = manifest);
+    own.forgotten = manifest.forgotten;
     files.pinned.set(manifest.height, manifest);
+    await appendFiles(own, manifest.segments);
+  }
+
+  async function adopt(staged: KeyManifest, range: StagedRange): Promise<void> {
+    await appendTable(own, table);
+    // Execution may have gone on during the transfer, and may have ended within a block.
+    await dropAbove(own, staged.forgotten);
+    await appendFiles(own, staged.segments);
+    adopted = range;
   }
 
   return {
@@ -189,7 +139,7 @@ export async function openExecutedKeys(
       if (!canBeKey(kind, institution)) throw new RangeError(impossibleKey);
       loadLookupKey(seed, one, 0, viewOf(source), offset, tagOf(kind, institution));
       if (find(one, 0)) return false;
-      insert(one, 0, height, position, detail);
+      insertEntry(table, one, 0, height, position, detail);
       return true;
     },
     find: (kind, institution, source, offset) => {
@@ -199,11 +149,11 @@ export async function openExecutedKeys(
     },
     column: (column) => {
       const { kind, institutions } = column;
-      const { keys, wordOf, wordToInsert } = createColumnPrefetcher(seed, column, all, table);
+      const { keys, wordOf } = createColumnPrefetcher(seed, column, own, table);
       return {
         insert: (i, height, position, detail) => {
           if (!canBeKey(kind, institutions[i]!)) throw new RangeError(impossibleKey);
-          insert(keys, wordToInsert(i), height, position, detail);
+          insertEntry(table, keys, wordOf(i), height, position, detail);
         },
         find: (i) => (canBeKey(kind, institutions[i]!) ? find(keys, wordOf(i)) : undefined),
       };
@@ -212,12 +162,21 @@ export async function openExecutedKeys(
       forgotten = Math.max(forgotten, upToHeight);
     },
     get size() {
-      return all.reduce((sum, { keys }) => sum + keys, table.count + (frozen?.count ?? 0));
+      return countKeys(segmentsOf(own)) + table.count;
+    },
+    get capacity() {
+      return capacity();
+    },
+    get tableBytes() {
+      return own.tables.reduce((sum, { slots }) => sum + slots.byteLength, 0);
+    },
+    setWindow: (ms) => {
+      window = ms;
     },
     get needsFlush() {
       return table.count >= limit;
     },
-    flush: () => serially(writeTable),
+    flush: () => serially(() => appendTable(own, table)),
     merge: () => serially(merge),
     checkpoint: (height) => serially(() => checkpoint(height)),
     restore: (bytes) => serially(() => restore(bytes)),
@@ -228,33 +187,25 @@ export async function openExecutedKeys(
     release: (height) =>
       serially(async () => {
         files.pinned.delete(height);
-        await files.sweep(runs.used());
+        await staging.expire(height);
+        await files.sweep();
       }),
-    sweep: () => serially(() => files.sweep(runs.used())),
+    sweep: () => serially(files.sweep),
     export: (height) => {
       const manifest = files.pinned.get(height);
       return manifest && exportKeys(disk, files.path, manifest);
     },
-    import: async (part, height, above = -1) => {
-      const bytes = entryWords * 4;
-      if (part.length % bytes !== 0) return "malformed";
-      const view = viewOf(part);
-      const heightAt = (at: number) => fullHeight(view.getUint32(at + 20, true), height);
-      for (let at = 0; at < part.length; at += bytes) if (heightAt(at) < 0 || part[at + 19] === 0) return "malformed";
-      for (let at = 0; at < part.length; at += bytes) {
-        if (heightAt(at) <= above) continue;
-        const [tag, place] = [view.getUint32(at + 16, true), view.getUint32(at + 24, true)];
-        loadLookupKey(seed, one, 0, view, at, tag & identityMask);
-        if (!find(one, 0, above)) insert(one, 0, heightAt(at), positionIn(place), detailIn(tag, place));
-      }
-      if (table.count >= limit) await serially(() => writeTable().then(merge));
-      return "ok";
+    staged: {
+      begin: (range) => {
+        ({ window } = range);
+        return serially(() => staging.begin(range));
+      },
+      add: (keys, certified) => serially(() => staging.add(keys, certified)),
+      isFull: () => serially(staging.isFull),
+      adopt: () => serially(staging.adopt),
+      end: () => serially(staging.end),
     },
-    close: async () => {
-      await mutex(async () => {});
-      await runs.close();
-      await files.close();
-    },
+    close: () => mutex(files.close),
   };
 }
 

@@ -10,7 +10,6 @@ import { type History, openHistory } from "./block-history-store.ts";
 import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
 import type { Disk } from "./disk-interface.ts";
 import { type Handovers, openHandovers } from "./epoch-handover-store.ts";
-import { stageKeys } from "./executed-key-staging.ts";
 import { type DurableExecutedKeys, openExecutedKeys } from "./executed-keys.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity-key-store.ts";
 import { archiveSettledBlocks, compactLog } from "./log-compaction.ts";
@@ -43,8 +42,10 @@ export interface StoreOptions {
   readonly minFreeBytes?: number;
   /** Number of blocks for which a batch in no final block is kept. Default 1024. */
   readonly batchGrace?: number;
-  /** Number of keys in the table before `keys.needsFlush`. Default 262,144. */
+  /** Number of keys in the table before `keys.needsFlush`. Default 131,072. */
   readonly keysInMemory?: number;
+  /** The declared rate, which sizes the table of executed keys. */
+  readonly paymentsPerDay?: number;
   /** Largest size of settled blocks kept after the log dropped them, bytes. Default: half of what the log leaves. */
   readonly historyBytes?: number | undefined;
   /** True if history and audit trail are kept for an archiver even before its first report. */
@@ -63,8 +64,8 @@ export type StoreOpening =
   | { readonly kind: "fault"; readonly fault: StorageFault };
 
 /**
- * Reads the whole volume and verifies every checksum. A fault means that the identity of this volume must not sign
- * again.
+ * Reads the whole volume and verifies its checksums, of old executed keys only those of their index. A fault means that
+ * the identity of this volume must not sign again.
  */
 export async function openStore(disk: Disk, directory: string, options: StoreOptions = {}): Promise<StoreOpening> {
   try {
@@ -120,8 +121,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   contents.finishScan();
   if (await disk.exists(`${directory}/identity/bls.key`)) await markVoting(disk, directory);
 
-  const keyOptions = { random, ...(options.keysInMemory === undefined ? {} : { keysInMemory: options.keysInMemory }) };
-  const keys = await openExecutedKeys(disk, `${directory}/keys`, keyOptions);
+  const keys = await openExecutedKeys(disk, `${directory}/keys`, { ...options, random });
   const checkpoints = await openCheckpoints(disk, checkpointDirectory, keys, opening.log);
   const handovers = await openHandovers(disk, `${directory}/handovers`);
   // The process ended between saving a peer's checkpoint and calling its block final (`checkpoint-sync.ts`).
@@ -136,7 +136,6 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     history,
     keys,
     handovers,
-    stageKeys: () => stageKeys(disk, `${directory}/keys-staged`, keyOptions, keys),
     markOutdated: (reason) => markOutdated(disk, directory, reason),
     vault: vault.vault,
     archive,
@@ -153,7 +152,6 @@ interface Parts {
   readonly history: History;
   readonly keys: DurableExecutedKeys;
   readonly handovers: Handovers;
-  readonly stageKeys: Store["stageKeys"];
   readonly markOutdated: Store["retire"];
   readonly vault: Vault;
   readonly archive: ArchiveProgress;
@@ -203,7 +201,7 @@ function createStore(parts: Parts): Store {
     keys,
     handovers: handovers.all,
     saveHandover: (epoch, bytes) => handovers.save(epoch, bytes).catch(rethrowAsFault(directory)),
-    stageKeys: parts.stageKeys,
+    stageKeys: () => keys.staged,
     retire: (reason) => parts.markOutdated(reason).catch(rethrowAsFault(directory)),
     persist: async (entries) => {
       bufferAuditEntries();

@@ -5,6 +5,7 @@ import type { ArchiveProgress, ArchiveReport } from "./archive-progress.ts";
 import type { AuditTrail } from "./audit-trail-store.ts";
 import type { History } from "./block-history-store.ts";
 import type { PartReader } from "./disk-interface.ts";
+import type { KeyExport } from "./executed-key-export.ts";
 import type { StagedKeys } from "./executed-key-staging.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
 import type { StorageFault } from "./storage-errors.ts";
@@ -57,7 +58,7 @@ export interface Checkpoint {
 export interface HeldCheckpoint {
   readonly checkpoint: Omit<Checkpoint, "parts" | "proof"> & { readonly proof: NonNullable<Checkpoint["proof"]> };
   readonly state: PartReader;
-  readonly keys: PartReader;
+  readonly keys: KeyExport;
   release(): void;
 }
 
@@ -77,7 +78,7 @@ export interface Store {
   readonly recovered: Recovered;
   /** After opening: the keys as of `recovered.checkpoint`, or none. Blocks above it are still to be executed. */
   readonly keys: DurableExecutedKeys;
-  /** Returns a place for a peer's executed keys until they are verified. All calls return the same folder. */
+  /** Returns the place for a peer's executed keys until they are verified. */
   stageKeys(): StagedKeys;
   /**
    * Commits the entries as one group. Resolves when they and everything kept before are durable; rejects with

@@ -167,7 +167,7 @@ export function createCheckpointSync(
     const staged = store.stageKeys();
     const fetched = await fetchUsable(peer, toHeight(Math.max(ledger().executed.height, above)), staged);
     if (fetched) await abandonLedger(staged);
-    await staged.discard().catch(reportDiskFault);
+    await staged.end().catch(reportDiskFault);
     return fetched !== undefined && applyCheckpoint(fetched);
   };
 }

@@ -8,6 +8,8 @@ import {
 import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/executed-keys-verification.ts";
+import type { StagedKeys } from "../../storage/executed-key-staging.ts";
 import { saveEra } from "../execution/receipt-history-store.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
@@ -18,13 +20,14 @@ import {
   byzantine,
   type CheckpointCheck,
   type CheckpointPart,
-  type CheckpointTrust,
   none,
   type VerifiedCheckpoint,
-  verifyCheckpointClaim,
+  verifyCheckpointState,
+  wrongKeys,
 } from "./checkpoint-verification.ts";
 import { extractHandovers } from "./handover-transfer.ts";
-import { beginTransfer } from "./minimum-rate-transfer.ts";
+import { receiveKeys } from "./executed-key-receiver.ts";
+import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
 
 export interface FetchedCheckpoint extends VerifiedCheckpoint {
   /**
@@ -39,7 +42,7 @@ export type CheckpointFetch =
   | ({ readonly kind: "fetched" } & FetchedCheckpoint)
   | Exclude<CheckpointCheck, { kind: "verified" }>;
 
-export interface TransferOptions extends Pick<DriverContext, "clock" | "keys" | "chain" | "store" | "joinAnchor"> {
+export interface TransferOptions extends Pick<DriverContext, "clock" | "keys" | "chain" | "store" | "joinAnchor" | "ledger" | "observe"> {
   readonly network: Pick<Network, "request">;
   readonly limits: Pick<Limits, "requestTimeoutMs" | "replyBlocks">;
 }
@@ -55,7 +58,11 @@ export interface TransferBudget {
   stateBytes: number;
 }
 
-interface TransferTerms extends Pick<CheckpointTrust, "staged"> {
+/** Parts of keys between two reports of progress: eight million keys. */
+const progressParts = 256;
+
+interface TransferTerms {
+  readonly staged: StagedKeys;
   readonly allowance: TransferBudget;
 }
 
@@ -68,8 +75,50 @@ export async function fetchCheckpoint(
   peer: PeerName,
   above: Height,
 ): Promise<CheckpointFetch> {
-  const { network, keys, chain, store, staged, allowance, limits, joinAnchor: anchor } = options;
+  const { allowance } = options;
   const transfer = beginTransfer(options, peer, allowance.maxDurationMs);
+  // The peer soon drops the state and its blocks. The keys take longest, but stay for the whole duplicate window.
+  const fetched = await fetchState(options, transfer, peer, above);
+  return fetched.kind === "fetched" ? fetchKeys(options, transfer, fetched) : fetched;
+}
+
+/** Fetches the keys that are neither executed here nor staged by an earlier attempt. */
+async function fetchKeys(
+  { store, staged, ledger, observe }: TransferOptions & TransferTerms,
+  transfer: Transfer,
+  fetched: Extract<CheckpointFetch, { kind: "fetched" }>,
+): Promise<CheckpointFetch> {
+  const { height } = fetched.checkpoint;
+  if (height <= ledger().executed.height) return none("this validator has executed as many blocks by now");
+  const closed = (era: number, leaves: Uint8Array) => saveEra(store, era, leaves);
+  const receiver = await receiveKeys(fetched.ledger, { staged, closed, executed: ledger().history });
+  for (let parts = 0; ; parts++) {
+    const { cursor } = receiver;
+    if (parts % progressParts === 0) observe({ kind: "checkpoint-keys", from: cursor.above, to: height });
+    const bytes = await transfer("fetch-checkpoint", encodeFetchCheckpoint({ height, part: 0, keys: cursor }));
+    if (!bytes) return none("it stopped answering, or is too slow");
+    const reply = decodeCheckpointPart(bytes);
+    if (reply.kind === "refused") return byzantine("malformed", reply.error.reason);
+    if (reply.value.height !== height) return none("it has dropped the checkpoint's oldest keys");
+    if (reply.value.content[0] !== keysPart) return byzantine("malformed", "executed keys that are none");
+    // The certified state does not include the number of an era's keys, so a peer could send far too many.
+    if (await staged.isFull()) return none("its executed keys leave too little space");
+    const part = reply.value.content.subarray(1);
+    const isLast = part.length < keysPerPart * exportedKeyBytes;
+    const fault = (await receiver.add(part)) ?? (isLast ? await receiver.finish() : undefined);
+    if (fault) return wrongKeys(fault);
+    if (isLast) return fetched;
+  }
+}
+
+/** Fetches and verifies a checkpoint's state and blocks. */
+async function fetchState(
+  options: TransferOptions & TransferTerms,
+  transfer: Transfer,
+  peer: PeerName,
+  above: Height,
+): Promise<CheckpointFetch> {
+  const { network, keys, chain, store, allowance, limits, joinAnchor: anchor } = options;
 
   async function fetchPart(height: Height, index: number) {
     const bytes = await transfer("fetch-checkpoint", encodeFetchCheckpoint({ height, part: index }));
@@ -90,16 +139,14 @@ export async function fetchCheckpoint(
       if (!fetched) return yield { kind: "missing", reason: "it stopped answering, or is too slow" };
       if (fetched.kind === "refused") return yield { kind: "malformed", reason: fetched.error.reason };
       if (fetched.value.height !== height) return yield { kind: "missing", reason: "it has dropped the checkpoint" };
-      const kind = partKinds.get(fetched.value.content[0] ?? -1);
-      if (kind === undefined) return yield { kind: "malformed", reason: "a checkpoint's part that is none" };
-      // The certified state does not include the number of keys, so a peer could send them endlessly.
-      if (await staged.isFull()) return yield { kind: "missing", reason: "its executed keys leave too little space" };
-      if (kind === "state") stateBytes += fetched.value.content.length;
+      if (fetched.value.content[0] !== statePart)
+        return yield { kind: "malformed", reason: "a checkpoint's part that is none" };
+      stateBytes += fetched.value.content.length;
       if (stateBytes > allowance.stateBytes) {
         allowance.stateBytes *= 2;
         return yield { kind: "missing", reason: "its state is larger than is taken at first" };
       }
-      yield { kind, content: fetched.value.content.subarray(1) };
+      yield { kind: "state", content: fetched.value.content.subarray(1) };
     }
   }
 
@@ -112,8 +159,7 @@ export async function fetchCheckpoint(
     },
     parts: streamParts(),
   };
-  const closed = (era: number, leaves: Uint8Array) => saveEra(store, era, leaves);
-  const verified = await verifyCheckpointClaim({ chain, keys: keys(), anchor, store, staged, closed }, claim);
+  const verified = await verifyCheckpointState({ chain, keys: keys(), anchor, store }, claim);
   if (verified.kind !== "verified") return verified;
   const { checkpoint, ledger, handovers, certificate } = verified;
   const found = { kind: "fetched", checkpoint, ledger, keys: verified.keys, handovers } as const;
@@ -134,9 +180,3 @@ export async function fetchCheckpoint(
     return byzantine("no-chain", "blocks that are no chain, or that no finalization makes final");
   return { ...found, blocks, finalization: certified };
 }
-
-/** Kind of a part by its first byte. */
-const partKinds: ReadonlyMap<number, "state" | "keys"> = new Map([
-  [statePart, "state"],
-  [keysPart, "keys"],
-]);

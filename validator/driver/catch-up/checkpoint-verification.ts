@@ -7,12 +7,11 @@ import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import { checkKeys, type KeysCheckOptions } from "../../../protocol/ledger/executed-keys-verification.ts";
 import { decodeHandover } from "../../../protocol/ledger/settlement-proof-codec.ts";
 import { type Refused, type TrustedSet, verifyFromAnchor } from "../../../protocol/ledger/validator-set-handover.ts";
-import type { StagedKeys } from "../../storage/executed-key-staging.ts";
 import type { Checkpoint, Store } from "../../storage/types.ts";
 import { type Chain, ledgerFromCheckpoint } from "../execution/open-ledger.ts";
+import { receiveKeys } from "./executed-key-receiver.ts";
 import { followHandovers, type StoredHandover } from "./handover-transfer.ts";
 
 /**
@@ -64,18 +63,16 @@ export interface CheckpointTrust {
   /** A recent set from which the checkpoint must follow too, because `keys` may be retired. */
   readonly anchor?: TrustedSet | undefined;
   readonly store: Pick<Store, "keys">;
-  /** Receives the executed keys. The caller may adopt them once the checkpoint is verified, and must discard them. */
-  readonly staged: StagedKeys;
-  /** Receives the leaves of each closed era of the ledger's history that the keys reach. */
-  readonly closed?: KeysCheckOptions["closed"];
 }
 
 export const none = (reason: string) => ({ kind: "none", reason }) as const;
 export const byzantine = (fault: CheckpointFault, reason: string) => ({ kind: "byzantine", fault, reason }) as const;
 
-/** Reads the parts and checks everything. Rejects with `StorageFaultError` when the disk fails. */
-export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: CheckpointClaim): Promise<CheckpointCheck> {
-  const { chain, store, staged } = trust;
+export const wrongKeys = (reason: string) => byzantine("wrong-keys", `a checkpoint's executed keys: ${reason}`);
+
+/** Checks everything but the executed keys, which must not be among the parts. */
+export async function verifyCheckpointState(trust: CheckpointTrust, claim: CheckpointClaim): Promise<CheckpointCheck> {
+  const { chain, store } = trust;
   const { height, proof } = claim;
   const { block, finalization } = proof;
   const path = await followHandovers(block.header.epoch, trust.keys, claim.handovers);
@@ -88,39 +85,19 @@ export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: Check
 
   const state: Uint8Array[] = [];
   let stateBytes = 0;
-  let ledger: SettlementLedger | undefined;
-  let hasKeys = false;
-  const openCertifiedLedger = (): SettlementLedger | undefined => {
-    ledger ??= ledgerFromCheckpoint(chain, store.keys, state);
-    const certified = ledger?.executed.height === height && ledger.executed.root === block.header.root;
-    return certified ? ledger : undefined;
-  };
-  const wrongState = byzantine("wrong-state", "a checkpoint whose state is not the certified one");
   for await (const part of claim.parts) {
     if (part.kind === "missing") return none(part.reason);
     if (part.kind === "malformed") return byzantine("malformed", part.reason);
-    if (part.kind === "state") {
-      stateBytes += part.content.length;
-      if (hasKeys || stateBytes > maxStateBytes)
-        return byzantine("malformed", "more state than a ledger has, or state after keys");
-      state.push(part.content.slice());
-      continue;
-    }
-    // The state comes first, because it says from which block on there are keys.
-    const certified = openCertifiedLedger();
-    if (!certified) return wrongState;
-    hasKeys = true;
-    if ((await staged.add(part.content, { above: certified.forgotten, height })) !== "ok")
-      return byzantine("malformed", "executed keys that are none");
+    stateBytes += part.content.length;
+    if (part.kind !== "state" || stateBytes > maxStateBytes)
+      return byzantine("malformed", "more state than a ledger has, or keys within it");
+    state.push(part.content.slice());
   }
-  const certified = openCertifiedLedger();
-  if (!certified) return wrongState;
+  const certified = ledgerFromCheckpoint(chain, store.keys, state);
+  if (certified?.executed.height !== height || certified.executed.root !== block.header.root)
+    return byzantine("wrong-state", "a checkpoint whose state is not the certified one");
   const untrusted = trust.anchor && checkAgainstAnchor(trust.anchor, { ...path, ledger: certified }, proof);
   if (untrusted) return none(`it does not follow from the trust anchor: ${untrusted.reason}`);
-  const range = { history: certified.history, above: certified.forgotten };
-  const keysChecked = await checkKeys({ ...range, scan: staged.parts, closed: trust.closed });
-  if (keysChecked.kind === "wrong")
-    return byzantine("wrong-keys", `a checkpoint's executed keys: ${keysChecked.reason}`);
   if (certified.epochConfig.epoch !== block.header.epoch)
     return byzantine("wrong-state", "a checkpoint whose state is of another epoch than its proof");
   const checkpoint: Checkpoint = { height, root: block.header.root, proof, parts: state };
@@ -143,17 +120,34 @@ function checkAgainstAnchor(
   return result.kind === "refused" ? result : undefined;
 }
 
-/** Verifies a checkpoint and, on success, adds its executed keys to the store's. */
+/** Verifies a checkpoint and, on success, adds its executed keys to the store's. Rejects with `StorageFaultError`. */
 export async function importCheckpoint(
-  trust: Omit<CheckpointTrust, "staged"> & { readonly store: Pick<Store, "stageKeys"> },
+  trust: CheckpointTrust & { readonly store: Pick<Store, "stageKeys"> },
   claim: CheckpointClaim,
 ): Promise<CheckpointCheck> {
   const staged = trust.store.stageKeys();
+  const parts = claim.parts[Symbol.asyncIterator]();
+  const read = async (): Promise<CheckpointPart | undefined> => (await parts.next()).value;
+  let part: CheckpointPart | undefined;
+  async function* stateParts() {
+    for (part = await read(); part && part.kind !== "keys"; part = await read()) yield part;
+  }
   try {
-    const checked = await verifyCheckpointClaim({ ...trust, staged }, claim);
-    if (checked.kind === "verified") await staged.adopt();
+    const checked = await verifyCheckpointState(trust, { ...claim, parts: stateParts() });
+    if (checked.kind !== "verified") return checked;
+    const receiver = await receiveKeys(checked.ledger, { staged });
+    for (; part; part = await read()) {
+      if (part.kind === "missing") return none(part.reason);
+      if (part.kind !== "keys") return byzantine("malformed", part.kind === "state" ? "state after keys" : part.reason);
+      const fault = await receiver.add(part.content);
+      if (fault) return wrongKeys(fault);
+    }
+    const fault = await receiver.finish();
+    if (fault) return wrongKeys(fault);
+    await staged.adopt();
     return checked;
   } finally {
-    await staged.discard();
+    await parts.return?.();
+    await staged.end();
   }
 }

@@ -19,18 +19,20 @@ export interface TransferPorts {
 const minBytesPerSecond = 32 * 1024;
 const gracePeriodMs = 20_000;
 
-/** `maxDurationMs`: time after which the transfer ends, however fast it is. */
+/** `maxDurationMs`: time after which the transfer ends, however fast it is. Only waiting for the peer counts. */
 export function beginTransfer(
   { clock, network, limits }: TransferPorts,
   peer: PeerName,
   maxDurationMs = Number.POSITIVE_INFINITY,
 ): Transfer {
-  const began = clock.now().monotonic;
+  let waitedMs = 0;
   let receivedBytes = 0;
   return async (protocol, request) => {
     const allowed = Math.min(maxDurationMs, gracePeriodMs + (1_000 * receivedBytes) / minBytesPerSecond);
-    if (clock.now().monotonic - began > allowed) return undefined;
+    if (waitedMs > allowed) return undefined;
+    const began = clock.now().monotonic;
     const reply = await network.request(peer, protocol, request, limits.requestTimeoutMs);
+    waitedMs += clock.now().monotonic - began;
     if (reply.kind === "failed") return undefined;
     receivedBytes += reply.bytes.length;
     return reply.bytes;

@@ -6,12 +6,12 @@
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { digest, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { checkRecoveryStatement, restoredState } from "../../../protocol/ledger/disaster-recovery.ts";
-import { checkKeys } from "../../../protocol/ledger/executed-keys-verification.ts";
 import type { Recovery } from "../../../protocol/ledger/genesis.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Chain, openFork } from "../execution/open-ledger.ts";
 import { maxStateBytes } from "./checkpoint-verification.ts";
+import { type KeyReceiver, receiveKeys } from "./executed-key-receiver.ts";
 
 /** `index` counts from 0. Index 0 starts over, because the sender may have been interrupted. */
 export interface StatePart {
@@ -38,16 +38,16 @@ export function createStateReceiver(chain: Chain, { statement, signatures }: Rec
   let next = 0;
   let state: Uint8Array[] = [];
   let stateBytes = 0;
-  /** Keys up to this height are forgotten; undefined before the first key comes. */
-  let forgotten: number | undefined;
+  /** Undefined before the first key comes. */
+  let receiver: KeyReceiver | undefined;
   const staged = store.stageKeys();
 
   async function reset(): Promise<void> {
     next = 0;
     state = [];
     stateBytes = 0;
-    forgotten = undefined;
-    await staged.discard();
+    receiver = undefined;
+    await staged.end();
   }
 
   /** Returns the state on the old chain; undefined if it is not the one that the statement names. */
@@ -61,14 +61,27 @@ export function createStateReceiver(chain: Chain, { statement, signatures }: Rec
     return named ? { content: content.value, ledger } : undefined;
   }
 
+  async function addKeys(part: Uint8Array): Promise<StateReceiverResult> {
+    const found = receiver ? undefined : openOriginalState();
+    receiver ??= found && (await receiveKeys(found.ledger, { staged }));
+    if (!receiver) return refused("the state is not the one that the recovery statement names");
+    // After wrong keys or a fault of the disk, the sender has to start over.
+    const following = next;
+    next = 0;
+    const wrong = await receiver.add(part);
+    if (wrong) return refused(`the executed keys: ${wrong}`);
+    next = following;
+    return more;
+  }
+
   async function finish(): Promise<StateReceiverResult> {
     const found = openOriginalState();
     if (!found) return refused("the state is not the one that the recovery statement names");
     const { content, ledger } = found;
     const fault = checkRecoveryStatement({ statement, signatures }, content.state.governance, verifyEd25519);
     if (fault !== "") return refused(fault);
-    const keys = await checkKeys({ history: ledger.history, above: ledger.forgotten, scan: staged.parts });
-    if (keys.kind === "wrong") return refused(`the executed keys: ${keys.reason}`);
+    const wrong = await (receiver ?? (await receiveKeys(ledger, { staged }))).finish();
+    if (wrong) return refused(`the executed keys: ${wrong}`);
     const first = restoredState(content, chain.genesis, chain.chainId);
     if (first.kind === "refused") return first;
     const height = toHeight(statement.height);
@@ -86,17 +99,12 @@ export function createStateReceiver(chain: Chain, { statement, signatures }: Rec
       next += 1;
       if (kind === "state") {
         stateBytes += content.length;
-        if (forgotten !== undefined || stateBytes > maxStateBytes)
+        if (receiver !== undefined || stateBytes > maxStateBytes)
           return refused("more state than a ledger has, or state after keys");
         state.push(content);
         return more;
       }
-      if (kind === "keys") {
-        forgotten ??= openOriginalState()?.ledger.forgotten;
-        if (forgotten === undefined) return refused("the state is not the one that the recovery statement names");
-        const range = { above: forgotten, height: statement.height };
-        return (await staged.add(content, range)) === "ok" ? more : refused("executed keys that are none");
-      }
+      if (kind === "keys") return addKeys(content);
       try {
         return await finish();
       } finally {

@@ -53,6 +53,7 @@ export async function createExecution(options: ExecutionOptions) {
     ended: [governanceOutcomes.executed, shadow.executed],
     executed,
   });
+  store.keys.setWindow(ledger().state.duplicateWindow);
   const replayed = await replayBlocks(store, ledger(), async (block) => {
     if (store.keys.needsFlush) await store.keys.flush().then(store.keys.merge);
     const result = await executor.execute(block);
@@ -83,6 +84,7 @@ export async function createExecution(options: ExecutionOptions) {
       const degraded = coverage.degraded.includes(region);
       if (degraded !== before.includes(region)) observe({ kind: "region-mode", region, degraded, height });
     }
+    store.keys.setWindow(ledger().state.duplicateWindow);
     await checkpoints.executed(block, result);
     if (block.header.closing) await options.advanceEpoch(block, { height, root, coverage, sequence });
     options.onExecuted();

@@ -135,7 +135,7 @@ async function* streamParts(
       }
     }
     for (let part = 0; part < state.parts; part++) yield { kind: "state", content: await state.part(part) };
-    for (let part = 0; part < keys.parts; part++) yield { kind: "keys", content: await keys.part(part) };
+    for await (const content of keys.parts()) yield { kind: "keys", content };
   } finally {
     held.release();
   }

@@ -1,6 +1,6 @@
 /** Serves batches, blocks and checkpoints to other validators, each reply within a bound. */
 import { parseBatchInSteps } from "../../../protocol/codec/batch.ts";
-import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { concat, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type BlockBytes, encodeBlock } from "../../../protocol/codec/block.ts";
 import {
   type BatchPush,
@@ -15,6 +15,7 @@ import {
 import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
+import type { KeyCursor } from "../../../protocol/ledger/executed-keys-verification.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
 import { encodeHandovers, handoversPart } from "../catch-up/handover-transfer.ts";
 import { certificatesOf } from "../catch-up/view-sync.ts";
@@ -205,28 +206,24 @@ export function createPeerRequestHandler(
   async function serveCheckpoint(from: PeerName, bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodeFetchCheckpoint(bytes);
     if (request.kind === "refused") return rejectMalformed(from, request.error.reason);
-    const { height, part } = request.value;
-    const held = await store.holdCheckpoint(height === 0 ? undefined : height);
-    if (!held)
-      return encodeCheckpointPart({ height: toHeight(0), parts: 0, content: new Uint8Array(0), proof: undefined });
+    const { height, part, keys } = request.value;
+    // The keys of a block never change, so the newest checkpoint serves those of any earlier one.
+    const held = await store.holdCheckpoint(height === 0 || keys ? undefined : height);
+    if (!held) return encodeCheckpointPart(noCheckpoint);
     try {
-      return await checkpointPart(held, part);
+      return await (keys ? serveKeys(held, keys, height) : checkpointPart(held, part));
     } finally {
       held.release();
     }
   }
 
-  async function checkpointPart({ checkpoint, state, keys }: HeldCheckpoint, part: number): Promise<Uint8Array> {
+  async function checkpointPart({ checkpoint, state }: HeldCheckpoint, part: number): Promise<Uint8Array> {
     const { height, proof } = checkpoint;
-    const parts = state.parts + keys.parts;
+    const { parts } = state;
     // A part number beyond the last part asks for the handovers from the requester's epoch to the checkpoint's.
     const handovers = part >= parts ? encodeHandovers(options.proofs.handoverPath(part - parts)) : undefined;
-    const isState = part < state.parts;
-    const content = handovers ?? (await (isState ? state.part(part) : keys.part(part - state.parts)));
-    const tagged = new Uint8Array(content.length + 1);
-    tagged[0] = handovers ? handoversPart : isState ? statePart : keysPart;
-    tagged.set(content, 1);
-    return encodeCheckpointPart({ height, parts, content: tagged, proof });
+    const content = concat(Uint8Array.of(handovers ? handoversPart : statePart), handovers ?? (await state.part(part)));
+    return encodeCheckpointPart({ height, parts, content, proof });
   }
 
   return (from, protocol, bytes) => {
@@ -252,6 +249,13 @@ export function createPeerRequestHandler(
  */
 export const statePart = 0;
 export const keysPart = 1;
+
+const noCheckpoint = { height: toHeight(0), parts: 0, content: new Uint8Array(0), proof: undefined };
+
+async function serveKeys({ keys }: HeldCheckpoint, cursor: KeyCursor, height: Height): Promise<Uint8Array> {
+  const part = await keys.read(cursor, height);
+  return encodeCheckpointPart({ ...noCheckpoint, ...(part && { height, content: concat(Uint8Array.of(keysPart), part) }) });
+}
 
 type Heights = Pick<FetchBlocksReply, "finalizedHeight" | "lowestHeight">;
 type BlockRange = { readonly blocks: readonly BlockBytes[]; readonly finalization: Certificate | undefined };

@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { parameterTable } from "../protocol/consensus/parameters.ts";
 import type { Parameters } from "../protocol/consensus/types.ts";
+import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/executed-key-capacity.ts";
 
 const host = z.string().min(1);
 const port = z.int().min(0).max(65_535);
@@ -169,6 +170,10 @@ const configSchema = z.strictObject({
     .max(600_000)
     .default(5_000)
     .meta({ description: "Time without a message from a member after which it counts as unreachable, ms." }),
+  paymentsPerDay: z.int().min(1).max(maxPaymentsPerDay).default(defaultPaymentsPerDay).meta({
+    description:
+      "Declared capacity, which sizes the table of executed keys (docs/operations/sizing.md). More payments take more memory and change no result.",
+  }),
   historyBytes: z.int().min(67_108_864).max(Number.MAX_SAFE_INTEGER).optional().meta({
     description:
       "Maximum bytes of settled blocks that are kept to report and prove their payments. The oldest are deleted first. Default: half of the space that the log leaves them.",

@@ -4,7 +4,8 @@
  * durable.
  */
 
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { totalmem } from "node:os";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { hexToBytes } from "@noble/hashes/utils.js";
@@ -43,7 +44,13 @@ import { peerName } from "./network/libp2p-peer-id.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
 import { createNetwork } from "./network/peer-network.ts";
 import { observeArchive } from "./rpc/archive-service.ts";
-import { createObservation, type Observation, observeBroadcasts, observeStore } from "./rpc/driver-event-observer.ts";
+import {
+  createObservation,
+  type Observation,
+  observeBroadcasts,
+  observeCapacity,
+  observeStore,
+} from "./rpc/driver-event-observer.ts";
 import { startHealthServer } from "./rpc/health.ts";
 import type { GenesisResult, Host } from "./rpc/host-process-interface.ts";
 import type { RpcServer, TlsPems } from "./rpc/http2-server.ts";
@@ -52,6 +59,7 @@ import { createMetrics, type Metrics } from "./rpc/metrics.ts";
 import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/payment-tracing.ts";
 import { startRpc } from "./rpc/start-services.ts";
 import { lockVolume } from "./rpc/volume-lock.ts";
+import { suspectMarker } from "./storage/executed-key-file-tracker.ts";
 import { createNodeDisk } from "./storage/file-system-disk.ts";
 import { openIdentity } from "./storage/identity-key-store.ts";
 import type { StorageFault } from "./storage/storage-errors.ts";
@@ -141,6 +149,8 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
     const opened = await openStore(disk, dataDir, {
       historyBytes: config.historyBytes,
       isArchived: config.archived,
+      paymentsPerDay: config.paymentsPerDay,
+      memoryBytes: Math.min(totalmem(), process.constrainedMemory() || totalmem()),
       trail: trail.optionsFor(chain),
     });
     if (opened.kind === "fault") return retire(opened.fault);
@@ -272,6 +282,7 @@ interface StartChainOptions {
 async function startChain(options: StartChainOptions): Promise<ValidatorServices> {
   const { store, config, chain, log, observation, telemetry, closers } = options;
   observeStore(options.metrics, store);
+  observeCapacity(options.metrics, store.keys, config.paymentsPerDay);
   const clock = createSystemClock();
   closers.push(watchVolume(store, clock, volumeCheckMs, (fault) => exitProcess(reportVolumeFault(log, fault).exit)));
   const network = await createNetwork({
@@ -392,7 +403,12 @@ function createCrashHandler(log: Log): (error: unknown) => void {
       return exitProcess(exitCodes.address);
     }
     log("fatal", { error: message, stack });
-    exitProcess(exitCodes.crashed);
+    const marker = suspectMarker(error);
+    try {
+      if (marker) writeFileSync(marker, "");
+    } finally {
+      exitProcess(exitCodes.crashed);
+    }
   };
 }
 

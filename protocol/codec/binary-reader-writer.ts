@@ -182,11 +182,14 @@ export function readU64(view: DataView, offset: number): number | undefined {
 }
 
 /**
- * Copies whole 32-bit words. For a few dozen bytes this is several times faster than `set` with a `subarray`, and it
- * allocates nothing.
+ * Copies 32-bit words, a multiple of four. For a few dozen bytes this is several times faster than `set` with a
+ * `subarray`, and optimized code allocates nothing for it.
  */
 export function copyWords(from: DataView, start: number, to: DataView, at: number, words: number): void {
-  for (let byte = 0; byte < 4 * words; byte += 4) to.setUint32(at + byte, from.getUint32(start + byte, true), true);
+  for (let byte = 0; byte < 4 * words; byte += 16) {
+    to.setBigInt64(at + byte, from.getBigInt64(start + byte, true), true);
+    to.setBigInt64(at + byte + 8, from.getBigInt64(start + byte + 8, true), true);
+  }
 }
 
 export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {

@@ -203,7 +203,8 @@ export function encodeFetchCheckpoint({ height, part, keys }: FetchCheckpointReq
 
 export function decodeFetchCheckpoint(bytes: Uint8Array): Decoded<FetchCheckpointRequest> {
   const wire = parse(FetchCheckpointRequestSchema, bytes);
-  if (!wire || wire.height > maxNumber || (wire.keys?.above ?? 0n) > maxNumber) return refused("fetch-checkpoint: out of bounds");
+  if (!wire || wire.height > maxNumber || (wire.keys?.above ?? 0n) > maxNumber)
+    return refused("fetch-checkpoint: out of bounds");
   const keys = wire.keys && { above: Number(wire.keys.above), skip: wire.keys.skip };
   return decoded({ height: toHeight(Number(wire.height)), part: wire.part, ...(keys && { keys }) });
 }

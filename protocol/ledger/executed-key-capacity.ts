@@ -2,6 +2,7 @@
 import { dayMs } from "./duplicate-window.ts";
 
 export const defaultPaymentsPerDay = 100_000;
+export const maxPaymentsPerDay = 2_000_000_000;
 /** Nearby validators make up to 45 blocks a second (docs/internals/benchmarks.md). */
 const maxBlocksPerDay = 45 * 86_400;
 
@@ -14,3 +15,13 @@ export const busyBlocksPerDay = (paymentsPerDay: number): number => Math.min(pay
  */
 export const keysInWindow = (paymentsPerDay: number, window: number): number =>
   Math.ceil(((3 * paymentsPerDay + 2 * busyBlocksPerDay(paymentsPerDay)) * window) / dayMs);
+
+/** A validator needs 350 MB at its declared rate; the rest is for bursts. */
+const baseMemoryBytes = 512 * 2 ** 20;
+const memoryBytesPerKey = 2.6;
+
+/** Returns a validator's memory for so many keys, bytes. */
+export const memoryForKeys = (keys: number): number => baseMemoryBytes + memoryBytesPerKey * keys;
+/** The inverse of `memoryForKeys`. */
+export const keysInMemoryLimit = (bytes = Number.POSITIVE_INFINITY): number =>
+  Math.max(0, Math.floor((bytes - baseMemoryBytes) / memoryBytesPerKey));

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { placeOf, tagOf } from "./executed-key-layout.ts";
-import { checkKeys, exportedKeyBytes } from "./executed-keys-verification.ts";
+import { createKeyChecker, exportedKeyBytes } from "./executed-keys-verification.ts";
 import { createMemoryKeys } from "./in-memory-executed-keys.ts";
-import { eraBlocks } from "./receipt-history-tree.ts";
+import { eraBlocks, type History } from "./receipt-history-tree.ts";
 import { batchOf, bundle, delegating, message, testChain } from "./testing/chain.ts";
 import type { ExecutedKeys } from "./types.ts";
 
@@ -55,43 +55,48 @@ function runSampleChain() {
   return { history: chain.ledger.history, exported };
 }
 
-const parts = (keys: readonly Uint8Array[]) =>
-  async function* () {
-    for (const key of keys) yield key;
-  };
+/** Checks the keys in parts of this many, and returns "certified" or why they are wrong. */
+function check(history: History, above: number, keys: readonly Uint8Array[], size = 100, known?: Uint8Array): string {
+  const checker = createKeyChecker(history, above, known);
+  for (let at = 0; at < keys.length; at += size) {
+    const checked = checker.add(Buffer.concat(keys.slice(at, at + size)));
+    if (checked.kind === "wrong") return checked.reason;
+  }
+  const checked = checker.finish();
+  return checked.kind === "wrong" ? checked.reason : "certified";
+}
 
 describe("executed keys of a peer", () => {
-  test("are certified when they are all of the chain's, in any order, with any memory that holds a block's", async () => {
+  test("are certified when they are all of the chain's, in block order, in parts of any size, from any block on", () => {
     const { history, exported } = runSampleChain();
-    const shuffled = exported.toReversed();
-    for (const keysInMemory of [24, 25, 40, 100, 1_000]) {
-      const result = await checkKeys({ history, above: 0, scan: parts(shuffled), keysInMemory });
-      expect(result).toEqual({ kind: "certified" });
-    }
-    const result = await checkKeys({ history, above: 0, scan: parts(shuffled), keysInMemory: 10 });
-    expect(result).toMatchObject({ kind: "wrong" });
+    for (const size of [1, 2, 25, 1_000])
+      for (let above = 0; above <= history.count; above++)
+        expect(check(history, above, exported, size, history.leavesOf(0)?.subarray(0, 32 * above))).toBe("certified");
+    expect(check(history, 0, exported.toReversed())).toBe("keys out of order, or of no block");
+    expect(check(history, 0, [new Uint8Array(27)])).toBe("a key is cut");
+    expect(check(history, 0, new Array(300_000).fill(exported[0]), 100_000)).toBe("more keys than a block can have");
   });
 
-  test("are wrong with any one left out, added, doubled, moved to another block or changed in any byte", async () => {
+  test("are wrong with any one left out, added, doubled, moved to another block or changed in any byte", () => {
     const { history, exported } = runSampleChain();
-    const expectWrong = async (keys: readonly Uint8Array[], what: string) =>
-      expect((await checkKeys({ history, above: 0, scan: parts(keys) })).kind, what).toBe("wrong");
+    const expectWrong = (keys: readonly Uint8Array[], what: string) =>
+      expect(check(history, 0, keys), what).not.toBe("certified");
     for (const [i, key] of exported.entries()) {
       const others = exported.toSpliced(i, 1);
-      await expectWrong(others, `without ${i}`);
-      await expectWrong([...exported, key], `twice ${i}`);
+      expectWrong(others, `without ${i}`);
+      expectWrong(exported.toSpliced(i, 0, key), `twice ${i}`);
       for (let byte = i % 3; byte < exportedKeyBytes; byte += 3) {
         const flipped = key.slice();
         flipped[byte] = (flipped[byte] ?? 0) ^ (1 << (i % 8));
-        await expectWrong([...others, flipped], `byte ${byte} of ${i}`);
+        expectWrong(exported.with(i, flipped), `byte ${byte} of ${i}`);
       }
     }
     const beyond = (exported[0] ?? new Uint8Array(0)).slice();
     beyond[20] = 200;
-    await expectWrong([...exported, beyond], "of no block");
+    expectWrong([...exported, beyond], "of no block");
   });
 
-  test("are compared era by era once the oldest eras are forgotten", async () => {
+  test("are compared era by era once the oldest eras are forgotten", () => {
     const { chain, exported } = createRecordingChain();
     const minutes = 0.01;
     for (let i = 1; i <= eraBlocks + 10; i++)
@@ -99,11 +104,10 @@ describe("executed keys of a peer", () => {
     const { history } = chain.ledger;
     const newer = exported.filter((key) => new DataView(key.buffer).getUint32(20, true) > eraBlocks);
     expect(newer.length).toBeGreaterThan(0);
-    expect(await checkKeys({ history, above: eraBlocks, scan: parts(newer) })).toEqual({ kind: "certified" });
-    expect(await checkKeys({ history, above: 0, scan: parts(exported) })).toEqual({ kind: "certified" });
-    expect(await checkKeys({ history, above: 0, scan: parts(exported.filter((key) => key[20] !== 7)) })).toMatchObject({
-      reason: "the keys of blocks from 1 on are not those under the certified root",
-    });
-    expect((await checkKeys({ history, above: eraBlocks, scan: parts(newer.slice(1)) })).kind).toBe("wrong");
+    expect(check(history, eraBlocks, newer)).toBe("certified");
+    expect(check(history, 0, exported)).toBe("certified");
+    const incomplete = exported.filter((key) => key[20] !== 7);
+    expect(check(history, 0, incomplete)).toBe("the keys of blocks from 1 on are not those under the certified root");
+    expect(check(history, eraBlocks, newer.slice(1))).not.toBe("certified");
   });
 });

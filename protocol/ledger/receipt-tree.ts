@@ -5,6 +5,7 @@
  */
 import { hash } from "@chainsafe/hashtree";
 import { concat, copyWords, viewOf, writeU64 } from "../codec/binary-reader-writer.ts";
+import { flatHash } from "../codec/flat-hash.ts";
 import { hashChunks, merkleRoot, unmixedRoot } from "../codec/merkle.ts";
 import { entryOffset } from "../codec/payment-bundle.ts";
 import {
@@ -17,7 +18,6 @@ import {
   recordLength,
   recordOffset,
 } from "../codec/payment-message.ts";
-import { sha256 } from "../crypto/hash.ts";
 import { messageHashKind, messageKeyKind, referenceKind } from "./executed-key-kinds.ts";
 import { placeOf, tagOf } from "./executed-key-layout.ts";
 import { consumesNoKey } from "./receipt-codes.ts";
@@ -212,7 +212,7 @@ export function listKey(list: KeyList, source: DataView, at: number, tag: number
 
 /** Returns the SHA-256 of the list. No proof is about a single key, so a tree would only cost more. */
 export function keyListDigest({ view, length }: KeyList): Uint8Array {
-  return sha256(new Uint8Array(view.buffer, 0, length));
+  return flatHash(new Uint8Array(view.buffer, 0, length));
 }
 
 /** Returns the digest of the keys that a block consumed. A bundle entry has those of the message it stands for. */

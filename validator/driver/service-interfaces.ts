@@ -501,6 +501,8 @@ export type DriverEvent =
   /** The newest validator set known at the start, that of `epoch`, is older than the trusting period. */
   | { readonly kind: "trust-expired"; readonly epoch: number }
   | { readonly kind: "checkpoint-refused"; readonly peer: string; readonly reason: string }
+  /** The executed keys of the blocks (from, to] are still to be fetched for a peer's checkpoint. */
+  | { readonly kind: "checkpoint-keys"; readonly from: number; readonly to: number }
   | { readonly kind: "checkpoint"; readonly height: number }
   /**
    * Payments of settled blocks from height `from` on can be answered for and proven here. `bytes`: size of the blocks

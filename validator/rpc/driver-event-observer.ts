@@ -202,6 +202,8 @@ function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): vo
       return log("trust-expired", { epoch: event.epoch });
     case "checkpoint-refused":
       return log("checkpoint-refused", { peer: event.peer, reason: event.reason });
+    case "checkpoint-keys":
+      return log("checkpoint-keys", { from: event.from, to: event.to });
     case "checkpoint":
       metrics.set("storage_checkpoint_height", {}, event.height);
       return log("checkpoint", { height: event.height });
@@ -263,6 +265,16 @@ export function observeStore(
     store.history.reclaimSpace(0).catch(() => {});
     metrics.set("storage_log_bytes", {}, store.space.log);
     metrics.set("storage_available_bytes", {}, store.space.left);
+  });
+}
+
+/** Exports the declared capacity, and how much of it the executed keys use. */
+export function observeCapacity(metrics: Metrics, keys: Store["keys"], paymentsPerDay: number): void {
+  metrics.set("capacity_daily_payments", {}, paymentsPerDay);
+  metrics.beforeScrape(() => {
+    metrics.set("storage_executed_keys", {}, keys.size);
+    metrics.set("capacity_executed_keys", {}, keys.capacity);
+    metrics.set("storage_key_table_bytes", {}, keys.tableBytes);
   });
 }
 

@@ -18,6 +18,7 @@ import type { Fact, History, Violation } from "./run-history-types.ts";
 import type { Trace } from "./run-log.ts";
 import { isZoneBlocked, type Scenario, zoneName } from "./scenario-generator.ts";
 import { createClients } from "./simulated-banks.ts";
+import { withSlowJoins } from "./slow-joins.ts";
 
 /** A world to which faults and clients are applied. Nodes are seats, followed by the second processes of twins. */
 export interface HostileWorld {
@@ -80,6 +81,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
   const correct = newcomer === undefined ? members : [...members, newcomer];
   const attackers = new Set<number>();
   const pendingCrashes = new Set<number>();
+  const slowJoiners = new Set([newcomer]);
   const written = createDurabilityTracker(() => recorder);
   let broken: Violation | undefined;
 
@@ -114,7 +116,8 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       if (strategy) return strategy.restores ? signingGuard : { ...signingGuard, lacks: () => false };
       return monitor.watchSigning(node, signingGuard);
     },
-    store: (node, store) => written.watch(node, store),
+    store: (node, store) =>
+      withSlowJoins(written.watch(node, store), node, { swarm, log, crash }, () => slowJoiners.has(node)),
     onStarted: (node) =>
       correct.includes(node) &&
       monitor.follow(node).catch((error) => reportViolation("settlement-stream", String(error))),
@@ -242,7 +245,10 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     crash,
     kill,
     crashAfterSend: (node) => pendingCrashes.add(node),
-    cancelPendingCrashes: () => pendingCrashes.clear(),
+    cancelPendingCrashes: () => {
+      pendingCrashes.clear();
+      slowJoiners.clear();
+    },
     submit: clients.submit,
     submitBundle: clients.submitBundle,
     async until(condition, limitMs) {

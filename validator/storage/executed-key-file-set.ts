@@ -30,8 +30,6 @@ interface Merge {
 
 /** Keys merged for each key written. A key is merged at most three times, so merges keep up. */
 const mergeShare = 4;
-/** Number of the newest keys whose entries are verified when files are opened. Others are verified when read. */
-const verifiedKeys = 1 << 22;
 
 export function createFileSet(given: Pick<KeyFileSet, "files" | "capacity" | "minKeys" | "searchable">): KeyFileSet {
   return { ...given, all: [], tables: [], forgotten: 0, merge: undefined };
@@ -65,14 +63,15 @@ export async function appendTable(set: KeyFileSet, table: KeyTable): Promise<voi
   dropOldest(table, count);
 }
 
-/** Appends the durable files of a manifest. */
+/** Appends the durable files of a manifest. Verifies all indexes and the newest entries; others when they are read. */
 export async function appendFiles(set: KeyFileSet, rows: readonly SegmentRow[]): Promise<void> {
   let remaining = countKeys(rows);
   const wanted = Math.max(set.capacity(), countKeys(segmentsOf(set)) + remaining);
   for (const row of rows) {
     const segment = { ...row, file: await set.files.open(row), sync: "done" } as const;
     await set.files.dropOnFailure(segment, async () => {
-      if (remaining <= verifiedKeys) for await (const _ of scanRows(segment.file, entrySection(row.count)));
+      if (remaining <= set.minKeys / 2 || (await set.files.isSuspect(row)))
+        for await (const _ of scanRows(segment.file, entrySection(row.count)));
       await attach(set, segment, wanted);
     });
     remaining -= row.count;
@@ -131,12 +130,28 @@ export function dropUpTo(set: KeyFileSet, height: number): Promise<void> {
   return dropFiles(set, (segment) => segment.ceiling <= set.forgotten && !set.merge?.inputs.includes(segment));
 }
 
-/** Drops the keys of blocks above this height; with -1, all. */
-export async function dropAbove(set: KeyFileSet, height: number): Promise<void> {
-  if (set.merge?.inputs.some(({ ceiling }) => ceiling > height)) await abandonMerge(set);
-  await dropFiles(set, ({ minHeight, ceiling }) => minHeight > height && ceiling > height);
+/** Drops the keys of blocks above this height (with -1, all) from these files. They are gone even if it rejects. */
+export async function dropAbove(set: KeyFileSet, height: number, among = segmentsOf(set)): Promise<void> {
+  const cut = among.filter(({ ceiling }) => ceiling > height);
+  const merged = set.merge?.inputs.some((input) => cut.includes(input)) ? [set.merge.output] : [];
+  if (merged.length > 0) set.merge = undefined;
   for (const run of set.all)
-    run.segments = run.segments.map((each) => (each.ceiling > height ? { ...each, ceiling: height } : each));
+    run.segments = run.segments.map((each) =>
+      cut.includes(each) && each.minHeight <= height ? { ...each, ceiling: height } : each,
+    );
+  await dropFiles(set, (segment) => cut.includes(segment)).finally(() => set.files.drop(merged));
+}
+
+/** Replaces the keys of blocks above this height by these files. Lookups meanwhile still find the replaced ones. */
+export async function replaceAbove(set: KeyFileSet, height: number, rows: readonly SegmentRow[]): Promise<void> {
+  const before = segmentsOf(set);
+  try {
+    await appendFiles(set, rows);
+  } catch (error) {
+    await dropFiles(set, (segment) => !before.includes(segment));
+    throw error;
+  }
+  await dropAbove(set, height, before);
 }
 
 /** Makes all files with keys up to this height durable, and returns them. */

@@ -11,6 +11,17 @@ export interface NewKeyFile {
   readonly file: DiskFile;
 }
 
+const markerOf = (path: string) => `${path}.suspect`;
+
+/**
+ * Returns the file to create if this error ends the process. With it the next start verifies all of the damaged file
+ * of keys and names the fault, instead of failing at the same lookup again.
+ */
+export function suspectMarker(error: unknown): string | undefined {
+  const fault = error instanceof StorageFaultError ? error.fault : undefined;
+  return fault?.kind === "corrupt" && fault.path.endsWith(".keys") ? markerOf(fault.path) : undefined;
+}
+
 export async function openKeyFiles(disk: Disk, directory: string) {
   const path = (number: number) => `${directory}/${String(number).padStart(10, "0")}.keys`;
   const list = async () =>
@@ -53,6 +64,7 @@ export async function openKeyFiles(disk: Disk, directory: string) {
       opened.set(file, number);
       return file;
     },
+    isSuspect: ({ number }: SegmentRow) => disk.exists(markerOf(path(number))),
     /** Closes files, and removes those that nothing else uses. */
     drop,
     dropOnFailure: <T>(file: NewKeyFile, work: () => Promise<T>): Promise<T> =>

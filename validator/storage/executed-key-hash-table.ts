@@ -48,7 +48,9 @@ export interface KeyTable {
   entries: Uint32Array;
   /** An index row for each entry, in the same order. */
   index: Uint32Array;
-  /** An entry's number + 1, by the low bits of its hash; 0 if free. At most half are taken. */
+  /**
+   * By the low bits of a hash: its other bits, and below them its entry's number + 1; 0 if free. At most half are taken.
+   */
   slots: Int32Array;
   count: number;
   /** Greatest height of an entry. */
@@ -63,12 +65,18 @@ export function createTable(keys: number): KeyTable {
 }
 
 /** Looks up the key that begins at `at` of `keys` (`executed-key-prefetch.ts`), in blocks above `forgotten`. */
-export function findInTable(table: KeyTable, keys: Uint32Array, at: number, forgotten: number): KeyLocation | undefined {
-  const { slots, index } = table;
+export function findInTable(
+  table: KeyTable,
+  keys: Uint32Array,
+  at: number,
+  forgotten: number,
+): KeyLocation | undefined {
+  const { slots } = table;
   const mask = slots.length - 1;
   for (let slot = keys[at]! & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
-    const entry = slots[slot]! - 1;
-    if (index[entry * indexWords] !== keys[at] || !isSameKey(table.entries, entry * entryWords, keys, at + 1)) continue;
+    const entry = (slots[slot]! & mask) - 1;
+    if (((slots[slot]! ^ keys[at]!) & ~mask) !== 0 || !isSameKey(table.entries, entry * entryWords, keys, at + 1))
+      continue;
     const found = locationAt(table.entries, entry * entryWords, table.newest);
     if (found.height > forgotten) return found;
   }
@@ -138,7 +146,7 @@ function link({ slots, index }: KeyTable, entry: number): void {
   const mask = slots.length - 1;
   let slot = index[entry * indexWords]! & mask;
   while (slots[slot] !== 0) slot = (slot + 1) & mask;
-  slots[slot] = entry + 1;
+  slots[slot] = (index[entry * indexWords]! & ~mask) | (entry + 1);
   index[entry * indexWords + 2] = entry;
 }
 
@@ -148,7 +156,7 @@ function growTable(table: KeyTable): void {
   index.set(table.index);
   const linked = table.slots;
   Object.assign(table, { entries, index, slots });
-  for (const slot of linked) if (slot !== 0) link(table, slot - 1);
+  for (const slot of linked) if (slot !== 0) link(table, (slot & (linked.length - 1)) - 1);
 }
 
 /** Removes the oldest `count` entries. */

@@ -50,5 +50,11 @@ export function decodeManifest(bytes: Uint8Array): KeyManifest | undefined {
     const [number = 0, count = 0, minHeight = 0, maxHeight = 0, ceiling = 0] = row;
     segments.push({ number, count, minHeight, maxHeight, ceiling });
   }
-  return { height: words[1]!, forgotten: words[2]!, window: words[3]!, seed: Uint32Array.from(words.subarray(4, headWords)), segments };
+  return {
+    height: words[1]!,
+    forgotten: words[2]!,
+    window: words[3]!,
+    seed: Uint32Array.from(words.subarray(4, headWords)),
+    segments,
+  };
 }

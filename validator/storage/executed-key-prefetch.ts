@@ -6,13 +6,7 @@
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { tagOf } from "../../protocol/ledger/executed-key-layout.ts";
 import type { KeyColumn } from "../../protocol/ledger/types.ts";
-import {
-  type HashSeed,
-  hashKey,
-  type KeyTable,
-  prefetchSlots,
-  secondaryHash,
-} from "./executed-key-hash-table.ts";
+import { type HashSeed, hashKey, type KeyTable, prefetchSlots, secondaryHash } from "./executed-key-hash-table.ts";
 import { prefetchBuckets } from "./executed-key-run-table.ts";
 import type { KeyRuns } from "./executed-key-runs.ts";
 

@@ -45,7 +45,12 @@ export function createRunTable(capacity: number, searchable: boolean): RunTable 
   return { capacity, slots, words, scale: buckets / 2 ** 32, live: 0, dropped: 0, sweeping: 0, swept: 0, stash: [] };
 }
 
-const otherBucket = (bucket: number, print: number) => bucket ^ ((Math.imul(print + 1, 0x9e3779b1) >>> 21) || 1);
+/**
+ * The second bucket is among 32, 128, 512 or 2,048, by the fingerprint. Near ones are in the same page of memory, and
+ * far ones even out the load (Wang, Zhou, Shi & Qian 2019, vacuum filters).
+ */
+const otherBucket = (bucket: number, print: number) =>
+  bucket ^ (Math.imul(print + 1, 0x9e3779b1) >>> (21 + 2 * (print & 3)) || 1);
 const matches = (word: number, print: number) =>
   (((word >>> 5) & 0x7ff) === print ? 1 << word : 0) | (word >>> 21 === print ? 1 << (word >>> 16) : 0);
 

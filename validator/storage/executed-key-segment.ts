@@ -56,9 +56,9 @@ export async function writeSegment(file: DiskFile, entries: Uint32Array, index: 
   await createSectionWriter(file, indexSection(count))(sortIndex(index, 0, 2 ** 32));
 }
 
-/** Returns rows with hashes in [low, low + span) sorted: one pass into as many buckets as rows, then insertion. */
+/** Returns rows with hashes in [low, low + span) sorted: one pass into a bucket for every two, then insertion. */
 export function sortIndex(rows: Uint32Array, low: number, span: number): Uint32Array {
-  const count = rows.length / indexWords;
+  const count = Math.ceil(rows.length / indexWords / 2);
   const scale = count / span;
   const starts = new Int32Array(count + 1);
   for (let at = 0; at < rows.length; at += indexWords) starts[(((rows[at]! - low) * scale) | 0) + 1]! += indexWords;

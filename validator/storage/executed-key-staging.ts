@@ -5,7 +5,14 @@
  */
 import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
 import type { Disk } from "./disk-interface.ts";
-import { appendFiles, appendTable, dropAbove, type KeyFileSet, mergeFiles, syncFiles } from "./executed-key-file-set.ts";
+import {
+  appendFiles,
+  appendTable,
+  dropAbove,
+  type KeyFileSet,
+  mergeFiles,
+  syncFiles,
+} from "./executed-key-file-set.ts";
 import { appendEntries, createTable, type HashSeed } from "./executed-key-hash-table.ts";
 import { decodeManifest, encodeManifest, type KeyManifest } from "./executed-key-manifest.ts";
 import { wordsOf } from "./executed-key-pages.ts";

@@ -1,29 +1,17 @@
 import { expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { createRandom } from "../../lib/random.ts";
-import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { openLedger } from "../../protocol/ledger/block-execution.ts";
 import { dateAt } from "../../protocol/ledger/duplicate-window.ts";
 import { decodeSnapshot } from "../../protocol/ledger/snapshot-codec.ts";
 import { batchOf, message, type TestChain, testChain } from "../../protocol/ledger/testing/chain.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import type { Disk, DiskFile } from "./disk-interface.ts";
-import {
-  addToFilter,
-  createFilter,
-  createTable,
-  findSlot,
-  hashSeed,
-  insertEntry,
-  mayContain,
-  slotWords,
-} from "./executed-key-hash-table.ts";
-import { loadLookupKey } from "./executed-key-prefetch.ts";
-import { readEntries, writeSegment } from "./executed-key-segment.ts";
+import { suspectMarker } from "./executed-key-file-tracker.ts";
 import { type DurableExecutedKeys, openExecutedKeys } from "./executed-keys.ts";
 import { bytesFrom } from "./testing.ts";
 
-const options = { random: bytesFrom(createRandom(1)), keysInMemory: 64, runKeys: 1024 };
+const options = { random: bytesFrom(createRandom(1)), keysInMemory: 64 };
 
 function keyOf(n: number): Uint8Array {
   const key = new Uint8Array(24);
@@ -41,11 +29,13 @@ function find(keys: DurableExecutedKeys, n: number) {
   return keys.find(1, n % 7, keyOf(n), 3);
 }
 
-test("every key is executed once, whatever flushes, merges, forgetting and restarts do in between", async () => {
+test("every key is executed once, whatever capacity, flushes, merges, forgetting and restarts do in between", async () => {
   for (let seed = 1; seed <= 12; seed++) {
     const draw = createRandom(seed);
     const disk = createSimDisk(draw);
-    let keys = await openExecutedKeys(disk, "/k", options);
+    // Each start declares another capacity, from a fraction of the keys to far more.
+    const sized = () => ({ ...options, keysInMemory: 2 ** (seed % 7), paymentsPerDay: Math.floor(30_000 ** draw()) });
+    let keys = await openExecutedKeys(disk, "/k", sized());
     let model = new Map<number, number>();
     let saved: { readonly manifest: Uint8Array; readonly model: typeof model; readonly at: number } | undefined;
     let forgotten = 0;
@@ -74,7 +64,7 @@ test("every key is executed once, whatever flushes, merges, forgetting and resta
       }
       if (block % 43 === 42 && saved) {
         disk.crash(draw);
-        keys = await openExecutedKeys(disk, "/k", options);
+        keys = await openExecutedKeys(disk, "/k", sized());
         await keys.restore(saved.manifest);
         await keys.sweep();
         model = new Map(saved.model);
@@ -142,6 +132,15 @@ test("a member that has restarted executes messages from before the window like 
   }
 });
 
+/** Stages a checkpoint's keys as certified, and adopts them twice, as after a fault. */
+async function transfer(from: DurableExecutedKeys, { staged }: DurableExecutedKeys, above: number, height: number) {
+  await staged.begin({ above, height, forgotten: above, window: 0 });
+  await staged.add((await from.export(height)!.read({ above, skip: 0 }, height))!, height);
+  await staged.adopt();
+  await staged.adopt();
+  await staged.end();
+}
+
 test("a peer's keys replace those of the same name that it has forgotten", async () => {
   const here = await openExecutedKeys(createSimDisk(createRandom(4)), "/k", options);
   const there = await openExecutedKeys(createSimDisk(createRandom(5)), "/k", options);
@@ -149,39 +148,9 @@ test("a peer's keys replace those of the same name that it has forgotten", async
   here.forget(2);
   add(here, 1, 3);
   await here.checkpoint(3);
-  const exported = here.export(3)!;
-  for (let again = 0; again < 2; again++)
-    for (let part = 0; part < exported.parts; part++) await there.import(await exported.part(part), 3, 2);
+  await transfer(here, there, 2, 3);
   there.forget(2);
   expect([find(there, 1), there.size]).toEqual([{ height: 3, position: 1, detail: detailOf(1) }, 2]);
-});
-
-test("a file holds a table's keys in hash order, also those that found the table's end full", async () => {
-  const draw = createRandom(9);
-  const seed = hashSeed(bytesFrom(draw)(48));
-  let wrapped = 0;
-  for (const slots of [...new Array<number>(200).fill(16), 1 << 10, 1 << 16]) {
-    const table = createTable(slots);
-    const added: Uint32Array[] = [];
-    for (let n = 0; n < slots * 0.6; n++) {
-      const entry = new Uint32Array(slotWords);
-      loadLookupKey(seed, entry, 0, viewOf(bytesFrom(draw)(16)), 0, 1 + (n % 7));
-      const slot = ~findSlot(table, entry, 0, 0);
-      if (slot / slotWords < entry[0]! >>> table.shift) wrapped++;
-      insertEntry(table, entry, 0, n % 100, n, 0);
-      entry.set([n % 100, n], 6);
-      added.push(entry);
-    }
-    const segment = await writeSegment(createSimDisk(draw), "/k", 1, table);
-    const written: Uint32Array[] = [];
-    await readEntries(segment, seed, 0, segment.fences.length, (slot, _height, page) => {
-      if (slot[0]! < segment.fences[page]!) throw new Error("a page begins with a higher hash");
-      written.push(slot.slice());
-    });
-    expect(written).toEqual(added.sort((a, b) => a[0]! - b[0]!));
-    expect(segment).toMatchObject({ count: added.length, minHeight: 0, maxHeight: Math.min(99, added.length - 1) });
-  }
-  expect(wrapped).toBeGreaterThan(0);
 });
 
 test("keys that come while the table is written are kept, however many they are", async () => {
@@ -253,7 +222,7 @@ test("unreferenced files are removed, and pruning bounds the disk", async () => 
     peakBytes = Math.max(peakBytes, disk.used);
   }
   expect(keys.size).toBeLessThan(64 * 120);
-  expect(peakBytes).toBeLessThan(64 * 200 * 56);
+  expect(peakBytes).toBeLessThan(200 * 2 * 4096);
 });
 
 test("however many keys come and go, looking up a new one seldom reads a file", async () => {
@@ -283,25 +252,33 @@ test("however many keys come and go, looking up a new one seldom reads a file", 
   expect(reads).toBeLessThan(20);
 });
 
-test("a filter as full as a run's has at most one false positive in 280", () => {
-  const [known, others] = [40 << 12, 280_000];
-  const filter = createFilter(known);
-  const random = createRandom(1);
-  const hash = () => Math.floor(random() * 2 ** 32);
-  for (let n = 0; n < known; n++) addToFilter(filter, hash(), hash());
-  let mistaken = 0;
-  for (let n = 0; n < others; n++) if (mayContain(filter, hash(), hash())) mistaken++;
-  expect(mistaken).toBeLessThan(1_000);
+test("one table of at most 2.6 bytes a key holds the declared capacity, window after window", async () => {
+  const sized = { ...options, keysInMemory: 1 << 11, paymentsPerDay: 8_000 };
+  const keys = await openExecutedKeys(createSimDisk(createRandom(1)), "/k", sized);
+  const [blocks, perBlock] = [200, keys.capacity / 200];
+  const sizes = new Set<number>();
+  for (let at = 1; at <= 3 * blocks; at++) {
+    keys.forget(at - blocks);
+    for (let i = 0; i < perBlock; i++) add(keys, at * perBlock + i, at);
+    await keys.checkpoint(at);
+    await keys.release(at - 1);
+    sizes.add(keys.tableBytes);
+  }
+  expect(sizes.size).toBe(1);
+  expect(keys.tableBytes).toBeLessThan(2.6 * keys.capacity);
+  for (let n = perBlock; n < 3 * keys.capacity; n += 101)
+    expect(find(keys, n) !== undefined).toBe(n >= (2 * blocks + 1) * perBlock);
 });
 
-test("a peer gets the keys of a quiet chain in few parts, though each checkpoint writes a file", async () => {
-  const keys = await openExecutedKeys(createSimDisk(createRandom(12)), "/k", options);
+test("a quiet chain has few files, though each checkpoint writes one", async () => {
+  const disk = createSimDisk(createRandom(12));
+  const keys = await openExecutedKeys(disk, "/k", options);
   for (let at = 1; at <= 200; at++) {
     add(keys, at, at);
     await keys.checkpoint(at);
     await keys.release(at - 1);
   }
-  expect(keys.export(200)?.parts).toBeLessThan(50);
+  expect(disk.files().size).toBeLessThan(50);
   for (let at = 1; at <= 200; at++) expect(find(keys, at)?.height).toBe(at);
 });
 
@@ -312,12 +289,10 @@ test("a checkpoint's keys travel to a peer in parts, without those of later bloc
     if (here.needsFlush) await here.flush().then(here.merge);
   }
   await here.checkpoint(3);
-  const exported = here.export(3)!;
   const there = await openExecutedKeys(createSimDisk(createRandom(5)), "/k", options);
-  for (let part = 0; part < exported.parts; part++) expect(await there.import(await exported.part(part), 3)).toBe("ok");
+  await transfer(here, there, 0, 3);
   for (let n = 0; n < 5_000; n++) expect(find(there, n) !== undefined).toBe(n < 3_000);
-  expect(await there.import(new Uint8Array(27), 3)).toBe("malformed");
-  expect(await there.import(new Uint8Array(28).fill(9), 3)).toBe("malformed");
+  expect(await here.export(3)?.read({ above: 0, skip: 0 }, 4)).toBeUndefined();
   expect(here.export(2)).toBeUndefined();
 });
 
@@ -333,9 +308,23 @@ test("a lookup reports the damaged page that it reads", async () => {
   );
 });
 
+test("damage among old keys that ended the process is named by the next start", async () => {
+  const disk = createSimDisk(createRandom(6));
+  const open = () => openExecutedKeys(disk, "/k", { ...options, keysInMemory: 1 });
+  const keys = await open();
+  for (let n = 0; n < 64; n++) add(keys, n, 1);
+  const manifest = await keys.checkpoint(1);
+  const [path] = disk.files().keys();
+  disk.flip(path!, 100, 4);
+  const restarted = await open();
+  const marker = await restarted.restore(manifest).then(() => Promise.try(find, restarted, 1).catch(suspectMarker));
+  await disk.open(String(marker), { create: true });
+  await expect((await open()).restore(manifest)).rejects.toMatchObject({ fault: { kind: "corrupt", path } });
+});
+
 test("a damaged file that cannot be merged does not keep new keys from the disk", async () => {
   const disk = createSimDisk(createRandom(10));
-  const keys = await openExecutedKeys(disk, "/k", options);
+  const keys = await openExecutedKeys(disk, "/k", { ...options, paymentsPerDay: 1_000 });
   for (let n = 0; n < 960; n++) {
     add(keys, n, 1);
     // The last flush closes a run, whose files are merged.

@@ -7,12 +7,22 @@
 import { createMutex } from "../../lib/async/mutex.ts";
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { dayMs, duplicateWindowDays } from "../../protocol/ledger/duplicate-window.ts";
-import { keysInWindow } from "../../protocol/ledger/executed-key-capacity.ts";
+import { keysInMemoryLimit, keysInWindow } from "../../protocol/ledger/executed-key-capacity.ts";
 import { tagOf } from "../../protocol/ledger/executed-key-layout.ts";
 import type { ExecutedKeys } from "../../protocol/ledger/types.ts";
 import type { Disk } from "./disk-interface.ts";
 import { exportKeys, type KeyExport } from "./executed-key-export.ts";
-import { appendFiles, appendTable, countKeys, createFileSet, dropAbove, dropUpTo, mergeFiles, segmentsOf, syncFiles } from "./executed-key-file-set.ts";
+import {
+  appendFiles,
+  appendTable,
+  countKeys,
+  createFileSet,
+  dropUpTo,
+  mergeFiles,
+  replaceAbove,
+  segmentsOf,
+  syncFiles,
+} from "./executed-key-file-set.ts";
 import { openKeyFiles } from "./executed-key-file-tracker.ts";
 import { createTable, findInTable, hashSeed, insertEntry, seedWords } from "./executed-key-hash-table.ts";
 import { decodeManifest, encodeManifest, type KeyManifest } from "./executed-key-manifest.ts";
@@ -28,7 +38,7 @@ import { asStorageFault, rethrowAsFault, StorageFaultError } from "./storage-err
 export interface DurableExecutedKeys extends ExecutedKeys {
   /** Number of keys held. Forgotten ones count until their file is removed. */
   readonly size: number;
-  /** Number of keys that the declared rate leaves in the duplicate window. */
+  /** Number of keys that the declared rate leaves in the duplicate window, as far as they fit the memory limit. */
   readonly capacity: number;
   /** Memory of the tables over all files, bytes. */
   readonly tableBytes: number;
@@ -65,6 +75,8 @@ export interface ExecutedKeysOptions {
   readonly keysInMemory?: number | undefined;
   /** The declared rate. Absent: tables are sized by the keys that there are. */
   readonly paymentsPerDay?: number | undefined;
+  /** The process's memory limit, bytes. A declared rate that does not fit it gets a smaller table. */
+  readonly memoryBytes?: number | undefined;
 }
 
 /** Capacity of the smallest table in units of `keysInMemory`: by default 7.3 million keys, in 17 MiB. */
@@ -83,8 +95,10 @@ export async function openExecutedKeys(
   if (interrupted) files.pinned.set("staged", interrupted);
   let seed = interrupted?.seed ?? hashSeed(options.random(seedWords * 4));
   let window = duplicateWindowDays.default * dayMs;
-  const capacity = () => keysInWindow(options.paymentsPerDay ?? 0, window);
-  const newSet = (searchable: boolean) => createFileSet({ files, capacity, minKeys: minTableFiles * limit, searchable });
+  const capacity = () =>
+    Math.min(keysInWindow(options.paymentsPerDay ?? 0, window), keysInMemoryLimit(options.memoryBytes));
+  const newSet = (searchable: boolean) =>
+    createFileSet({ files, capacity, minKeys: minTableFiles * limit, searchable });
   const own = newSet(true);
   const staging = createStaging({ disk, path, set: newSet(false), fileKeys: 3 * limit, seed: () => seed, adopt });
   const table = createTable(2 * limit);
@@ -129,8 +143,7 @@ export async function openExecutedKeys(
   async function adopt(staged: KeyManifest, range: StagedRange): Promise<void> {
     await appendTable(own, table);
     // Execution may have gone on during the transfer, and may have ended within a block.
-    await dropAbove(own, staged.forgotten);
-    await appendFiles(own, staged.segments);
+    await replaceAbove(own, staged.forgotten, staged.segments);
     adopted = range;
   }
 
@@ -165,7 +178,7 @@ export async function openExecutedKeys(
       return countKeys(segmentsOf(own)) + table.count;
     },
     get capacity() {
-      return capacity();
+      return Math.max(capacity(), own.minKeys);
     },
     get tableBytes() {
       return own.tables.reduce((sum, { slots }) => sum + slots.byteLength, 0);

@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { checkKeys } from "../../protocol/ledger/executed-keys-verification.ts";
 import { findPayment } from "../../protocol/ledger/payment-keys.ts";
 import { batchOf, message, testChain } from "../../protocol/ledger/testing/chain.ts";
+import { receiveKeys } from "../driver/catch-up/executed-key-receiver.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
-import { stageKeys } from "./executed-key-staging.ts";
 import { openExecutedKeys } from "./executed-keys.ts";
 import { bytesFrom } from "./testing.ts";
 
@@ -28,10 +27,11 @@ test("a payment settles once around height 2^32, and its keys survive a restart 
   const restarted = await openExecutedKeys(disk, "/own", options);
   await restarted.restore(await keys.checkpoint(height));
   const peer = await openExecutedKeys(disk, "/peer", options);
-  const staged = stageKeys(disk, "/staged", options, peer);
+  const { staged } = peer;
   const above = 2 ** 32;
-  await staged.add(await restarted.export(height)!.part(0), { above, height });
-  expect(await checkKeys({ history: chain.ledger.history, above, scan: staged.parts })).toEqual({ kind: "certified" });
+  const receiver = await receiveKeys({ ...chain.ledger, forgotten: above }, { staged });
+  for await (const part of restarted.export(height)!.parts()) expect(await receiver.add(part)).toBeUndefined();
+  expect(await receiver.finish()).toBeUndefined();
   await staged.adopt();
 
   for (const [i, { records }] of sent.entries()) {

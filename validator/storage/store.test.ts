@@ -98,7 +98,7 @@ test("a checkpoint that a power cut kept from being removed is gone, for its key
   const { disk, store } = await openFresh(14);
   const kept = async (at: Store) => {
     const held = await Promise.all([1, 2, 3].map((each) => at.holdCheckpoint(height(each))));
-    return held.map((each) => each?.keys.parts);
+    return Promise.all(held.map(async (each) => each && (await Array.fromAsync(each.keys.parts()))[0]!.length / 28));
   };
   const key = new Uint8Array(16);
   for (const at of [1, 2, 3]) {

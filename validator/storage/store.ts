@@ -10,7 +10,7 @@ import { type History, openHistory } from "./block-history-store.ts";
 import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
 import type { Disk } from "./disk-interface.ts";
 import { type Handovers, openHandovers } from "./epoch-handover-store.ts";
-import { type DurableExecutedKeys, openExecutedKeys } from "./executed-keys.ts";
+import { type DurableExecutedKeys, type ExecutedKeysOptions, openExecutedKeys } from "./executed-keys.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity-key-store.ts";
 import { archiveSettledBlocks, compactLog } from "./log-compaction.ts";
 import { createLogIndex, type LogIndex } from "./log-index.ts";
@@ -35,17 +35,13 @@ import { type Log, openLog } from "./segmented-log.ts";
 import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Store } from "./types.ts";
 
-export interface StoreOptions {
+export interface StoreOptions extends Omit<ExecutedKeysOptions, "random"> {
   /** Size at which a log segment is closed, bytes. Default 64 MiB. */
   readonly segmentBytes?: number;
   /** Space that must be free to begin a segment, bytes. Default twice a segment. */
   readonly minFreeBytes?: number;
   /** Number of blocks for which a batch in no final block is kept. Default 1024. */
   readonly batchGrace?: number;
-  /** Number of keys in the table before `keys.needsFlush`. Default 131,072. */
-  readonly keysInMemory?: number;
-  /** The declared rate, which sizes the table of executed keys. */
-  readonly paymentsPerDay?: number;
   /** Largest size of settled blocks kept after the log dropped them, bytes. Default: half of what the log leaves. */
   readonly historyBytes?: number | undefined;
   /** True if history and audit trail are kept for an archiver even before its first report. */

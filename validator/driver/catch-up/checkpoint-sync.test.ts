@@ -8,12 +8,13 @@ import {
   encodeCheckpointPart,
 } from "../../../protocol/codec/peer-requests.ts";
 import { height } from "../../../protocol/consensus/types.ts";
-import { exportedKeyBytes } from "../../../protocol/ledger/executed-keys-verification.ts";
+import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/executed-keys-verification.ts";
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
+import type { StagedKeys, StagedRange } from "../../storage/executed-key-staging.ts";
 import type { Network } from "../io-interfaces.ts";
 import { keysPart, statePart } from "../queries/peer-requests.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
-import { allMembers, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
+import { allMembers, expectSameRoots, submitUntilAccepted, tamperWithReplies } from "../testing/swarm-helpers.ts";
 
 /** No peer serves blocks below this height any more. */
 const lowest = 20;
@@ -63,7 +64,7 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
 });
 
 /** A learner needs a checkpoint, and the first member that it asks for one sends such parts without an end. */
-async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Array) {
+async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Array, parts?: number) {
   let byzantine: number | undefined;
   const swarm = createSwarm({
     ...swarmOptions,
@@ -74,7 +75,11 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
       if (part?.kind !== "ok") return truth;
       byzantine ??= index;
       if (index !== byzantine) return truth;
-      return encodeCheckpointPart({ ...part.value, parts: 60_000, content: partAfter(part.value.content) });
+      return encodeCheckpointPart({
+        ...part.value,
+        parts: parts ?? part.value.parts,
+        content: partAfter(part.value.content),
+      });
     }),
   });
   for (const i of allMembers) await swarm.start(i);
@@ -92,16 +97,18 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
 
 test("endless executed keys do not fill a syncing validator's volume, and it uses another peer's checkpoint", async () => {
   let sent = 0;
-  /** Returns new keys of the first block, as many as fit a part. */
+  /** Returns a full part with made-up keys of the next block. */
   const moreKeys = () => {
-    const content = new Uint8Array(1 + 10_000 * exportedKeyBytes);
+    const content = new Uint8Array(1 + keysPerPart * exportedKeyBytes);
     const view = new DataView(content.buffer);
     content[0] = keysPart;
     for (let at = 1; at < content.length; at += exportedKeyBytes) {
       view.setUint32(at, ++sent, true);
-      // A key of no kind would be refused as malformed.
-      content[at + 19] = 1;
-      view.setUint32(at + 20, 1, true);
+      // The first two are the halves of a receipts root, without which they would be refused at once.
+      const position = (sent - 1) % keysPerPart;
+      content[at + 19] = position < 2 ? 0x20 : 1;
+      view.setUint32(at + 20, Math.ceil(sent / keysPerPart), true);
+      view.setUint32(at + 24, position, true);
     }
     return content;
   };
@@ -119,7 +126,42 @@ test("an endless state does not fill a syncing validator's memory, and it uses a
     // Without the validator's bound, this keeps the test from running out of memory.
     if (sent > 100 << 20) throw new Error("enough");
     return content;
-  });
+  }, 60_000);
   expect(sent).toBeLessThan(80 << 20);
   expect(refusals).toMatchObject([{ reason: "its state is larger than is taken at first" }]);
+});
+
+test("a learner follows although peers drop the checkpoint and its blocks while it checks the keys", async () => {
+  const interval = 5;
+  const heightOf = (node: number) => swarm.nodes[node]!.driver?.services.status().executedHeight ?? 0;
+  const ranges: StagedRange[] = [];
+  /** Checking takes as long as the chain needed for half of the blocks. */
+  const slow = (staged: StagedKeys): StagedKeys => ({
+    ...staged,
+    async begin(range) {
+      ranges.push(range);
+      const until = heightOf(0) + (range.height - range.above) / 2;
+      while (heightOf(0) < until) await new Promise<void>((resolve) => swarm.nodes[4]!.clock.after(500, resolve));
+      if (ranges.length === 1) expect(swarm.nodes[0]!.store!.lowestHeight).toBeGreaterThan(range.height + 1);
+      return staged.begin(range);
+    },
+  });
+  const swarm: Swarm = createSwarm({
+    seed: 1,
+    learners: 1,
+    segmentBytes: 1 << 13,
+    limits: { replyBlocks: 8 },
+    parameters: { checkpointInterval: interval, idleInterval: 5_000 },
+    store: (_, store) => Object.create(store, { stageKeys: { value: () => slow(store.stageKeys()) } }),
+  });
+  for (const i of allMembers) await swarm.start(i);
+  await submitUntilAccepted(swarm, 0, "before");
+  await swarm.until(() => heightOf(0) > 10 * interval, 600_000);
+  await swarm.start(4);
+  await swarm.until(() => ranges.length > 0, 60_000);
+  await submitUntilAccepted(swarm, 0, "during");
+  await swarm.until(() => heightOf(4) === heightOf(0), 600_000);
+  expect(ranges[1]?.above).toBe(ranges[0]?.height);
+  expect(swarm.nodes[4]!.store!.keys.size).toBe(swarm.nodes[0]!.store!.keys.size);
+  await expectSameRoots(swarm, [...allMembers, 4]);
 });

@@ -25,8 +25,8 @@ import {
   verifyCheckpointState,
   wrongKeys,
 } from "./checkpoint-verification.ts";
-import { extractHandovers } from "./handover-transfer.ts";
 import { receiveKeys } from "./executed-key-receiver.ts";
+import { extractHandovers } from "./handover-transfer.ts";
 import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
 
 export interface FetchedCheckpoint extends VerifiedCheckpoint {
@@ -42,7 +42,8 @@ export type CheckpointFetch =
   | ({ readonly kind: "fetched" } & FetchedCheckpoint)
   | Exclude<CheckpointCheck, { kind: "verified" }>;
 
-export interface TransferOptions extends Pick<DriverContext, "clock" | "keys" | "chain" | "store" | "joinAnchor" | "ledger" | "observe"> {
+export interface TransferOptions
+  extends Pick<DriverContext, "clock" | "keys" | "chain" | "store" | "joinAnchor" | "ledger" | "observe"> {
   readonly network: Pick<Network, "request">;
   readonly limits: Pick<Limits, "requestTimeoutMs" | "replyBlocks">;
 }

@@ -1,6 +1,10 @@
 /** Checks the executed keys of a certified state as they arrive, and stages them. */
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import { createKeyChecker, type KeyCursor, type KeysCheck } from "../../../protocol/ledger/executed-keys-verification.ts";
+import {
+  createKeyChecker,
+  type KeyCursor,
+  type KeysCheck,
+} from "../../../protocol/ledger/executed-keys-verification.ts";
 import { eraBlocks, type History } from "../../../protocol/ledger/receipt-history-tree.ts";
 import type { StagedKeys } from "../../storage/executed-key-staging.ts";
 

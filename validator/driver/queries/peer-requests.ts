@@ -254,7 +254,10 @@ const noCheckpoint = { height: toHeight(0), parts: 0, content: new Uint8Array(0)
 
 async function serveKeys({ keys }: HeldCheckpoint, cursor: KeyCursor, height: Height): Promise<Uint8Array> {
   const part = await keys.read(cursor, height);
-  return encodeCheckpointPart({ ...noCheckpoint, ...(part && { height, content: concat(Uint8Array.of(keysPart), part) }) });
+  return encodeCheckpointPart({
+    ...noCheckpoint,
+    ...(part && { height, content: concat(Uint8Array.of(keysPart), part) }),
+  });
 }
 
 type Heights = Pick<FetchBlocksReply, "finalizedHeight" | "lowestHeight">;

@@ -251,7 +251,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
       random,
       ...sizesOf(options),
       minFreeBytes: 1 << 12,
-      // Small tables for hundreds of small worlds: a real one has 16 MiB, and every checkpoint reads all of it.
+      // Small tables for hundreds of small worlds: a real one has 17 MiB.
       keysInMemory: 1 << 12,
       trail: options.trails ? trailOptions(chain, index, signers.peer, node.clock) : undefined,
     });

@@ -131,9 +131,9 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "a checkpoint's executed keys must be those of the certified history",
     edits: [
       {
-        file: "validator/driver/catch-up/checkpoint-verification.ts",
-        search: 'keysChecked.kind === "wrong"',
-        replace: "false",
+        file: "validator/driver/catch-up/checkpoint-transfer.ts",
+        search: "if (fault) return wrongKeys(fault);",
+        replace: "",
       },
     ],
     test: { file: "validator/driver/driver.test.ts", title: "leaves executed keys out of its checkpoint" },

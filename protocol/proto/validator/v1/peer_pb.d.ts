@@ -538,6 +538,13 @@ export declare type FetchCheckpointRequest = Message<"validator.v1.FetchCheckpoi
    * @generated from field: uint32 part = 2;
    */
   part: number;
+
+  /**
+   * If present, asks instead for the next 32,768 executed keys of blocks up to `height`, in block order.
+   *
+   * @generated from field: validator.v1.KeyCursor keys = 3;
+   */
+  keys?: KeyCursor | undefined;
 };
 
 /**
@@ -545,6 +552,29 @@ export declare type FetchCheckpointRequest = Message<"validator.v1.FetchCheckpoi
  * Use `create(FetchCheckpointRequestSchema)` to create a new message.
  */
 export declare const FetchCheckpointRequestSchema: GenMessage<FetchCheckpointRequest>;
+
+/**
+ * The place after the keys of blocks up to `above`, and `skip` more keys.
+ *
+ * @generated from message validator.v1.KeyCursor
+ */
+export declare type KeyCursor = Message<"validator.v1.KeyCursor"> & {
+  /**
+   * @generated from field: uint64 above = 1;
+   */
+  above: bigint;
+
+  /**
+   * @generated from field: uint32 skip = 2;
+   */
+  skip: number;
+};
+
+/**
+ * Describes the message validator.v1.KeyCursor.
+ * Use `create(KeyCursorSchema)` to create a new message.
+ */
+export declare const KeyCursorSchema: GenMessage<KeyCursor>;
 
 /**
  * @generated from message validator.v1.FetchCheckpointReply

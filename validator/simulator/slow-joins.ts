@@ -1,0 +1,33 @@
+/** Makes a newcomer's transfers of executed keys slow, and cuts its power in the middle of some. */
+import { watchProcess } from "../driver/testing/swarm.ts";
+import type { StagedKeys } from "../storage/executed-key-staging.ts";
+import type { Store } from "../storage/types.ts";
+import type { HostileWorld } from "./world.ts";
+
+/** Longest delay of a step, virtual ms: several checkpoint intervals of an aged world. */
+const maxDelayMs = 1_500;
+
+/** Returns the store with these faults, which last as long as `isHostile`. */
+export function withSlowJoins(
+  store: Store,
+  node: number,
+  { swarm, log, crash }: Pick<HostileWorld, "swarm" | "log" | "crash">,
+  isHostile: () => boolean,
+): Store {
+  const { random, schedule } = swarm.world;
+  const isAlive = watchProcess(swarm, node);
+  const staged = store.stageKeys();
+  async function disturb(): Promise<void> {
+    if (!isHostile() || random() < 0.5) return;
+    const isCut = random() < 0.3;
+    log(`the join of ${node} is ${isCut ? "interrupted" : "slow"}`);
+    if (isCut) schedule(0, () => isAlive() && isHostile() && crash(node));
+    await new Promise<void>((resolve) => swarm.nodes[node]?.clock.after(1 + maxDelayMs * random() ** 2, resolve));
+  }
+  const slow: StagedKeys = {
+    ...staged,
+    add: (keys, certified) => staged.add(keys, certified).then(disturb),
+    adopt: () => staged.adopt().then(disturb),
+  };
+  return Object.create(store, { stageKeys: { value: () => slow } });
+}

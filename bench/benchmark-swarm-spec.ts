@@ -36,7 +36,7 @@ export function benchmarkSwarm(name: string): ValidatorSwarm {
 }
 
 /** BICs from "BKAA" to "BKZZ", all in one country, which the ledger ignores. */
-function bicOf(index: number): string {
+export function bicOf(index: number): string {
   const letter = (n: number) => String.fromCharCode(65 + n);
   return `BK${letter(Math.floor(index / 26))}${letter(index % 26)}DEFFXXX`;
 }

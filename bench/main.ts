@@ -4,6 +4,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { compareAges } from "./age/compare-ages.ts";
 import { trailCost } from "./figures/audit-trail-cost.ts";
 import { fixedRate } from "./figures/cpu-per-payment.ts";
 import type { Figure, RunContext, Saturation } from "./figures/figure.ts";
@@ -66,6 +67,8 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
     console.error(`${(performance.now() / 1000).toFixed(0).padStart(4)} s  ${line}`);
   let systems: readonly System[];
   try {
+    if (options.age)
+      return await compareAges({ ...options, ...options.age, signal: stop.signal, progress }).then(() => 0);
     systems = prepareSystems(options.peer, progress);
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);

@@ -2,7 +2,15 @@
 import { parseArgs } from "node:util";
 import { buildFigureNames, figureNames } from "./figures/figure.ts";
 
+/** A chain that has run for so long at `rate` payments per second. */
+export interface Age {
+  readonly seconds: number;
+  readonly rate: number;
+}
+
 export interface BenchOptions {
+  /** Present to compare a new chain with an aged one, instead of measuring the figures. */
+  readonly age: Age | undefined;
   readonly figures: readonly string[];
   readonly runs: number;
   readonly warmupMs: number;
@@ -31,6 +39,9 @@ export const usage = `npm run bench -- [options]
   --peer cometbft   builds it (needs Go) and measures it in turns with this project, doing the same work
   --peer COMMIT     installs that commit of this repository and measures it in turns with the working tree:
                     what a change costs, in latency of one payment alone and in CPU per payment
+  --age TIME        compares a new chain with one that has the executed keys of this time, such as 30m, 6h or 1d,
+                    at most 5d: rate, restart, join and memory (defaults: 3 runs of 5 s after 2 s)
+  --rate N          payments per second of that time (default 1000); memory is measured at this rate
   --runs N          runs of each, every one on a fresh chain (default 3; with --peer COMMIT 10, fewer than 8 cannot separate a
                     small difference from noise)
   --seconds S       measured time of a load (default 10; with --peer COMMIT 6)
@@ -56,6 +67,27 @@ const withCometBft: Defaults = { ...withoutPeer, figures: ["files", "singles", "
 /** Many short runs, because the ratio of each pair counts; all together take 15 minutes. */
 const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, warmup: 4 };
 
+const withAge: Defaults = { figures: [], runs: 3, seconds: 5, warmup: 2 };
+const unitSeconds: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400 };
+
+/** Returns the age, or why it is wrong. */
+function parseAge({
+  age,
+  rate,
+  peer,
+  figure,
+  write,
+  profile,
+}: ReturnType<typeof readArguments>): Age | string | undefined {
+  if (age === undefined) return rate === undefined ? undefined : "--rate needs --age";
+  if ((peer ?? figure ?? write ?? profile) !== undefined)
+    return "--age excludes --peer, --figure, --write and --profile";
+  const seconds = Number(age.slice(0, -1)) * (unitSeconds[age.slice(-1)] ?? 0);
+  if (!(seconds > 0 && seconds <= 5 * 86_400)) return "--age is a time such as 30m, 6h or 1d, at most 5d";
+  const perSecond = Number(rate ?? 1_000);
+  return perSecond >= 1 && perSecond <= 20_000 ? { seconds, rate: perSecond } : "--rate is from 1 to 20000";
+}
+
 export function parseOptions(args: readonly string[]): ParsedOptions {
   let values: ReturnType<typeof readArguments>;
   try {
@@ -65,7 +97,10 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   }
   if (values.help) return { kind: "help" };
   const { peer } = values;
-  const defaults = peer === undefined ? withoutPeer : peer === "cometbft" ? withCometBft : withCommit;
+  const age = parseAge(values);
+  if (typeof age === "string") return { kind: "wrong", reason: age };
+  const alone = age ? withAge : withoutPeer;
+  const defaults = peer === undefined ? alone : peer === "cometbft" ? withCometBft : withCommit;
   const figures = values.figure?.split(",").map((name) => name.trim()) ?? defaults.figures;
   const possible: readonly string[] = defaults === withCommit ? buildFigureNames : figureNames;
   const unknown = figures.find((name) => !possible.includes(name));
@@ -81,7 +116,7 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (!Number.isInteger(portBase)) return { kind: "wrong", reason: "--port-base is a port" };
   const { json, write, directory, profile } = values;
   const times = { warmupMs: warmup * 1000, measureMs: seconds * 1000, soakMs: soak * 60_000 };
-  return { kind: "run", options: { figures, runs, ...times, peer, json, write, directory, portBase, profile } };
+  return { kind: "run", options: { age, figures, runs, ...times, peer, json, write, directory, portBase, profile } };
 }
 
 function readArguments(args: readonly string[]) {
@@ -89,6 +124,8 @@ function readArguments(args: readonly string[]) {
     args: [...args],
     options: {
       figure: { type: "string" },
+      age: { type: "string" },
+      rate: { type: "string" },
       peer: { type: "string" },
       runs: { type: "string" },
       seconds: { type: "string" },

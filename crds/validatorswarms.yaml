@@ -1145,15 +1145,32 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                capacity:
+                  description: Load from which default memory requests and volumes are computed (docs/operations/sizing.md).
+                  type: object
+                  default: {}
+                  properties:
+                    paymentsPerDay:
+                      description: "Payments of a busy day, rejected ones included. It is no limit: more payments settle alike, but take more memory and space."
+                      type: integer
+                      default: 100000
+                      format: int32
+                      minimum: 1
+                      maximum: 2000000000
+                    duplicateWindowDays:
+                      description: "Duplicate window for which defaults are computed, days. Raise it before governance raises the window. Default: `genesis.duplicateWindowDays`."
+                      type: integer
+                      format: int32
+                      minimum: 3
+                      maximum: 30
                 storage:
                   description: Volumes of the validators.
                   type: object
                   default: {}
                   properties:
                     size:
-                      description: Size of each validator's volume. It can grow, but not shrink.
+                      description: "Size of each validator's volume. It can grow, but not shrink. Default: what `capacity` needs, at least 20Gi."
                       type: string
-                      default: 20Gi
                       maxLength: 15
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
@@ -1714,9 +1731,8 @@ spec:
                       default: {}
                       properties:
                         size:
-                          description: Size of each gateway's volume. It can grow, but not shrink. A gateway uses about half of it at most, and no more than 1 GiB.
+                          description: "Size of each gateway's volume. It can grow, but not shrink. A gateway uses about half of it at most, and no more than 1 GiB. Default: 2Gi."
                           type: string
-                          default: 20Gi
                           maxLength: 15
                           x-kubernetes-validations:
                             - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
@@ -2312,11 +2328,11 @@ spec:
                   message: "This cannot change: members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm."
                   reason: FieldValueForbidden
                   fieldPath: .exposure.port
-                - rule: "!isQuantity(self.storage.size) || quantity(self.storage.size).compareTo(quantity(oldSelf.storage.size)) >= 0"
+                - rule: "!has(self.storage.size) || !has(oldSelf.storage.size) || !isQuantity(self.storage.size) || quantity(self.storage.size).compareTo(quantity(oldSelf.storage.size)) >= 0"
                   message: A volume cannot shrink. Set it to the old size or a larger one.
                   reason: FieldValueForbidden
                   fieldPath: .storage.size
-                - rule: "!isQuantity(self.gateway.storage.size) || quantity(self.gateway.storage.size).compareTo(quantity(oldSelf.gateway.storage.size)) >= 0"
+                - rule: "!has(self.gateway.storage.size) || !has(oldSelf.gateway.storage.size) || !isQuantity(self.gateway.storage.size) || quantity(self.gateway.storage.size).compareTo(quantity(oldSelf.gateway.storage.size)) >= 0"
                   message: A volume cannot shrink. Set it to the old size or a larger one.
                   reason: FieldValueForbidden
                   fieldPath: .gateway.storage.size
@@ -2336,10 +2352,10 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Progressing: The operator is changing the swarm, or waits until it can. GenesisMatches: The chain started from the spec's `genesis`. Degraded: A seat that should vote does not. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments, or the spec requests none. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Progressing: The operator is changing the swarm, or waits until it can. GenesisMatches: The chain started from the spec's `genesis`. Degraded: A seat that should vote does not. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. GatewaysAvailable: A gateway accepts payments, or the spec requests none. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs."
                   type: array
                   default: []
-                  maxItems: 11
+                  maxItems: 12
                   items:
                     type: object
                     required:
@@ -2365,6 +2381,7 @@ spec:
                           - ZonesAvailable
                           - GatewaysAvailable
                           - CheckpointFresh
+                          - CapacitySufficient
                       status:
                         description: Whether the condition holds.
                         type: string
@@ -2612,6 +2629,50 @@ spec:
                       description: When the transaction was last sent to a validator.
                       type: string
                       format: date-time
+                capacity:
+                  description: What the declared capacity needs.
+                  type: object
+                  required:
+                    - paymentsPerDay
+                    - duplicateWindowDays
+                    - validatorMemory
+                    - validatorVolume
+                    - gatewayMemory
+                    - gatewayVolume
+                    - archiveGrowthPerDay
+                  properties:
+                    paymentsPerDay:
+                      description: Declared payments per day.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    duplicateWindowDays:
+                      description: The chain's duplicate window, or a longer one of the spec, days.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    validatorMemory:
+                      description: Memory that each validator needs.
+                      type: string
+                      maxLength: 32
+                    validatorVolume:
+                      description: Volume that each validator needs.
+                      type: string
+                      maxLength: 32
+                    gatewayMemory:
+                      description: Memory that each gateway needs.
+                      type: string
+                      maxLength: 32
+                    gatewayVolume:
+                      description: Volume that each gateway needs.
+                      type: string
+                      maxLength: 32
+                    archiveGrowthPerDay:
+                      description: Daily growth of the archive before compression, without audit trails.
+                      type: string
+                      maxLength: 32
                 governance:
                   description: Who governs the chain. Unset until a quorum has proven it.
                   type: object

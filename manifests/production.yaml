@@ -51,14 +51,14 @@ spec:
       # Every quorum has two regions of the EU anyway. Requiring one would pause settlement while its only seat restarts.
       requiredRegions: { us-east: 1, ap-south: 1 }
 
-  # At 1,000 payments a second, five days of payments' keys take 36 GB of the volume and 2.1 GB of memory
-  # (docs/reference/duplicates.md).
+  # 1,000 payments a second around the clock. For that the operator gives each validator 3840Mi of memory and a volume
+  # of 249Gi (docs/operations/sizing.md).
+  capacity:
+    paymentsPerDay: 86400000
   storage:
-    size: 200Gi
     storageClassName: fast-ssd
   resources:
-    requests: { cpu: "2", memory: 2Gi }
-    limits: { memory: 4Gi }
+    requests: { cpu: "2" }
   podTemplate:
     priorityClassName: settlement
 

@@ -164,7 +164,8 @@ describe("pure cores", () => {
   );
 
   test("the API types that the planner reads import only pure modules", () => {
-    const own = ["operator/api", "protocol/consensus", "protocol/codec", "protocol/ledger/currencies.ts"];
+    const ledger = ["protocol/ledger/currencies.ts", "protocol/ledger/executed-key-capacity.ts"];
+    const own = ["operator/api", "protocol/consensus", "protocol/codec", ...ledger];
     const files = selectSources(["operator/api"], ["operator/api/crd"]);
     expect(findImportsOutside(files, [...own, "zod", "yaml", "node:util"])).toEqual([]);
   });

@@ -18,6 +18,8 @@ export interface SwarmTarget {
   readonly urls: readonly string[];
   /** Hexadecimal. */
   readonly chainId: string;
+  /** Height of the chain's first block; absent: 1. */
+  readonly firstHeight?: number;
   /** Expiry of every message, ms since the Unix epoch. */
   readonly expiry: number;
   /** Number of validators that have to report a message before it counts as settled: F + 1. */

@@ -90,7 +90,7 @@ export function createEngine({ target, watch, finality, onRefused }: EngineOptio
       for (let at = finalHeight + 1; at <= height; at++) finalTimes.set(at, now);
       finalHeight = height;
     },
-  });
+  }, target.firstHeight);
 
   const attempt = (body: Uint8Array, to: number, sent: readonly TrackedMessage[], accepted = () => {}): void => {
     submitters[to % submitters.length]?.submit(body, (answer) => {

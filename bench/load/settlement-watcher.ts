@@ -40,6 +40,7 @@ export function startWatch(
   settledBy: number,
   finality: boolean,
   handlers: WatchHandlers,
+  firstHeight = 1,
 ): Watch {
   const closing = new AbortController();
   const { signal } = closing;
@@ -50,7 +51,7 @@ export function startWatch(
     const { parent, name, input } = SettlementService.method.watchSettlements;
     const headers = { "content-type": "application/connect+proto" };
     const session = sessionWith(url);
-    let from = 1;
+    let from = firstHeight;
     while (!signal.aborted) {
       try {
         const stream = await session.request("POST", `/${parent.typeName}/${name}`, headers, { signal });

@@ -61,6 +61,7 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<
   for (const { name, nodeSelector } of spec.regions)
     if (["eu-central", "eu-south"].includes(name)) nodeSelector["topology.kubernetes.io/region"] = "eu-west-1";
 
+  spec.capacity = { paymentsPerDay: 100_000 };
   const requests = { cpu: "50m", memory: "128Mi" };
   spec.resources = { requests, limits: { memory: "1Gi" } };
   spec.gateway = { ...spec.gateway, replicas: 2, resources: { requests, limits: { memory: "512Mi" } } };

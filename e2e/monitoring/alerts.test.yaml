@@ -292,6 +292,26 @@ tests:
         eval_time: 11m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: No gateway of b/q sends webhooks, description: "The gateways cannot use their Lease.", runbook_url: /d/swarm-runbooks#webhooksendermissing } }]
 
+  - name: payments or keys near the declared capacity, and a spec that is too small for it
+    interval: 1m
+    input_series:
+      - { series: 'ledger_payments_total{swarm="b/q",seat="ann",result="settled"}', values: 0 900x60 }
+      - { series: 'capacity_daily_payments{swarm="b/q",seat="ann"}', values: 1000x60 }
+      - { series: 'storage_executed_keys{swarm="b/r",seat="ann"}', values: 80x19 85x40 }
+      - { series: 'capacity_executed_keys{swarm="b/r",seat="ann"}', values: 100x60 }
+      - { series: 'operator_swarm_condition{swarm="b/q",condition="CapacitySufficient",status="False"}', values: 1x60 }
+    alert_rule_test:
+      - { alertname: SwarmNearCapacity, eval_time: 29m }
+      - alertname: SwarmNearCapacity
+        eval_time: 55m
+        exp_alerts:
+          - { exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The load of b/q nears its declared capacity, description: "It uses 90%. Beyond it, all validators need more memory and space.", runbook_url: /d/swarm-runbooks#swarmnearcapacity } }
+          - { exp_labels: { swarm: b/r, severity: warning }, exp_annotations: { summary: The load of b/r nears its declared capacity, description: "It uses 85%. Beyond it, all validators need more memory and space.", runbook_url: /d/swarm-runbooks#swarmnearcapacity } }
+      - { alertname: SwarmUndersized, eval_time: 29m }
+      - alertname: SwarmUndersized
+        eval_time: 30m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: The spec of b/q cannot carry its declared capacity, description: The condition CapacitySufficient names the fields that are too small., runbook_url: /d/swarm-runbooks#swarmundersized } }]
+
   - name: one payment in fifty takes ten seconds
     interval: 30s
     input_series:

@@ -16,6 +16,8 @@ export const swarmConditions = {
   GatewaysAvailable: "A gateway accepts payments, or the spec requests none.",
   CheckpointFresh:
     "The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones.",
+  CapacitySufficient:
+    "The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs.",
 } as const;
 
 /** Conditions of a SwarmCheckpoint. */

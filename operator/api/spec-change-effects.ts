@@ -81,6 +81,8 @@ const rows: readonly Row[] = [
   ["restoreFrom.checkpoint", "live", restored],
   ["restoreFrom.s3", "live", restored],
   ["restoreFrom.recoverySecret", "immutable", "The chain has started from its statement."],
+  ["capacity.paymentsPerDay", "rolling", atStart],
+  ["capacity.duplicateWindowDays", "live", resized],
   ["storage.size", "live", "Volumes are expanded in place; they never shrink."],
   ["storage.storageClassName", "immutable", "Existing volumes keep their StorageClass."],
   ["storage.retainPolicy", "live", operatorOnly],

@@ -356,6 +356,20 @@ const governance = z.strictObject({
     .meta({ description: "Last governance transaction submitted by a user (`swarm govern`)." }),
 });
 
+const capacity = z.strictObject({
+  paymentsPerDay: count().meta({ description: "Declared payments per day." }),
+  duplicateWindowDays: count().meta({
+    description: "The chain's duplicate window, or a longer one of the spec, days.",
+  }),
+  validatorMemory: anyText(32).meta({ description: "Memory that each validator needs." }),
+  validatorVolume: anyText(32).meta({ description: "Volume that each validator needs." }),
+  gatewayMemory: anyText(32).meta({ description: "Memory that each gateway needs." }),
+  gatewayVolume: anyText(32).meta({ description: "Volume that each gateway needs." }),
+  archiveGrowthPerDay: anyText(32).meta({
+    description: "Daily growth of the archive before compression, without audit trails.",
+  }),
+});
+
 /** Schema of the status, which is absent until the first reconcile. */
 export const status = z.strictObject({
   observedGeneration: count().default(0).meta({ description: "Generation of the spec that this status describes." }),
@@ -370,6 +384,7 @@ export const status = z.strictObject({
     description: "The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.",
   }),
   membershipChange: membershipChange.optional().meta({ description: "The current change of the validator set." }),
+  capacity: capacity.optional().meta({ description: "What the declared capacity needs." }),
   governance: governance.optional().meta({ description: "Who governs the chain. Unset until a quorum has proven it." }),
   rollout: rollout.optional().meta({ description: "The current or last rollout." }),
   canary: canary.optional().meta({ description: "The canary that the spec asks for. Unset: none." }),

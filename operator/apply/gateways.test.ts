@@ -29,7 +29,7 @@ const replicas = () => numberAt(find(statefulSets)?.["spec"], "replicas");
 function addVolume(gateway: number): void {
   const claim = `data-${name}-${gateway}`;
   const path = { resource: "/v1/persistentvolumeclaims", namespace, name: claim };
-  const spec = { resources: { requests: { storage: "20Gi" } } };
+  const spec = { resources: { requests: { storage: "2Gi" } } };
   const metadata = { name: claim, namespace, labels };
   fixture.server.objects.create(path, { metadata, spec }, "controller");
 }
@@ -48,7 +48,7 @@ test("no gateway runs while the swarm hibernates, even if an autoscaler owns the
 test("each has a volume, which stays when its pod goes and when there are fewer gateways", () => {
   expect(find(statefulSets)?.["spec"]).toMatchObject({
     persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain", whenScaled: "Retain" },
-    volumeClaimTemplates: [{ metadata: { name: "data" }, spec: { resources: { requests: { storage: "20Gi" } } } }],
+    volumeClaimTemplates: [{ metadata: { name: "data" }, spec: { resources: { requests: { storage: "2Gi" } } } }],
   });
 });
 

@@ -2,6 +2,7 @@
  * Applies a changed spec to running validator pods: labels, annotations, and resources where cluster and node can
  * resize pods in place. A pod that cannot be resized is marked, and restarted when the planner can spare it.
  */
+import { podResources } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { pods } from "../kube/kinds.ts";
 import { arrayAt, isRecord, keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -43,7 +44,7 @@ async function updatePod({ spec, writer }: ConfigurationContext, pod: StoredObje
   const wanted = resourcesOf(spec);
   let has = annotations[resourcesAnnotation] ?? "";
   if (has !== wanted && has !== refusedResources(wanted)) {
-    const resize = { spec: { containers: withResources(pod, spec) } };
+    const resize = { spec: { containers: withResources(pod, podResources(spec).validator) } };
     const resized = await writer.merge(pods, pod, resize, { subresource: "resize" });
     if (resized.kind === "unavailable" || resized.kind === "conflict") return resized;
     has = resized.kind === "applied" || resized.kind === "unchanged" ? wanted : refusedResources(wanted);
@@ -61,7 +62,7 @@ async function updatePod({ spec, writer }: ConfigurationContext, pod: StoredObje
  * A merge patch replaces lists as a whole; a resize uses only the resources in them. Containers that a service mesh has
  * added keep theirs.
  */
-const withResources = ({ spec }: StoredObject, { resources }: ValidatorSwarmSpec) =>
+const withResources = ({ spec }: StoredObject, resources: ValidatorSwarmSpec["resources"]) =>
   arrayAt(spec, "containers").map((container) =>
     isRecord(container) && container["name"] === "validator" ? { ...container, resources } : container,
   );

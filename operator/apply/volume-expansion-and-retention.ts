@@ -2,6 +2,7 @@
  * Expands volumes to the sizes in the spec; they never shrink, and their StorageClass determines how they expand. Also
  * applies the retain policy to gateway volumes when the swarm is deleted.
  */
+import { volumeSizes } from "../api/capacity.ts";
 import { compareQuantities } from "../api/rules/quantities.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
@@ -55,11 +56,11 @@ export async function applyGatewayRetainPolicy(context: VolumesContext): Promise
 }
 
 /** Size of a claim by the spec, and the annotations that the operator applies with it; undefined for others' claims. */
-function desiredClaim(claim: StoredObject, { storage, gateway }: ValidatorSwarmSpec) {
-  if (componentOf(claim) === "gateway") return { size: gateway.storage.size, annotations: {} };
+function desiredClaim(claim: StoredObject, spec: ValidatorSwarmSpec) {
+  if (componentOf(claim) === "gateway") return { size: volumeSizes(spec).gateway, annotations: {} };
   const keys = readVolume(claim)?.keys;
   // A claim without recorded keys is left alone, because this apply would have to include them.
-  return keys && { size: storage.size, annotations: keyRecord(keys) };
+  return keys && { size: volumeSizes(spec).validator, annotations: keyRecord(keys) };
 }
 
 /** Whether the claim asks for less than `size`; false when one of them is not a quantity. */

@@ -2,7 +2,9 @@
  * The run of a checkpoint: a separate pod with its own configuration, so that no validator holds the credentials of a
  * store.
  */
+
 import { createHash } from "node:crypto";
+import { podResources } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, persistentVolumeClaims, pods } from "../kube/kinds.ts";
 import {
@@ -142,7 +144,7 @@ function buildPod(input: RunInput, platform: Platform): KubeObject {
           command: ["node", "/app/checkpoint.mjs"],
           args: [command, "--config", `${mountPath("config")}/config.json`],
           workingDir,
-          resources: spec.resources,
+          resources: podResources(spec).validator,
           terminationMessagePath: `${mountPath("data")}/result`,
           terminationMessagePolicy: "FallbackToLogsOnError",
           securityContext: restrictedContainer,

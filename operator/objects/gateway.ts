@@ -2,7 +2,9 @@
  * Builds the gateways' objects: a StatefulSet with its configuration and Service, and a Deployment of one gateway while
  * a release is being proven. Gateways hold no voting power, so the planner decides only on their revision.
  */
+
 import { createHash } from "node:crypto";
+import { podResources, volumeSizes } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -214,7 +216,7 @@ function buildStatefulSet(input: GatewayInput, platform: Platform): KubeObject {
   const { swarm, serving } = input;
   const role = servingRole(input, platform);
   const { gateway, storage } = serving.spec;
-  const { size, storageClassName = storage.storageClassName } = gateway.storage;
+  const { storageClassName = storage.storageClassName } = gateway.storage;
   const labels = swarmLabels(swarm.metadata.name, role.component);
   return buildManifest("StatefulSet", {
     metadata: workloadMetadata(input, serving, role),
@@ -233,7 +235,7 @@ function buildStatefulSet(input: GatewayInput, platform: Platform): KubeObject {
           metadata: { name: "data", labels },
           spec: {
             accessModes: ["ReadWriteOncePod"],
-            resources: { requests: { storage: size } },
+            resources: { requests: { storage: volumeSizes(serving.spec).gateway } },
             ...(storageClassName === undefined ? {} : { storageClassName }),
           },
         },
@@ -309,7 +311,7 @@ function podTemplate(
             { name: "clients", containerPort: ports.clients },
             { name: "metrics", containerPort: ports.metrics },
           ],
-          resources: spec.gateway.resources,
+          resources: podResources(spec).gateway,
           readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1 },
           // Gives load balancers time to stop sending clients here before the process ends.
           lifecycle: { preStop: { sleep: { seconds: 5 } } },

@@ -1,5 +1,7 @@
 /** Builds the pod of an identity, and reads it for the planner. */
+
 import type { V1PodSpec, V1PreferredSchedulingTerm } from "@kubernetes/client-node";
+import { podResources } from "../api/capacity.ts";
 import { announcedAddresses } from "../api/rules/seat-name-format.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import {
@@ -124,7 +126,7 @@ export function podObject(
             { name: "rpc", containerPort: ports.rpc },
             { name: "metrics", containerPort: ports.metrics },
           ],
-          resources: spec.resources,
+          resources: podResources(spec).validator,
           readinessProbe: probe("/readyz", 2),
           // A validator that is catching up must not be restarted; only a process that does not answer at all is.
           livenessProbe: { ...probe("/healthz", 30), initialDelaySeconds: 10 },

@@ -87,6 +87,7 @@ function validatorConfig({ swarm, spec, identity, region, genesis, others }: Con
       ...(platform.tlsSecret(name) === undefined ? {} : { tls: rpcTls(name, namespace) }),
     },
     metrics: { host: platform.bindAddress, port: ports.metrics },
+    paymentsPerDay: spec.capacity.paymentsPerDay,
     log: { level: spec.monitoring.logLevel },
     // Only a version after the first can be rehearsed.
     ...(spec.protocolVersion > 1 ? { rehearseProtocol: spec.protocolVersion } : {}),

@@ -1,4 +1,5 @@
 /** The volume of an identity. Its keys are created on it, and their public halves recorded in its annotations. */
+import { volumeSizes } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { textAt } from "../kube/object-types-and-accessors.ts";
@@ -12,17 +13,14 @@ import { identityLabels, identityOf, keyAnnotations } from "./names.ts";
  * Builds the claim. It has no owner, so that deleting a swarm does not delete its volumes; the planner deletes them
  * where the spec says so.
  */
-export function volumeObject(
-  swarm: StoredObject,
-  { storage }: ValidatorSwarmSpec,
-  identity: IdentityLabels,
-): KubeObject {
+export function volumeObject(swarm: StoredObject, spec: ValidatorSwarmSpec, identity: IdentityLabels): KubeObject {
   const { name } = swarm.metadata;
+  const { storage } = spec;
   return buildManifest("PersistentVolumeClaim", {
     metadata: unownedMetadata(swarm, identity.name, identityLabels(name, identity)),
     spec: {
       accessModes: ["ReadWriteOncePod"],
-      resources: { requests: { storage: storage.size } },
+      resources: { requests: { storage: volumeSizes(spec).validator } },
       ...(storage.storageClassName === undefined ? {} : { storageClassName: storage.storageClassName }),
     },
   });

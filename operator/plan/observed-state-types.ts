@@ -173,6 +173,8 @@ export interface Report {
   readonly sets: Claim<CertifiedSets>;
   /** Evidence of a learner; verified when its computed root of `height` is the one that a finalized header names. */
   readonly shadow?: Claim<Shadow>;
+  /** The duplicate window that it says the chain has. */
+  readonly duplicateWindowDays?: number;
   /** Protocol versions that its software says it knows. */
   readonly protocolVersions?: readonly number[];
   /** Ids of the members whose votes it saw in its last views. */
@@ -356,6 +358,7 @@ export type ConditionType =
   | "EvictionAllowed"
   | "ZonesAvailable"
   | "GatewaysAvailable"
+  | "CapacitySufficient"
   | "CheckpointFresh";
 
 /** A condition as in the Kubernetes API. */

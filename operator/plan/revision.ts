@@ -2,8 +2,10 @@
  * Computes revisions of pods, digests of what a running pod was made from, and finds the spec that a revision's pods
  * are made from.
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
+import { podResources } from "../api/capacity.ts";
 import { isObject, parseStored } from "../api/common.ts";
 import { quantityPattern, toMillionths } from "../api/rules/quantities.ts";
 import { spec as schema, type ValidatorSwarmSpec } from "../api/spec/spec.ts";
@@ -29,8 +31,8 @@ export function revisionText({ canary: _, ...spec }: ValidatorSwarmSpec): string
 }
 
 /** Digest of the resources; equal amounts have equal digests, however they are written. */
-export const resourcesOf = ({ resources }: ValidatorSwarmSpec): string =>
-  digest(normalize(resources, "resources") ?? {});
+export const resourcesOf = (spec: ValidatorSwarmSpec): string =>
+  digest(normalize(podResources(spec).validator, "resources") ?? {});
 
 /** Digests by region of the fields that only the start of a pod depends on. */
 export function placingsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, string>> {
@@ -86,8 +88,10 @@ export function specOfRevision(
   const known = [spec, ...(canary ? [withTrialOverrides(spec, canary), withOverrides(spec, canary)] : [])];
   const found = known.find((each) => revisionOf(each) === revision);
   if (found || record === undefined || digestOf(record) !== revision) return found;
+  // Resources apply to running pods, so they follow the present capacity.
+  const present = { ...all, resources: podResources(spec).validator };
   // An upgraded operator may know more fields; the schema fills them in.
-  return parseStored(schema, withRollingFields(all, JSON.parse(record), "")).data;
+  return parseStored(schema, withRollingFields(present, JSON.parse(record), "")).data;
 }
 
 type Canary = NonNullable<ValidatorSwarmSpec["canary"]>;

@@ -165,7 +165,7 @@ function computeConditions(
   now: number,
 ): readonly Condition[] {
   const { snapshot } = facts;
-  const findings: Readonly<Record<ConditionType, ConditionValue>> = {
+  const findings: Readonly<Record<Exclude<ConditionType, "CapacitySufficient">, ConditionValue>> = {
     Ready: readyCondition(facts, decisions),
     Progressing: progressingCondition(facts, decisions),
     GenesisMatches: genesisCondition(facts),

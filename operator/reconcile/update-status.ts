@@ -1,4 +1,5 @@
 /** Publishes the result of a reconcile: the status, the explanation, and Events. */
+
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
 import { contains, sameJson } from "../apply/compare.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
@@ -14,6 +15,7 @@ import { explanationObject } from "../objects/state-config-maps.ts";
 import { reconcileGovernance } from "../observe/governance-relay.ts";
 import type { Action } from "../plan/actions.ts";
 import { toStatus } from "../plan/api-conversion.ts";
+import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
@@ -40,7 +42,8 @@ export async function updateStatus(
   const last = before?.governance;
   const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);
   const lastRefused = refusals.of(run.key);
-  const unrefused = withCheckpoints(next, observed.checkpoints, restoreFinding(observed.restoreInput));
+  const sized = withCapacity(next, { spec: observed.swarm.spec, reports: snapshot.reports, before, now });
+  const unrefused = withCheckpoints(sized, observed.checkpoints, restoreFinding(observed.restoreInput));
   const status = { ...statusWithRefusals(unrefused, lastRefused, before, now), ...(governance ? { governance } : {}) };
   const written = await statusWriter.write(status, before);
   if (written.kind === "failed") return retryAfter(written);

@@ -1,5 +1,4 @@
 /** The number of executed keys that a rate of payments leaves in the duplicate window. */
-import { dayMs } from "./duplicate-window.ts";
 
 export const defaultPaymentsPerDay = 100_000;
 export const maxPaymentsPerDay = 2_000_000_000;
@@ -10,11 +9,11 @@ const maxBlocksPerDay = 45 * 86_400;
 export const busyBlocksPerDay = (paymentsPerDay: number): number => Math.min(paymentsPerDay, maxBlocksPerDay);
 
 /**
- * Returns the keys of a full window, given in ms, in the worst case: each payment is a message of its own and uses up
+ * Returns the keys of a window of so many days, in the worst case: each payment is a message of its own and uses up
  * its UETR, second reference and message id. A block with payments adds two keys.
  */
-export const keysInWindow = (paymentsPerDay: number, window: number): number =>
-  Math.ceil(((3 * paymentsPerDay + 2 * busyBlocksPerDay(paymentsPerDay)) * window) / dayMs);
+export const keysInWindow = (paymentsPerDay: number, days: number): number =>
+  Math.ceil((3 * paymentsPerDay + 2 * busyBlocksPerDay(paymentsPerDay)) * days);
 
 /** A validator needs 350 MB at its declared rate; the rest is for bursts. */
 const baseMemoryBytes = 512 * 2 ** 20;

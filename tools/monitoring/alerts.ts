@@ -199,6 +199,23 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
       "The operator has not replaced it yet. Until then the swarm can lose {{ $value }} less voting power than planned.",
   },
   {
+    alert: "SwarmNearCapacity",
+    severity: "warning",
+    expr: `max by (swarm) (sum by (swarm, seat, pod) (increase(${of("ledger_payments_total")}[1d])) / max by (swarm, seat, pod) (${of("capacity_daily_payments")})) > 0.8
+or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys")}) > 0.8`,
+    forMinutes: 30,
+    summary: `The load of ${swarm} nears its declared capacity`,
+    description: "It uses {{ $value | humanizePercentage }}. Beyond it, all validators need more memory and space.",
+  },
+  {
+    alert: "SwarmUndersized",
+    severity: "warning",
+    expr: condition("CapacitySufficient"),
+    forMinutes: 30,
+    summary: `The spec of ${swarm} cannot carry its declared capacity`,
+    description: "The condition CapacitySufficient names the fields that are too small.",
+  },
+  {
     alert: "SettlementSlow",
     severity: "warning",
     expr: "swarm:settlement_latency_seconds:p99_5m > 5",

@@ -205,6 +205,26 @@ spec:
             summary: "{{ $labels.seat }} of {{ $labels.swarm }} does not vote"
             description: The operator has not replaced it yet. Until then the swarm can lose {{ $value }} less voting power than planned.
             runbook_url: /d/swarm-runbooks#swarmseatmissing
+        - alert: SwarmNearCapacity
+          expr: |-
+            max by (swarm) (sum by (swarm, seat, pod) (increase(ledger_payments_total[1d])) / max by (swarm, seat, pod) (capacity_daily_payments)) > 0.8
+            or max by (swarm) (storage_executed_keys / capacity_executed_keys) > 0.8
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: The load of {{ $labels.swarm }} nears its declared capacity
+            description: It uses {{ $value | humanizePercentage }}. Beyond it, all validators need more memory and space.
+            runbook_url: /d/swarm-runbooks#swarmnearcapacity
+        - alert: SwarmUndersized
+          expr: max by (swarm) (operator_swarm_condition{condition="CapacitySufficient",status="False"})
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: The spec of {{ $labels.swarm }} cannot carry its declared capacity
+            description: The condition CapacitySufficient names the fields that are too small.
+            runbook_url: /d/swarm-runbooks#swarmundersized
         - alert: SettlementSlow
           expr: swarm:settlement_latency_seconds:p99_5m > 5
           for: 10m

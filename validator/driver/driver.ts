@@ -2,6 +2,7 @@
  * Runs one validator: feeds the core, performs its effects, and owns every timer and queue. It makes no decision about
  * the protocol. Clock, network and disk are ports, so that the simulator runs the same code.
  */
+
 import { createCooperativeScheduler } from "../../lib/async/cooperative-scheduler.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { createSigningGuard } from "../signing/double-sign-guard.ts";
@@ -14,6 +15,7 @@ import { type CoreLoop, createCoreLoop } from "./core-loop.ts";
 import { createEffectDispatcher } from "./effect-dispatcher.ts";
 import { beginNextEpoch } from "./epoch-transition.ts";
 import { createExecution, type Execution } from "./execution/execution.ts";
+import { baseHeight } from "./execution/open-ledger.ts";
 import { createCommits } from "./final-block-handler.ts";
 import type { PeerName } from "./io-interfaces.ts";
 import { createGuardedClock } from "./jump-resistant-clock.ts";
@@ -122,6 +124,7 @@ function createDriverContext(options: DriverOptions, core: CoreLoop, hasStopped:
   const position = openChainPosition(options, toHex(signingGuard.keys.peer));
   const { membership } = position;
   const joinAnchor = chooseJoinAnchor(options, position.keys().config);
+  const needsCheckpoint = joinAnchor !== undefined || position.ledger().executed.height < baseHeight(options.chain);
   const state = () => core.state;
   const penalizePeer = (peer: PeerName, reason: string) => {
     observe({ kind: "peer-penalized", peer, reason });
@@ -136,8 +139,9 @@ function createDriverContext(options: DriverOptions, core: CoreLoop, hasStopped:
     runCooperatively: createCooperativeScheduler(clock, verificationSliceMs),
     state,
     joinAnchor,
+    needsCheckpoint,
     // Retired keys could make the core finalize anything.
-    feed: joinAnchor ? () => {} : core.feed,
+    feed: needsCheckpoint ? () => {} : core.feed,
     replaceCore: core.replace,
     penalizePeer,
     penalize(seat, reason) {

@@ -54,6 +54,8 @@ export interface DriverContext extends Omit<DriverOptions, "signers" | "createSi
    * follows from this set, and restarts from it.
    */
   readonly joinAnchor: TrustedSet | undefined;
+  /** True if this process can execute no block: it has a `joinAnchor`, or lacks the state of a restored chain. */
+  readonly needsCheckpoint: boolean;
   /** Only the signing guard has the keys. */
   readonly signingGuard: SigningGuard;
   readonly auditLogger: AuditLogger;

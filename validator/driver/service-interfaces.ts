@@ -237,6 +237,8 @@ export interface ValidatorStatus {
   readonly historyFrom: number;
   /** What the archivers have reported; absent if none is configured. */
   readonly archive?: ArchiveStatus | undefined;
+  /** The chain's duplicate window, ms. */
+  readonly duplicateWindow: number;
   readonly executedHeight: number;
   /** State root after `executedHeight`. */
   readonly stateRoot: Digest;

@@ -164,5 +164,6 @@ export function statusMessage(
     ...(status.archive && {
       archive: { ...status.archive, height: BigInt(status.archive.height), time: BigInt(status.archive.time) },
     }),
+    duplicateWindow: BigInt(status.duplicateWindow),
   };
 }

@@ -96,7 +96,7 @@ export async function openExecutedKeys(
   let seed = interrupted?.seed ?? hashSeed(options.random(seedWords * 4));
   let window = duplicateWindowDays.default * dayMs;
   const capacity = () =>
-    Math.min(keysInWindow(options.paymentsPerDay ?? 0, window), keysInMemoryLimit(options.memoryBytes));
+    Math.min(keysInWindow(options.paymentsPerDay ?? 0, window / dayMs), keysInMemoryLimit(options.memoryBytes));
   const newSet = (searchable: boolean) =>
     createFileSet({ files, capacity, minKeys: minTableFiles * limit, searchable });
   const own = newSet(true);

@@ -161,12 +161,12 @@ function immutableRule(field: string, cel: string, why: string, of: (spec: Spec)
 }
 
 /** A rule for the size of volumes. */
-function noShrinkRule(field: string, of: (spec: Spec) => string): ChangeRule<Spec> {
+function noShrinkRule(field: string, of: (spec: Spec) => string | undefined): ChangeRule<Spec> {
   return {
     field,
-    cel: `!isQuantity(self.${field}) || quantity(self.${field}).compareTo(quantity(oldSelf.${field})) >= 0`,
+    cel: `!has(self.${field}) || !has(oldSelf.${field}) || !isQuantity(self.${field}) || quantity(self.${field}).compareTo(quantity(oldSelf.${field})) >= 0`,
     sentence: "A volume cannot shrink. Set it to the old size or a larger one.",
-    holds: (now, before) => compareQuantities(of(now), of(before)) >= 0,
+    holds: (now, before) => compareQuantities(of(now) ?? "", of(before) ?? "") >= 0,
   };
 }
 

@@ -85,9 +85,9 @@ export const gateway = z
       .meta({ description: "How clients reach the gateways." }),
     storage: z
       .strictObject({
-        size: volumeSize().default("20Gi").meta({
+        size: volumeSize().optional().meta({
           description:
-            "Size of each gateway's volume. It can grow, but not shrink. A gateway uses about half of it at most, and no more than 1 GiB.",
+            "Size of each gateway's volume. It can grow, but not shrink. A gateway uses about half of it at most, and no more than 1 GiB. Default: 2Gi.",
         }),
         storageClassName: objectName().optional().meta({
           description:

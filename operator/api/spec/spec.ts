@@ -11,7 +11,7 @@ import { image, imagePullSecrets, resources, security } from "./pods.ts";
 import { placement, regions } from "./regions.ts";
 import { canary, rollout } from "./rollout.ts";
 import { integer } from "./schema-field-builders.ts";
-import { checkpoints, restoreFrom, storage } from "./storage.ts";
+import { capacity, checkpoints, restoreFrom, storage } from "./storage.ts";
 
 /** The schema of the spec; rules about several fields are in `rules/`. */
 export const spec = z.strictObject({
@@ -50,6 +50,9 @@ export const spec = z.strictObject({
   restoreFrom: restoreFrom.optional().meta({
     description:
       "Checkpoint from which the chain starts; `genesis` must be that of the checkpoint's swarm. Default: a new chain.",
+  }),
+  capacity: capacity.meta({
+    description: "Load from which default memory requests and volumes are computed (docs/operations/sizing.md).",
   }),
   storage: storage.meta({ description: "Volumes of the validators." }),
   resources: resources().meta({ description: "Resource requests and limits of each validator." }),

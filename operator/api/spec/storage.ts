@@ -1,14 +1,33 @@
 /** Volumes of identities, and checkpoints kept outside them. */
+
 import { z } from "zod";
+import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/executed-key-capacity.ts";
 import { scheduling } from "./scheduling.ts";
 import { anyText, integer, objectName, type TextRule, text, volumeSize } from "./schema-field-builders.ts";
+
+/** `spec.capacity`. */
+export const capacity = z
+  .strictObject({
+    paymentsPerDay: integer(1, maxPaymentsPerDay).default(defaultPaymentsPerDay).meta({
+      description:
+        "Payments of a busy day, rejected ones included. It is no limit: more payments settle alike, but take more memory and space.",
+    }),
+    duplicateWindowDays: integer(3, 30).optional().meta({
+      description:
+        "Duplicate window for which defaults are computed, days. Raise it before governance raises the window. Default: `genesis.duplicateWindowDays`.",
+    }),
+  })
+  .prefault({});
 
 /** `spec.storage`. */
 export const storage = z
   .strictObject({
     size: volumeSize()
-      .default("20Gi")
-      .meta({ description: "Size of each validator's volume. It can grow, but not shrink." }),
+      .optional()
+      .meta({
+        description:
+          "Size of each validator's volume. It can grow, but not shrink. Default: what `capacity` needs, at least 20Gi.",
+      }),
     storageClassName: objectName()
       .optional()
       .meta({ description: "StorageClass of the volumes. Default: the cluster's default class." }),

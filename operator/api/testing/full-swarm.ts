@@ -35,6 +35,9 @@ const written = withEdits(quickstart, {
     destination: { s3: { ...s3, objectLock: { days: 1 } } },
   },
   "spec.restoreFrom": { s3: { ...s3, manifest: "m.json" }, recoverySecret: "recovery" },
+  "spec.capacity": { paymentsPerDay: 1_000_000, duplicateWindowDays: 7 },
+  "spec.storage.size": "30Gi",
+  "spec.gateway.storage.size": "30Gi",
   "spec.storage.storageClassName": "fast",
   "spec.resources": { requests: { cpu: "1", memory: "1Gi" }, limits: { cpu: 2, memory: "2Gi" } },
   "spec.podTemplate": {

@@ -2,6 +2,7 @@
 
 import { verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
+import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/duplicate-window.ts";
 import type { GetIdentityResponse, GetStatusResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
@@ -21,6 +22,7 @@ export interface ClaimedStatus {
   readonly liveMembers: readonly string[];
   /** Protocol versions that its software knows. */
   readonly protocolVersions: readonly number[];
+  readonly duplicateWindowDays?: number;
 }
 
 const roles: readonly Report["role"][] = ["waiting", "learner", "validator", "quarantined", "retired"];
@@ -31,6 +33,7 @@ const maxVersions = 64;
 
 export function readStatus(status: GetStatusResponse): ClaimedStatus {
   const role = roles.find((each) => each === status.role) ?? "unknown";
+  const days = Math.ceil(Number(status.duplicateWindow) / dayMs);
   return {
     role,
     voting: status.voting,
@@ -41,6 +44,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     root: hex(status.stateRoot.subarray(0, 32)),
     liveMembers: [...new Set(status.liveMembers.slice(0, maxMembers).filter((id) => memberName.test(id)))].sort(),
     protocolVersions: status.protocolVersions.slice(0, maxVersions),
+    ...(days > 0 && days <= duplicateWindowDays.max && { duplicateWindowDays: days }),
   };
 }
 

@@ -33,7 +33,7 @@ export interface BlockSync {
 }
 
 export interface BlockSyncOptions
-  extends Pick<DriverContext, "clock" | "keys" | "state" | "feed" | "observe" | "penalizePeer" | "joinAnchor"> {
+  extends Pick<DriverContext, "clock" | "keys" | "state" | "feed" | "observe" | "penalizePeer" | "needsCheckpoint"> {
   /** The newest members known here, perhaps of a later epoch. */
   readonly membership: () => Membership;
   /** Returns the peer that holds the seat in this process's epoch; undefined for its own seat. */
@@ -170,13 +170,13 @@ export function createBlockSync(options: BlockSyncOptions): BlockSync {
     const recent = claims.finalized - 3 * membership().config.parameters.checkpointInterval;
     const above = toHeight(Math.max(0, isPruned ? claims.lowest - 2 : recent));
     if (peer !== undefined) return { by: "checkpoint", peer, above };
-    return holder === undefined || options.joinAnchor ? undefined : { by: "blocks", peer: holder };
+    return holder === undefined || options.needsCheckpoint ? undefined : { by: "blocks", peer: holder };
   }
 
-  /** Returns whether the own set is no longer trusted, or this is a learner, which need not execute old blocks. */
+  /** Returns whether no block can be executed here, or this is a learner, which need not execute old blocks. */
   function prefersCheckpoint(): boolean {
     const isFarBehind = claims.finalized - options.executed() > 2 * membership().config.parameters.checkpointInterval;
-    return options.joinAnchor !== undefined || (membership().self === undefined && isFarBehind);
+    return options.needsCheckpoint || (membership().self === undefined && isFarBehind);
   }
 
   async function syncCheckpoint({ peer, above }: Extract<Step, { by: "checkpoint" }>): Promise<void> {

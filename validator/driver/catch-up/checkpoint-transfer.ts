@@ -10,6 +10,7 @@ import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { verifyFinalization } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/executed-keys-verification.ts";
 import type { StagedKeys } from "../../storage/executed-key-staging.ts";
+import { baseHeight } from "../execution/open-ledger.ts";
 import { saveEra } from "../execution/receipt-history-store.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
@@ -165,7 +166,8 @@ async function fetchState(
   const { checkpoint, ledger, handovers, certificate } = verified;
   const found = { kind: "fetched", checkpoint, ledger, keys: verified.keys, handovers } as const;
   // The checkpoint ends an epoch whose set is not known here. The state names its last block, and that is enough.
-  if (handovers.length > 0 && ledger.epochConfig.anchor.height === height)
+  // The same holds for the first state of a restored chain.
+  if ((handovers.length > 0 || height === baseHeight(chain)) && ledger.epochConfig.anchor.height === height)
     return { ...found, blocks: [], finalization: certificate };
 
   const from = { tip: undefined, above: toHeight(height - 1), settled: false };

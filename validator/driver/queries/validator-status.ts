@@ -30,7 +30,7 @@ export interface Status {
   stop(): void;
 }
 
-export interface StatusOptions extends Pick<DriverContext, "clock" | "membership" | "state"> {
+export interface StatusOptions extends Pick<DriverContext, "clock" | "membership" | "state" | "ledger"> {
   readonly executed: () => { readonly height: Height; readonly root: Digest };
   readonly settlement: Settlement;
   readonly submissions: SubmissionQueue;
@@ -144,6 +144,7 @@ export function createStatus(options: StatusOptions): Status {
         settledHeight: settlement.height,
         historyFrom: settlement.historyFrom,
         archive: settlement.archive,
+        duplicateWindow: options.ledger().state.duplicateWindow,
         executedHeight: height,
         stateRoot: root,
         role: isQuarantined() ? "quarantined" : self === undefined ? "learner" : "validator",

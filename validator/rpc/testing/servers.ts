@@ -75,6 +75,7 @@ export const status: ValidatorStatus = {
   finalizedHeight: 5,
   settledHeight: 4,
   historyFrom: 1,
+  duplicateWindow: 432_000_000,
   executedHeight: 5,
   stateRoot: zeroDigest,
   role: "validator",

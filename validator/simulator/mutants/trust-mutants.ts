@@ -49,7 +49,9 @@ export const trustMutants: readonly Mutant[] = [
   {
     name: "trust: joining by an expired set",
     breaks: "a validator whose set is superseded runs no consensus with it",
-    edits: [{ file: "validator/driver/driver.ts", search: "joinAnchor ? () => {} : core.feed", replace: "core.feed" }],
+    edits: [
+      { file: "validator/driver/driver.ts", search: "needsCheckpoint ? () => {} : core.feed", replace: "core.feed" },
+    ],
     test: { file: "validator/driver/retired-keys.test.ts", title: "follows no chain of retired keys" },
   },
   {

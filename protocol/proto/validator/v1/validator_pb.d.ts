@@ -2098,6 +2098,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
   zones: ZoneStatus[];
 
   /**
+   * The chain's duplicate window, ms.
+   *
+   * @generated from field: uint64 duplicate_window = 31;
+   */
+  duplicateWindow: bigint;
+
+  /**
    * Absent if there is no archiver.
    *
    * @generated from field: validator.v1.ArchiveState archive = 40;

@@ -1,0 +1,100 @@
+/** Compares the figures of a new and an aged chain with their targets. */
+import { formatNumber } from "../markdown-result-table.ts";
+import type { measureFullWindow } from "./full-window.ts";
+
+export interface ChainFigures {
+  /** Payments per second at saturation, in messages of one and of 1,000. */
+  readonly singles: number;
+  readonly files: number;
+  /** A validator's CPU time for a single payment at saturation, µs. */
+  readonly paymentUs: number;
+  readonly restartSeconds: number;
+  readonly joinSeconds: number;
+  /** The largest validator's anonymous memory at the given rate, and the last third's mean over that of the one before. */
+  readonly memoryBytes: number;
+  readonly memoryGrowth: number;
+}
+
+export interface AgeFigures {
+  /** Keys of the aged chain, of both chains' declared capacity, and of a full window at the given rate. */
+  readonly keys: number;
+  readonly capacity: number;
+  readonly windowKeys: number;
+  readonly fresh: ChainFigures;
+  readonly aged: ChainFigures;
+  readonly window: Awaited<ReturnType<typeof measureFullWindow>>;
+}
+
+/** Seconds that commit 57984fdf needs, by its measured slopes. It scanned all keys once more for every three million. */
+const oldRestart = (keys: number) => 0.32e-6 * keys;
+const oldJoin = (keys: number) => (6.3e-6 + (0.16e-6 * keys) / 3e6) * keys;
+const maxMegabytes = (capacity: number) => 350 + 2.6e-6 * capacity;
+
+type Row = readonly [name: string, fresh: number, aged: number, bound?: "≥" | "≤", target?: number];
+
+function measuredRows({ keys, capacity, fresh, aged }: AgeFigures): readonly Row[] {
+  return [
+    ["single payments/s", fresh.singles, aged.singles, "≥", 0.85 * fresh.singles],
+    ["payments/s in files", fresh.files, aged.files, "≥", 0.85 * fresh.files],
+    [
+      "restart after kill -9, s",
+      fresh.restartSeconds,
+      aged.restartSeconds,
+      "≤",
+      fresh.restartSeconds + 0.35 * oldRestart(keys),
+    ],
+    ["join, s", fresh.joinSeconds, aged.joinSeconds, "≤", fresh.joinSeconds + 0.25 * oldJoin(keys)],
+    ["largest validator, MB", fresh.memoryBytes / 1e6, aged.memoryBytes / 1e6, "≤", maxMegabytes(capacity)],
+    ["memory, last third over middle third", fresh.memoryGrowth, aged.memoryGrowth, "≤", 1.05],
+  ];
+}
+
+function windowRows({ keys, capacity, windowKeys, fresh, aged, window }: AgeFigures): readonly Row[] {
+  const scaled = (name: "restartSeconds" | "joinSeconds") =>
+    fresh[name] + ((aged[name] - fresh[name]) * windowKeys) / keys;
+  const singles = (fresh.singles * fresh.paymentUs) / (fresh.paymentUs + 3 * (window.fullKeyUs - window.newKeyUs));
+  const memory = aged.memoryBytes + window.tableBytes * (1 - capacity / windowKeys);
+  return [
+    ["CPU per key in the store, µs", window.newKeyUs, window.fullKeyUs],
+    ["building the table, s", 0, window.buildSeconds],
+    ["table, bytes per key", 0, window.tableBytes / windowKeys, "≤", 2.6],
+    ["single payments/s, projected", fresh.singles, singles, "≥", 0.85 * fresh.singles],
+    [
+      "restart, s, projected",
+      fresh.restartSeconds,
+      scaled("restartSeconds"),
+      "≤",
+      fresh.restartSeconds + 0.35 * oldRestart(windowKeys),
+    ],
+    [
+      "join, s, projected",
+      fresh.joinSeconds,
+      scaled("joinSeconds"),
+      "≤",
+      fresh.joinSeconds + 0.25 * oldJoin(windowKeys),
+    ],
+    ["largest validator, MB, projected", fresh.memoryBytes / 1e6, memory / 1e6, "≤", maxMegabytes(windowKeys)],
+  ];
+}
+
+function renderTable(title: string, rows: readonly Row[]): string {
+  const lines = rows.map(([name, fresh, aged, bound, target = 0]) => {
+    const held = bound === "≥" ? aged >= target : aged <= target;
+    const verdict = bound ? `${bound} ${formatNumber(target)}, ${held ? "met" : "MISSED"}` : "";
+    return `| ${name} | ${fresh === 0 ? "" : formatNumber(fresh)} | ${formatNumber(aged)} | ${verdict} |`;
+  });
+  return [`| | new | ${title} | target |`, "|---|---|---|---|", ...lines].join("\n");
+}
+
+/** Returns the report in Markdown. */
+export function renderAgeReport(figures: AgeFigures): string {
+  const millions = (keys: number) => `${formatNumber(keys / 1e6)} million keys`;
+  const { keys, capacity, windowKeys } = figures;
+  return [
+    renderTable(`aged, ${millions(keys)}`, measuredRows(figures)),
+    `Four validator processes and a joining learner; both chains declare ${millions(capacity)}. Ballast: the aged keys are random, in real files with a valid history. Their blocks do not exist, the members share the files, and the page cache may hold them. The learner fetches and verifies every key, without load.`,
+    `Targets: 0.85 × the new chain's rate; the new chain's time plus 0.35 × (restart) or 0.25 × (join) what commit 57984fdf needs for the keys, ${formatNumber(oldRestart(keys))} s and ${formatNumber(oldJoin(keys))} s; 350 MB plus 2.6 bytes per declared key.`,
+    renderTable(`full window, ${millions(windowKeys)}`, windowRows(figures)),
+    "The key store alone, with a full table. Ballast: beyond the aged keys it holds random fingerprints, whose false answers read a real file. Projected rows are computed from the measured ones.",
+  ].join("\n\n");
+}

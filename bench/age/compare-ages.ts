@@ -1,0 +1,169 @@
+/** `npm run bench -- --age`: measures a new and an aged chain in turns (docs/internals/benchmarks.md, An old chain). */
+import { mkdtempSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { duplicateWindowDays } from "../../protocol/ledger/duplicate-window.ts";
+import { keysInWindow } from "../../protocol/ledger/executed-key-capacity.ts";
+import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
+import { bundleInto } from "../../tools/image/bundle.ts";
+import { assertAllSettled, messagesFor } from "../figures/saturation.ts";
+import { loadAverage } from "../host-info.ts";
+import { type LoadGenerator, startGenerator } from "../load/generator-process-control.ts";
+import type { Age, BenchOptions } from "../options.ts";
+import { anonymousBytes, cpuSeconds } from "../process-stats.ts";
+import { type ChainFigures, renderAgeReport } from "./age-report.ts";
+import { type AgeContext, type Ballast, keysOf } from "./aged-volume.ts";
+import { measureFullWindow } from "./full-window.ts";
+import { type AgedChain, prepareChain, type Validator } from "./validator-processes.ts";
+
+type Context = BenchOptions & AgeContext & Age;
+
+const blocksPerSecond = 10;
+/** Declared beyond the ballast, for the keys that the measurement adds. */
+const spareKeys = 15e6;
+const days = duplicateWindowDays.default;
+const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
+
+/** Returns ballast with at least two keys for each payment, and a capacity that it nearly fills: the worst case. */
+function planBallast({ seconds, rate }: Age): Ballast {
+  const eras = Math.ceil((seconds * blocksPerSecond) / eraBlocks);
+  const paymentsPerBlock = Math.ceil((2 * rate) / blocksPerSecond / 3);
+  let paymentsPerDay = 0;
+  while (keysInWindow(paymentsPerDay, days) < keysOf({ eras, paymentsPerBlock }) + spareKeys) paymentsPerDay += 10_000;
+  return { eras, paymentsPerBlock, paymentsPerDay };
+}
+
+/** Starts a validator, and returns the seconds until it has caught up with the other. */
+async function timeStart(validator: Validator, other: Validator): Promise<number> {
+  const began = performance.now();
+  validator.start();
+  await validator.until(({ executedHeight }) => executedHeight > 0n);
+  const head = (await other.until(() => true)).executedHeight;
+  await validator.until(({ executedHeight }) => executedHeight >= head);
+  return (performance.now() - began) / 1_000;
+}
+
+async function measureStarts({ members, learner }: AgedChain) {
+  const [first, last] = [members[0]!, members.at(-1)!];
+  const allReady = () =>
+    Promise.all(members.map(({ until }) => until(({ voting, notReady }) => voting && notReady === "")));
+  for (const { start } of members) start();
+  await allReady();
+  // Only a final block proves the first checkpoint.
+  const head = (await first.until(() => true)).executedHeight;
+  await first.until(({ executedHeight }) => executedHeight > head);
+  const joinSeconds = await timeStart(learner, first);
+  await learner.kill();
+  rmSync(learner.dataDir, { recursive: true });
+  await last.kill();
+  const restartSeconds = await timeStart(last, first);
+  await allReady();
+  return { joinSeconds, restartSeconds };
+}
+
+async function measureMemory({ members }: AgedChain, load: LoadGenerator, { rate, soakMs }: Context) {
+  await load.prepare(messagesFor(rate, soakMs, 1), 1);
+  const samples: number[][] = [];
+  const running = load.run({ kind: "open", perSecond: rate, warmupMs: 0, measureMs: soakMs });
+  do samples.push(members.map(({ pid }) => anonymousBytes(pid())));
+  while (!(await Promise.race([running, setTimeout(soakMs / 60)])));
+  assertAllSettled(await running);
+  const third = (n: number) => mean(samples.slice((n * samples.length) / 3, ((n + 1) * samples.length) / 3).flat());
+  return { memoryBytes: Math.max(...samples.flat()), memoryGrowth: third(2) / third(1) };
+}
+
+async function saturate(
+  { members }: AgedChain,
+  load: LoadGenerator,
+  payments: number,
+  { warmupMs, measureMs }: Context,
+) {
+  const [window, expected] = payments === 1 ? [4_096, 30_000] : [64, 150_000];
+  await load.prepare(messagesFor(expected, warmupMs + measureMs, payments), payments);
+  const cpu: number[] = [];
+  const sample = () => cpu.push(mean(members.map(({ pid }) => cpuSeconds(pid()))));
+  const result = await load.run(
+    { kind: "closed", window, warmupMs, measureMs },
+    { measuring: sample, measured: sample },
+  );
+  assertAllSettled(result);
+  return { payments, rate: result.paymentsPerSecond, cores: (1e3 * (cpu[1]! - cpu[0]!)) / result.elapsedMs };
+}
+
+async function measureChains(
+  chains: readonly AgedChain[],
+  context: Context,
+  stack: AsyncDisposableStack,
+): Promise<readonly ChainFigures[]> {
+  const { progress, signal } = context;
+  const subjects = [];
+  for (const [i, chain] of chains.entries()) {
+    const name = i === 0 ? "new" : "aged";
+    progress(`${name}: start, join and restart`);
+    const starts = await measureStarts(chain);
+    progress(`  join ${starts.joinSeconds.toFixed(1)} s, restart ${starts.restartSeconds.toFixed(1)} s`);
+    subjects.push({ name, chain, starts });
+  }
+  const loaded = [];
+  for (const { name, chain, starts } of subjects) {
+    progress(`${name}: memory at ${context.rate} payments/s`);
+    const load = await startGenerator(chain.target(), { signal });
+    stack.defer(load.close);
+    const runs: Awaited<ReturnType<typeof saturate>>[] = [];
+    loaded.push({ name, chain, load, runs, figures: { ...starts, ...(await measureMemory(chain, load, context)) } });
+  }
+  for (const payments of [1, 1_000])
+    for (let run = 0; run < context.runs; run++)
+      for (const { name, chain, load, runs } of run % 2 === 0 ? loaded : loaded.toReversed()) {
+        runs.push(await saturate(chain, load, payments, context));
+        progress(`${name}: ${Math.round(runs.at(-1)!.rate)} payments/s in messages of ${payments}`);
+      }
+  return loaded.map(({ runs, figures }) => {
+    const of = (size: number, field: "rate" | "cores") =>
+      mean(runs.filter(({ payments }) => payments === size).map((run) => run[field]));
+    return {
+      ...figures,
+      singles: of(1, "rate"),
+      files: of(1_000, "rate"),
+      paymentUs: (1e6 * of(1, "cores")) / of(1, "rate"),
+    };
+  });
+}
+
+/** Prints the report. Rejects if the disk is too small or a process fails; a missed target is only reported. */
+export async function compareAges(context: Context): Promise<void> {
+  const { portBase, progress, signal } = context;
+  const ballast = planBallast(context);
+  const keys = keysOf(ballast);
+  const { bavail, bsize } = statfsSync(context.directory);
+  // The members' copy and the learner's, and the logs.
+  const gigabytes = Math.ceil((90 * keys) / 1e9 + 6);
+  if (bavail * bsize < gigabytes * 1e9) throw new Error(`${context.directory} needs ${gigabytes} GB of free space`);
+  const load = loadAverage();
+  const root = mkdtempSync(resolve(context.directory, "age-"));
+  const stack = new AsyncDisposableStack();
+  try {
+    await bundleInto(root, ["validator"]);
+    const options = { signal, progress, program: join(root, "validator.mjs") };
+    progress(`writing ${keys.toLocaleString("en-US")} keys`);
+    const old = await prepareChain({ ...options, directory: join(root, "aged"), portBase }, ballast);
+    const empty = { ...ballast, eras: 1, paymentsPerBlock: 0 };
+    const chains = [
+      await prepareChain({ ...options, directory: join(root, "new"), portBase: portBase + 15 }, empty),
+      old,
+    ];
+    for (const { close } of chains) stack.defer(close);
+    const [fresh, aged] = await measureChains(chains, context, stack);
+    await stack.disposeAsync();
+    const capacity = keysInWindow(ballast.paymentsPerDay, days);
+    const windowKeys = Math.max(capacity, keysInWindow(context.rate * 86_400, days));
+    progress(`the full window: a table of ${windowKeys.toLocaleString("en-US")} keys`);
+    const window = await measureFullWindow(join(old.template, "keys"), windowKeys, signal);
+    const figures = { keys, capacity, windowKeys, fresh: fresh!, aged: aged!, window, load };
+    if (context.json !== undefined) writeFileSync(context.json, `${JSON.stringify(figures, undefined, 2)}\n`);
+    console.log(`${renderAgeReport(figures)}\n\nLoad average at the start: ${load.toFixed(2)}.`);
+  } finally {
+    await stack.disposeAsync();
+    rmSync(root, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,92 @@
+/** Computes memory and volumes from the declared payments per day (docs/operations/sizing.md). */
+import { busyBlocksPerDay, keysInWindow, memoryForKeys } from "../../protocol/ledger/executed-key-capacity.ts";
+import { compareQuantities } from "./rules/quantities.ts";
+import type { ValidatorSwarmSpec } from "./spec/spec.ts";
+import type { ValidatorSwarmStatus } from "./status.ts";
+
+/** Sizes as Kubernetes quantities, each for one pod. */
+export type Sizing = NonNullable<ValidatorSwarmStatus["capacity"]>;
+
+const [mebibyte, gibibyte] = [2 ** 20, 2 ** 30];
+/** Bytes on disk, for single payments with names and accounts. */
+const bytesOf = { key: 40, payment: 1_124, block: 683, openPayment: 3_000 } as const;
+/** The oldest run of keys stays until all are forgotten, and a merge keeps its inputs for two more checkpoints. */
+const keyFileOverhead = 1.15;
+/** The log and the checkpoints of the state. */
+const logBytes = 4 * gibibyte;
+/** A gateway has room for the payments of a minute at ten times the mean rate. */
+const openSeconds = 600;
+/** A gateway uses no more; higher rates need more gateways. */
+const maxGatewayBytes = 2 * gibibyte;
+
+const inGi = (bytes: number) => `${Math.ceil(bytes / gibibyte)}Gi`;
+const inMi = (bytes: number) => `${64 * Math.ceil(bytes / mebibyte / 64)}Mi`;
+
+/** Returns the duplicate window that the spec is sized for, days. */
+export const sizedWindowDays = ({ capacity, genesis }: ValidatorSwarmSpec): number =>
+  capacity.duplicateWindowDays ?? genesis.duplicateWindowDays;
+
+/** Returns what the declared rate needs if it lasts for the whole window, and every payment is a message of its own. */
+export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = sizedWindowDays(spec)): Sizing {
+  const paymentsPerDay = spec.capacity.paymentsPerDay;
+  const keys = keysInWindow(paymentsPerDay, duplicateWindowDays);
+  // An idle chain makes a block every second.
+  const dayBytes = paymentsPerDay * bytesOf.payment + (busyBlocksPerDay(paymentsPerDay) + 86_400) * bytesOf.block;
+  const openBytes = (paymentsPerDay / 86_400) * openSeconds * bytesOf.openPayment;
+  const auditBytes = (spec.audit?.gigabytes ?? 2) * 1e9;
+  return {
+    paymentsPerDay,
+    duplicateWindowDays,
+    validatorMemory: inMi(memoryForKeys(keys)),
+    // The history takes half of the space that is left, and has to bridge a day without the archive.
+    validatorVolume: inGi(keys * bytesOf.key * keyFileOverhead + 2 * dayBytes + auditBytes + logBytes),
+    gatewayMemory: "512Mi",
+    gatewayVolume: inMi(Math.max(256 * mebibyte, Math.min(openBytes, maxGatewayBytes))),
+    archiveGrowthPerDay: inMi(dayBytes),
+  };
+}
+
+const larger = (a: string, b: string) => (compareQuantities(a, b) < 0 ? b : a);
+
+/** Returns the sizes of the volumes: the spec's, or else the computed ones. */
+export function volumeSizes(spec: ValidatorSwarmSpec) {
+  const { validatorVolume } = computeSizing(spec);
+  return {
+    validator: spec.storage.size ?? larger("20Gi", validatorVolume),
+    gateway: spec.gateway.storage.size ?? inGi(maxGatewayBytes),
+  };
+}
+
+/**
+ * Returns the containers' resources. Where the spec names no memory, the computed amount is requested.
+ * No limit is added: all validators would reach it at the same time.
+ */
+export function podResources(spec: ValidatorSwarmSpec) {
+  const { validatorMemory, gatewayMemory } = computeSizing(spec);
+  const withMemory = (given: ValidatorSwarmSpec["resources"], memory: string) =>
+    memoryOf(given) === undefined ? { ...given, requests: { ...given.requests, memory } } : given;
+  return {
+    validator: withMemory(spec.resources, validatorMemory),
+    gateway: withMemory(spec.gateway.resources, gatewayMemory),
+  };
+}
+
+/** Returns the memory that a container can count on. Kubernetes takes a missing request from the limit. */
+const memoryOf = ({ requests, limits }: ValidatorSwarmSpec["resources"]) => requests.memory ?? limits.memory;
+
+/** Returns a phrase with both numbers for each field that is too small. */
+export function findShortfalls(spec: ValidatorSwarmSpec, needed: Sizing): readonly string[] {
+  const [volumes, { validator, gateway }] = [volumeSizes(spec), podResources(spec)];
+  const fields = [
+    ["storage.size", volumes.validator, needed.validatorVolume],
+    ["resources.requests.memory", validator.requests.memory, needed.validatorMemory],
+    ["resources.limits.memory", validator.limits.memory, needed.validatorMemory],
+    ["gateway.storage.size", volumes.gateway, needed.gatewayVolume],
+    ["gateway.resources.requests.memory", gateway.requests.memory, needed.gatewayMemory],
+    ["gateway.resources.limits.memory", gateway.limits.memory, needed.gatewayMemory],
+  ] as const;
+  return fields
+    .filter(([field]) => spec.gateway.replicas > 0 || !field.startsWith("gateway"))
+    .filter(([, given, least]) => given !== undefined && compareQuantities(given, least) < 0)
+    .map(([field, given, least]) => `${field} is ${given} and needs ${least}`);
+}

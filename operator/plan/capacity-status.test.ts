@@ -1,0 +1,72 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { computeSizing, podResources, volumeSizes } from "../api/capacity.ts";
+import { status as statusSchema, type ValidatorSwarmStatus } from "../api/status.ts";
+import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { withCapacity } from "./capacity-status.ts";
+import { resourcesOf, revisionOf, revisionText, specOfRevision } from "./revision.ts";
+
+const read = (path: string) => readFileSync(join(import.meta.dirname, "../..", path), "utf8");
+
+function sample(name: string): ValidatorSwarmSpec {
+  const parsed = parseValidatorSwarm(read(`manifests/${name}.yaml`));
+  if (parsed.kind !== "ok") throw new Error(`${name}.yaml is not valid`);
+  return parsed.swarm.spec;
+}
+const [quickstart, production] = [sample("quickstart"), sample("production")];
+const declared = { ...quickstart, capacity: production.capacity };
+
+function statusOf(spec: ValidatorSwarmSpec, windows: readonly number[] = [], before?: ValidatorSwarmStatus) {
+  const reports = windows.map((duplicateWindowDays) => ({ duplicateWindowDays }));
+  return statusSchema.parse(withCapacity(statusSchema.parse({}), { spec, reports, before, now: 0 }));
+}
+const conditionOf = (...given: Parameters<typeof statusOf>) => statusOf(...given).conditions[0];
+
+test("the samples carry their rates, and the defaults carry any", () => {
+  expect(production.capacity.paymentsPerDay).toBe(1_000 * 86_400);
+  const largest = { ...quickstart, capacity: { paymentsPerDay: 2e9, duplicateWindowDays: 30 } };
+  for (const spec of [quickstart, production, declared, largest]) expect(conditionOf(spec)?.status).toBe("True");
+  expect(podResources(declared).validator.requests.memory).toBe("3840Mi");
+  expect([volumeSizes(quickstart).validator, volumeSizes(declared).validator]).toEqual(["20Gi", "249Gi"]);
+});
+
+test("a spec that is too small keeps its values, and its condition gives the numbers", () => {
+  const resources = { requests: {}, limits: { memory: "2Gi" } };
+  const spec = { ...declared, resources, storage: { ...declared.storage, size: "200Gi" } };
+  expect([podResources(spec).validator, volumeSizes(spec).validator]).toEqual([resources, "200Gi"]);
+  expect(conditionOf(spec)).toMatchObject({
+    status: "False",
+    message:
+      "For 86,400,000 payments a day with a duplicate window of 5 days, storage.size is 200Gi and needs 249Gi; resources.limits.memory is 2Gi and needs 3840Mi.",
+  });
+});
+
+test("a window that governance has raised counts, also while no validator answers; one validator's claim does not", () => {
+  expect(conditionOf(declared, [5, 30, 5, 5])?.status).toBe("True");
+  const raised = statusOf(declared, [10, 10, 5, 10]);
+  expect(conditionOf(declared, [], raised)?.message).toContain("once capacity.duplicateWindowDays is 10");
+  const capacity = { paymentsPerDay: 86_400_000, duplicateWindowDays: 10 };
+  expect(conditionOf({ ...declared, capacity }, [10])?.status).toBe("True");
+});
+
+test("pods of the revision before a change of capacity get the new resources", () => {
+  const planned = { ...quickstart, capacity: { paymentsPerDay: 5e6, duplicateWindowDays: 9 } };
+  for (const [was, now] of [
+    [quickstart, planned],
+    [declared, planned],
+    [declared, quickstart],
+  ] as const) {
+    const old = specOfRevision(now, revisionOf(was), revisionText(was))!;
+    expect([revisionOf(old), resourcesOf(old)]).toEqual([revisionOf(was), resourcesOf(now)]);
+  }
+});
+
+test("the sizing guide's table is what the operator computes", () => {
+  for (const paymentsPerDay of [100_000, 864_000, 8_640_000, 86_400_000]) {
+    const sizes = Object.values(computeSizing({ ...quickstart, capacity: { paymentsPerDay } })).slice(2);
+    expect
+      .soft(read("docs/operations/sizing.md"))
+      .toContain(`| ${paymentsPerDay.toLocaleString("en-US")} | ${sizes.join(" | ")} |`);
+  }
+});

@@ -71,26 +71,32 @@ export function createEngine({ target, watch, finality, onRefused }: EngineOptio
   let retries = 0;
   let rejected = 0;
 
-  const watcher = startWatch(target.urls.slice(0, watch), target.settledBy, finality, {
-    reported(validator, number, height, refusedPayments) {
-      const entry = flights.get(number);
-      if (entry === undefined) return;
-      entry.reports |= 1 << validator;
-      if (popCount(entry.reports) < target.settledBy) return;
-      flights.delete(number);
-      const { flight, done } = entry;
-      flight.settled = performance.now();
-      flight.height = height;
-      flight.final = finalTimes.get(height) ?? -1;
-      rejected += refusedPayments;
-      done?.(flight);
+  const watcher = startWatch(
+    target.urls.slice(0, watch),
+    target.settledBy,
+    finality,
+    {
+      reported(validator, number, height, refusedPayments) {
+        const entry = flights.get(number);
+        if (entry === undefined) return;
+        entry.reports |= 1 << validator;
+        if (popCount(entry.reports) < target.settledBy) return;
+        flights.delete(number);
+        const { flight, done } = entry;
+        flight.settled = performance.now();
+        flight.height = height;
+        flight.final = finalTimes.get(height) ?? -1;
+        rejected += refusedPayments;
+        done?.(flight);
+      },
+      final(height) {
+        const now = performance.now();
+        for (let at = finalHeight + 1; at <= height; at++) finalTimes.set(at, now);
+        finalHeight = height;
+      },
     },
-    final(height) {
-      const now = performance.now();
-      for (let at = finalHeight + 1; at <= height; at++) finalTimes.set(at, now);
-      finalHeight = height;
-    },
-  }, target.firstHeight);
+    target.firstHeight,
+  );
 
   const attempt = (body: Uint8Array, to: number, sent: readonly TrackedMessage[], accepted = () => {}): void => {
     submitters[to % submitters.length]?.submit(body, (answer) => {

@@ -30,7 +30,7 @@ test("a resize changes only the validator container, not service mesh sidecars",
     },
   } as Partial<Writer> as Writer;
 
-  const resources = { requests: { cpu: "4" }, limits: {} };
+  const resources = { requests: { cpu: "4", memory: "1Gi" }, limits: {} };
   const made = { snapshot: { volumes: [] }, genesis: undefined, platform: clusterPlatform("image", "operators") };
   const context = { swarm, spec: { ...spec, resources }, objects, writer, writes: createExpectations() };
   await updateRunningPods({ ...context, ...made });

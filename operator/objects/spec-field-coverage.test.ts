@@ -27,6 +27,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   "genesis.institutions[].name": "For people.",
   "canary.description": "For people.",
   autoscaling: "operator/api/testing/invalid-field-combinations.ts: it bounds `replicas`.",
+  "capacity.duplicateWindowDays": "operator/plan/capacity-status.test.ts: it changes only defaults.",
   "authority.keySecretName": "e2e/api/swarm-lifecycle-scenarios.ts",
   restoreFrom: "e2e/rollouts/restore-from-checkpoint.ts",
   "monitoring.prometheus": "e2e/rollouts/canary.ts",

@@ -52,11 +52,11 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
       ],
       "roots": [
         "aacbb0e746413a9128ba76de0664b1c55f8334967fe2053182beb8a982070e69",
-        "380fddb36b6f6991fb90e569a6502a346a3139466759cdab85f2bf9fbc4992a4",
-        "2f0dadebf1a457c940da1aa7540acb30ea4ed703e09920b9adccc0b4329cd45e",
+        "54d177f72a5aa3ec008639b5fa87a16cc687c591199a485823d2f3f178293cc4",
+        "96787c6ebf6daec1b87f3e92965db80324cb2afc95d30609099baee66d6801ff",
       ],
       "snapshot": [
-        "cca2f8e112f3d71f9f9546553b4b27f08a9a7a15fac4db106bc05912441f2a6b",
+        "74ce6592c834667f37d620a066b34dd4127bcb690a10e0919fac2f4c6a1399db",
       ],
       "transaction": "9a7698a5119f87e3ee7c8d094400ada9a3e14187cc3eda4d292d27bc6fc99111",
     }

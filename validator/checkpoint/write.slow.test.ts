@@ -299,7 +299,7 @@ test("an unresponsive validator does not prevent trying the others", async () =>
   const silent: Source = {
     name: "silent",
     async *read(_, signal) {
-      await once(signal, "abort");
+      if (!signal.aborted) await once(signal, "abort");
       yield { kind: "failed", reason: "NoSource", message: "it gave nothing" };
     },
   };

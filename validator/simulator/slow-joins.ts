@@ -1,8 +1,13 @@
 /** Makes a newcomer's transfers of executed keys slow, and cuts its power in the middle of some. */
-import { watchProcess } from "../driver/testing/swarm.ts";
+import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import type { StagedKeys } from "../storage/executed-key-staging.ts";
 import type { Store } from "../storage/types.ts";
-import type { HostileWorld } from "./world.ts";
+
+interface World {
+  readonly swarm: Swarm;
+  readonly log: (line: string) => void;
+  readonly crash: (node: number) => void;
+}
 
 /** Longest delay of a step, virtual ms: several checkpoint intervals of an aged world. */
 const maxDelayMs = 1_500;
@@ -11,7 +16,7 @@ const maxDelayMs = 1_500;
 export function withSlowJoins(
   store: Store,
   node: number,
-  { swarm, log, crash }: Pick<HostileWorld, "swarm" | "log" | "crash">,
+  { swarm, log, crash }: World,
   isHostile: () => boolean,
 ): Store {
   const { random, schedule } = swarm.world;

@@ -41,7 +41,7 @@ export interface HostileWorld {
   kill(node: number): void;
   /** Cuts the node's power right after it next sends a message. */
   crashAfterSend(node: number): void;
-  /** Cancels all pending power cuts. */
+  /** Cancels all pending power cuts, and ends the faults of joins. */
   cancelPendingCrashes(): void;
   /** Submits at a running member and records its answer. Returns the message's hash; undefined if it is down. */
   submit(node: number, options: MessageOptions): string | undefined;

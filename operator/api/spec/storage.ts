@@ -22,12 +22,10 @@ export const capacity = z
 /** `spec.storage`. */
 export const storage = z
   .strictObject({
-    size: volumeSize()
-      .optional()
-      .meta({
-        description:
-          "Size of each validator's volume. It can grow, but not shrink. Default: what `capacity` needs, at least 20Gi.",
-      }),
+    size: volumeSize().optional().meta({
+      description:
+        "Size of each validator's volume. It can grow, but not shrink. Default: what `capacity` needs, at least 20Gi.",
+    }),
     storageClassName: objectName()
       .optional()
       .meta({ description: "StorageClass of the volumes. Default: the cluster's default class." }),

@@ -153,7 +153,7 @@ export const peerMutants: readonly Mutant[] = [
     edits: [
       {
         file: "validator/driver/catch-up/minimum-rate-transfer.ts",
-        search: "clock.now().monotonic - began > allowed",
+        search: "waitedMs > allowed",
         replace: "false",
       },
     ],

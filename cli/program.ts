@@ -1,4 +1,5 @@
 /** The commands of `swarm` and their options. Each command's code is loaded only when it runs. */
+
 import { Argument, Command, CommanderError } from "commander";
 import { addAuditCommands } from "./audit/commands.ts";
 import { type ExitCode, exitCodes } from "./output/exit-codes.ts";
@@ -13,7 +14,7 @@ import {
   type Shell,
   shells,
 } from "./parsing/completion.ts";
-import { addAnchorCommands, addPaymentCommands, addProofCommands } from "./payments/commands.ts";
+import { addAnchorCommands, addArchiveCommands, addPaymentCommands, addProofCommands } from "./payments/commands.ts";
 import { addGovernanceCommands, addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
 
 export interface Program {
@@ -138,6 +139,7 @@ function addCommands(program: Command, builder: CommandBuilder): void {
   program.commandsGroup("Proofs and audits:");
   addProofCommands(builder);
   addAnchorCommands(program, builder);
+  addArchiveCommands(program, builder);
   addAuditCommands(program, builder);
   program.commandsGroup("Other:").helpCommand(true);
   program

@@ -94,7 +94,7 @@ spec:
                       type: object
                       properties:
                         size:
-                          description: Size of the volume on which checkpoints are written.
+                          description: Size of the volume.
                           type: string
                           default: 50Gi
                           maxLength: 15

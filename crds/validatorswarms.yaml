@@ -936,7 +936,7 @@ spec:
                           type: object
                           properties:
                             size:
-                              description: Size of the volume on which checkpoints are written.
+                              description: Size of the volume.
                               type: string
                               default: 50Gi
                               maxLength: 15
@@ -1025,6 +1025,426 @@ spec:
                       description: "Whether each checkpoint is verified: restored into a scratch validator that replays blocks up to a later certified state root."
                       type: boolean
                       default: true
+                    nodeSelector:
+                      description: Labels of the nodes on which these pods may run. If empty, any node.
+                      type: object
+                      default: {}
+                      maxProperties: 16
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                            message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                    affinity:
+                      description: Kubernetes Affinity of these pods.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    tolerations:
+                      description: Taints that these pods tolerate.
+                      type: array
+                      default: []
+                      maxItems: 16
+                      items:
+                        type: object
+                        properties:
+                          key:
+                            description: "Taint key. Default: every key."
+                            type: string
+                            maxLength: 317
+                            x-kubernetes-validations:
+                              - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                          operator:
+                            description: "How `value` is compared. Default: Equal."
+                            type: string
+                            enum:
+                              - Exists
+                              - Equal
+                          value:
+                            description: Taint value, for Equal.
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                          effect:
+                            description: "Taint effect. Default: every effect."
+                            type: string
+                            enum:
+                              - NoSchedule
+                              - PreferNoSchedule
+                              - NoExecute
+                          tolerationSeconds:
+                            description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 86400
+                      x-kubernetes-list-type: atomic
+                archive:
+                  description: "Archive of settled payments (docs/operations/archive.md). It cannot be removed again. Default: none; payments are known only while validators keep them."
+                  type: object
+                  required:
+                    - destination
+                  properties:
+                    destination:
+                      description: "Where the archive is written: exactly one of pvc and s3."
+                      type: object
+                      properties:
+                        pvc:
+                          description: Volume in the cluster.
+                          type: object
+                          properties:
+                            size:
+                              description: Size of the volume.
+                              type: string
+                              default: 50Gi
+                              maxLength: 15
+                              x-kubernetes-validations:
+                                - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
+                                  message: Must be a quantity of at least 1Gi, such as 20Gi.
+                            storageClassName:
+                              description: "StorageClass of that volume. Default: the cluster's default class."
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                        s3:
+                          description: Bucket of an object store.
+                          type: object
+                          required:
+                            - bucket
+                            - credentialsSecret
+                          properties:
+                            bucket:
+                              description: Name of the bucket.
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                                  message: Must be the name of a bucket.
+                            prefix:
+                              description: Prefix of every object's key.
+                              type: string
+                              default: ""
+                              maxLength: 512
+                            endpoint:
+                              description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                              type: string
+                              maxLength: 512
+                              x-kubernetes-validations:
+                                - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                                  message: Must be an https URL, or http on the loopback address.
+                            region:
+                              description: Region of the store.
+                              type: string
+                              default: ""
+                              maxLength: 63
+                            credentialsSecret:
+                              description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                  message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                            objectLock:
+                              description: "Object Lock of the written objects. Default: none."
+                              type: object
+                              required:
+                                - days
+                              properties:
+                                mode:
+                                  description: Object Lock mode.
+                                  type: string
+                                  enum:
+                                    - Governance
+                                    - Compliance
+                                  default: Compliance
+                                days:
+                                  description: How long a written object is protected from deletion, days.
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 36500
+                    keys:
+                      description: Bucket for the keys of personal data, required with s3. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.
+                      type: object
+                      required:
+                        - bucket
+                        - credentialsSecret
+                      properties:
+                        bucket:
+                          description: Name of the bucket.
+                          type: string
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                              message: Must be the name of a bucket.
+                        prefix:
+                          description: Prefix of every object's key.
+                          type: string
+                          default: ""
+                          maxLength: 512
+                        endpoint:
+                          description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                          type: string
+                          maxLength: 512
+                          x-kubernetes-validations:
+                            - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                              message: Must be an https URL, or http on the loopback address.
+                        region:
+                          description: Region of the store.
+                          type: string
+                          default: ""
+                          maxLength: 63
+                        credentialsSecret:
+                          description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                    zones:
+                      description: Stores inside residency zones, for their private payloads. Each gets an archiver in the zone's regions. With s3, every zone of an institution needs an entry; with pvc, it gets a volume by default.
+                      type: array
+                      default: []
+                      maxItems: 8
+                      items:
+                        type: object
+                        required:
+                          - name
+                          - destination
+                        properties:
+                          name:
+                            description: Name of the residency zone.
+                            type: string
+                            maxLength: 32
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[A-Z][A-Z0-9-]{0,31}$')
+                                message: Must be upper-case, such as EU.
+                          destination:
+                            description: "Where the archive is written: exactly one of pvc and s3."
+                            type: object
+                            properties:
+                              pvc:
+                                description: Volume in the cluster.
+                                type: object
+                                properties:
+                                  size:
+                                    description: "Size of the volume. Default: 50Gi."
+                                    type: string
+                                    maxLength: 15
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
+                                        message: Must be a quantity of at least 1Gi, such as 20Gi.
+                                  storageClassName:
+                                    description: "StorageClass of that volume. Default: the cluster's default class."
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                              s3:
+                                description: Bucket of an object store.
+                                type: object
+                                required:
+                                  - bucket
+                                  - credentialsSecret
+                                properties:
+                                  bucket:
+                                    description: Name of the bucket.
+                                    type: string
+                                    maxLength: 63
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                                        message: Must be the name of a bucket.
+                                  prefix:
+                                    description: Prefix of every object's key.
+                                    type: string
+                                    maxLength: 512
+                                  endpoint:
+                                    description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                                    type: string
+                                    maxLength: 512
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                                        message: Must be an https URL, or http on the loopback address.
+                                  region:
+                                    description: Region of the store.
+                                    type: string
+                                    maxLength: 63
+                                  credentialsSecret:
+                                    description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                                    type: string
+                                    maxLength: 253
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                        message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                                  objectLock:
+                                    description: "Object Lock of the written objects. Default: none."
+                                    type: object
+                                    required:
+                                      - days
+                                    properties:
+                                      mode:
+                                        description: "Object Lock mode. Default: Compliance."
+                                        type: string
+                                        enum:
+                                          - Governance
+                                          - Compliance
+                                      days:
+                                        description: How long a written object is protected from deletion, days.
+                                        type: integer
+                                        format: int32
+                                        minimum: 1
+                                        maximum: 36500
+                          keys:
+                            description: Bucket for the keys of personal data, required with s3. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.
+                            type: object
+                            required:
+                              - bucket
+                              - credentialsSecret
+                            properties:
+                              bucket:
+                                description: Name of the bucket.
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                                    message: Must be the name of a bucket.
+                              prefix:
+                                description: Prefix of every object's key.
+                                type: string
+                                maxLength: 512
+                              endpoint:
+                                description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                                    message: Must be an https URL, or http on the loopback address.
+                              region:
+                                description: Region of the store.
+                                type: string
+                                maxLength: 63
+                              credentialsSecret:
+                                description: Secret in the swarm's namespace, with `accessKeyId` and `secretAccessKey`.
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                    message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                    intervalSeconds:
+                      description: Time between two writes of new blocks, seconds.
+                      type: integer
+                      default: 60
+                      format: int32
+                      minimum: 1
+                      maximum: 300
+                    retentionDays:
+                      description: How long blocks are kept, and with them status and proof of their payments, days.
+                      type: integer
+                      default: 3653
+                      format: int32
+                      minimum: 1
+                      maximum: 36500
+                    personalData:
+                      description: Retention and erasure of private payloads.
+                      type: object
+                      default: {}
+                      properties:
+                        retentionDays:
+                          description: How long names, accounts and remittance information are kept, days; at most as long as blocks. Lowering it erases for good.
+                          type: integer
+                          default: 1827
+                          format: int32
+                          minimum: 1
+                          maximum: 36500
+                        erasures:
+                          description: Personal data to erase once its day has ended. An erasure cannot be undone; its entry may then be removed.
+                          type: array
+                          default: []
+                          maxItems: 1000
+                          items:
+                            type: object
+                            required:
+                              - bic
+                              - day
+                            properties:
+                              bic:
+                                description: The institution that sent the payments.
+                                type: string
+                                maxLength: 11
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}[A-Z0-9]{3}$')
+                                    message: Must be a BIC of 11 characters, such as QSWADEFFXXX.
+                              day:
+                                description: UTC day on which the payments were executed.
+                                type: string
+                                maxLength: 10
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^2[0-9]{3}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$')
+                                    message: Must be a date such as 2027-01-31.
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - bic
+                            - day
+                    resources:
+                      description: Resource requests and limits of each archiver.
+                      type: object
+                      default: {}
+                      properties:
+                        requests:
+                          description: Resources that the scheduler reserves.
+                          type: object
+                          default: {}
+                          properties:
+                            cpu:
+                              description: CPU cores, such as 500m or 2.
+                              x-kubernetes-int-or-string: true
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-validations:
+                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                            memory:
+                              description: Memory in bytes, such as 2Gi.
+                              x-kubernetes-int-or-string: true
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-validations:
+                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                        limits:
+                          description: "Resources that the container may not exceed. Default: no limit."
+                          type: object
+                          default: {}
+                          properties:
+                            cpu:
+                              description: CPU cores, such as 500m or 2.
+                              x-kubernetes-int-or-string: true
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-validations:
+                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                            memory:
+                              description: Memory in bytes, such as 2Gi.
+                              x-kubernetes-int-or-string: true
+                              anyOf:
+                                - type: integer
+                                - type: string
+                              x-kubernetes-validations:
+                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
+                                  message: Must be a quantity such as 500m, 2 or 4Gi.
                     nodeSelector:
                       description: Labels of the nodes on which these pods may run. If empty, any node.
                       type: object
@@ -2162,6 +2582,15 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 2147483647
+                    readers:
+                      description: "Subjects of client certificates (RFC 4514) that may read block ranges from validators and archivers: all amounts, but no personal data."
+                      type: array
+                      default: []
+                      maxItems: 16
+                      items:
+                        type: string
+                        maxLength: 256
+                      x-kubernetes-list-type: set
                     networkPolicy:
                       description: Whether only members, gateways and the operator can connect to validators.
                       type: boolean
@@ -2262,6 +2691,9 @@ spec:
                 - rule: "!has(self.checkpoints) || !has(self.checkpoints.destination.s3) || has(self.checkpoints.destination.s3.endpoint) || self.checkpoints.destination.s3.region != ''"
                   message: The store has no address. Set region for AWS, or endpoint for another store.
                   fieldPath: .checkpoints.destination.s3
+                - rule: "!has(self.archive) || ((has(self.archive.destination.pvc) ? !has(self.archive.destination.s3) : has(self.archive.destination.s3) && has(self.archive.keys)) && (!has(self.archive.destination.s3) || has(self.archive.destination.s3.endpoint) || self.archive.destination.s3.region != '') && (!has(self.archive.keys) || has(self.archive.keys.endpoint) || self.archive.keys.region != '') && self.archive.zones.all(z, (has(z.destination.pvc) ? !has(z.destination.s3) : has(z.destination.s3) && has(z.keys)) && (!has(z.destination.s3) || has(z.destination.s3.endpoint) || z.destination.s3.region != '') && (!has(z.keys) || has(z.keys.endpoint) || z.keys.region != '')))"
+                  message: Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.
+                  fieldPath: .archive
                 - rule: "!has(self.restoreFrom) || has(self.restoreFrom.checkpoint) != has(self.restoreFrom.s3)"
                   message: Set exactly one of checkpoint and s3.
                   fieldPath: .restoreFrom
@@ -2320,6 +2752,10 @@ spec:
                 - rule: "!(has(self.tls.issuerRef) && has(self.tls.selfManaged))"
                   message: issuerRef and selfManaged exclude each other. Remove one of them.
                   fieldPath: .tls
+                - rule: has(self.archive) || !has(oldSelf.archive)
+                  message: "This cannot be removed: validators keep their blocks until they are archived. Name another destination."
+                  reason: FieldValueForbidden
+                  fieldPath: .archive
                 - rule: has(self.storage.storageClassName) == has(oldSelf.storage.storageClassName) && (!has(self.storage.storageClassName) || self.storage.storageClassName == oldSelf.storage.storageClassName)
                   message: "This cannot change: existing volumes keep their StorageClass. Set it back, or start a new swarm."
                   reason: FieldValueForbidden
@@ -3053,6 +3489,25 @@ spec:
                       description: "What the trial waits for; empty: nothing."
                       type: string
                       default: ""
+                      maxLength: 1024
+                archive:
+                  description: "The archive, as validators see it. Unset: the spec has none."
+                  type: object
+                  required:
+                    - state
+                    - message
+                  properties:
+                    state:
+                      description: "Behind: by more than 15 minutes. Failing: an archiver reports a failure or a damaged object."
+                      type: string
+                      enum:
+                        - Current
+                        - Behind
+                        - Failing
+                        - Unknown
+                    message:
+                      description: The state in a sentence.
+                      type: string
                       maxLength: 1024
                 lastCheckpoint:
                   description: Newest checkpoint kept outside the validators' volumes.

@@ -72,6 +72,7 @@ const sources = {
   validator: join(import.meta.dirname, "../validator/main.ts"),
   gateway: join(import.meta.dirname, "../gateway/main.ts"),
   checkpoint: join(import.meta.dirname, "../validator/checkpoint/main.ts"),
+  archiver: join(import.meta.dirname, "../validator/archive/main.ts"),
 };
 
 /** Format of the directory. Raised when stored objects or volumes of the previous format would be misread. */

@@ -1,4 +1,5 @@
 /** The devnet's operator: everything listens on the loopback address, and keys are generated on demand. */
+
 import { randomUUID } from "node:crypto";
 import { userInfo } from "node:os";
 import { type OperatorOptions, startOperator } from "../operator/controller.ts";
@@ -7,7 +8,7 @@ import { systemClock } from "../operator/kube/clock.ts";
 import { leases } from "../operator/kube/kinds.ts";
 import type { Metrics } from "../operator/kube/metrics.ts";
 import { pathOf } from "../operator/kube/object-types-and-accessors.ts";
-import { operatorName } from "../operator/objects/names.ts";
+import { archiveName, operatorName } from "../operator/objects/names.ts";
 import type { Platform } from "../operator/objects/platform-interface.ts";
 import { createValidatorClients } from "../operator/observe/validator-clients.ts";
 import type { Addresses } from "./addresses.ts";
@@ -119,6 +120,10 @@ function createDevnetPlatform(addresses: Addresses, direct: boolean): Platform {
       metrics: addresses.other(gateway, "metrics"),
     }),
     peerAddress: (from, to) => `/ip4/127.0.0.1/tcp/${portOf(from, to.identity)}`,
+    archiverAddress({ identity, swarm }) {
+      const port = addresses.other(`${archiveName(swarm)}-${identity}`, "rpc");
+      return { port, url: `http://127.0.0.1:${port}` };
+    },
     rpcUrl: ({ identity }) => `http://127.0.0.1:${addresses.pod(identity).rpc}`,
   };
 }

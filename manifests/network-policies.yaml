@@ -71,6 +71,8 @@ spec:
   egress:
     - ports: [{ port: 7101, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } } }]
+    - ports: [{ port: 7101, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: archiver } } }]
     - ports: [{ port: 4318, protocol: TCP }]
       to: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]
 ---
@@ -79,7 +81,9 @@ kind: NetworkPolicy
 metadata:
   name: swarm-checkpoints
 spec:
-  podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: checkpoint } }
+  podSelector:
+    matchLabels: { app.kubernetes.io/name: validator-swarm }
+    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [checkpoint, archiver] }]
   policyTypes: [Egress]
   egress:
     - ports: [{ port: 7101, protocol: TCP }]

@@ -94,6 +94,31 @@ spec:
         credentialsSecret: checkpoint-store
         objectLock: { mode: Compliance, days: 35 }
 
+  # Payments stay provable for ten years, and their personal data readable for five. That of the EU stays in the EU.
+  archive:
+    retentionDays: 3653
+    personalData: { retentionDays: 1827 }
+    destination:
+      s3:
+        bucket: bank-settlement-archive
+        region: us-east-1
+        credentialsSecret: archive-store
+        objectLock: { mode: Compliance, days: 3653 }
+    keys: { bucket: bank-settlement-keys, region: us-east-1, credentialsSecret: archive-keys }
+    zones:
+      - name: EU
+        destination:
+          s3:
+            bucket: bank-settlement-archive-eu
+            region: eu-central-1
+            credentialsSecret: archive-store-eu
+            objectLock: { mode: Compliance, days: 3653 }
+        keys: { bucket: bank-settlement-keys-eu, region: eu-central-1, credentialsSecret: archive-keys-eu }
+    resources:
+      requests: { cpu: 500m, memory: 512Mi }
+      limits: { memory: 1Gi }
+    nodeSelector: { bank.example/pool: settlement }
+    tolerations: *settlement
   monitoring:
     prometheus:
       url: http://prometheus.monitoring.svc:9090

@@ -68,3 +68,8 @@ spec:
 
   gateway:
     replicas: 1
+
+  # Every settled payment stays provable from this volume (docs/operations/archive.md).
+  archive:
+    destination: { pvc: {} }
+    intervalSeconds: 10

@@ -24,6 +24,8 @@ const platform = { ...clusterPlatform("validator-swarm:test", "operators"), tlsS
 
 function quickstart(): ValidatorSwarm {
   const swarm = readQuickstart();
+  // The model runs no archiver, and these tests count validators' volumes.
+  delete swarm.spec.archive;
   const withKey = <T>(each: T) => ({ ...each, key: randomBytes(32).toString("hex") });
   const institutions = swarm.spec.genesis.institutions.map(withKey);
   const delegate = swarm.spec.genesis.delegate && withKey(swarm.spec.genesis.delegate);

@@ -287,7 +287,8 @@ function formatRecord(record: RecordOutput): string {
 export function findTrails(locations: readonly string[], output: Output): readonly string[] {
   const found = (locations.length > 0 ? locations : [swarmDirectory()]).map((location) => ({
     location,
-    folders: findTrailFolders(location),
+    // By default each trail is read once, from its validator's volume and not from the devnet's archive.
+    folders: findTrailFolders(location).filter((folder) => locations.length > 0 || !folder.includes("-archive-main")),
   }));
   const empty = found.filter(({ folders }) => folders.length === 0).map(({ location }) => location);
   if (empty.length > 0) output.error(`There is no audit trail in ${empty.join(", ")}.`);

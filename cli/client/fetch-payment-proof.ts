@@ -9,7 +9,7 @@ import {
 export type FetchedProof =
   | { readonly kind: "proof"; readonly bytes: Uint8Array }
   /** Not exactly one settled payment has this UETR, or validators no longer find it; `reason` is a sentence. */
-  | { readonly kind: "none"; readonly reason: string }
+  | { readonly kind: "none"; readonly reason: string; readonly isPruned?: true }
   | { readonly kind: "unreachable" };
 
 const callTimeoutMs = 5_000;
@@ -30,12 +30,38 @@ export async function fetchProof(
       answer = await fetchProofFrom(validator, bytes, from);
     } catch (error) {
       const { code, rawMessage } = ConnectError.from(error);
-      if (code === Code.NotFound || code === Code.PermissionDenied) answer = { kind: "none", reason: rawMessage };
+      if (code === Code.NotFound || code === Code.PermissionDenied)
+        answer = { kind: "none", reason: rawMessage, isPruned: true };
       continue;
     }
     if (answer.kind === "proof") return answer;
   }
   return answer;
+}
+
+/** Like `fetchProof`, and asks the archives if validators may no longer keep the payment. `unknown`: they all failed. */
+export async function fetchProofWithArchives(
+  validators: readonly Client<typeof SettlementService>[],
+  uetr: string,
+  from: string | undefined,
+  archives: typeof validators,
+): Promise<FetchedProof | { readonly kind: "unknown"; readonly reason: string }> {
+  const recent = await fetchProof(validators, uetr, from);
+  if (archives.length === 0 || recent.kind === "proof" || (recent.kind === "none" && !recent.isPruned)) return recent;
+  let reason = "";
+  for (const archive of archives) {
+    try {
+      const archived = await fetchProofFrom(archive, uuidToBytes(uetr), from);
+      // The archive lacks the newest blocks, so its denial alone proves nothing.
+      if (archived.kind !== "none") return archived;
+      return recent.kind === "none"
+        ? { kind: "none", reason: `${recent.reason.replace(/\.$/, "")}. In the archive, ${archived.reason}` }
+        : recent;
+    } catch (error) {
+      reason = `the archive failed: ${ConnectError.from(error).rawMessage}`;
+    }
+  }
+  return recent.kind === "unreachable" ? recent : { kind: "unknown", reason };
 }
 
 async function fetchProofFrom(
@@ -70,10 +96,14 @@ async function fetchProofFrom(
   if (payments.some((payment) => payment?.state === State.PENDING || payment?.state === State.ORDERED))
     return { kind: "none", reason: "this payment is not settled yet." };
   if (payments.includes(undefined))
-    return { kind: "none", reason: "validators keep no payment with this UETR that your certificate may read." };
+    return {
+      kind: "none",
+      reason: "validators keep no payment with this UETR that your certificate may read.",
+      isPruned: true,
+    };
   const forgottenUntil = Math.max(0, ...payments.map((payment) => Number(payment?.horizon?.forgottenUntil ?? 0)));
   if (forgottenUntil === 0) return { kind: "none", reason: "no payment has this UETR." };
   const since = new Date(forgottenUntil).toISOString();
   const reason = `no payment with this UETR settled after ${since}; whether one did before is no longer known.`;
-  return { kind: "none", reason };
+  return { kind: "none", reason, isPruned: true };
 }

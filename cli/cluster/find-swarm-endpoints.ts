@@ -124,7 +124,11 @@ export interface ValidatorOptions extends Pick<GatewayOptions, "cert" | "key" | 
   readonly validator?: readonly string[];
 }
 
-type FoundValidators = { readonly kind: "found"; readonly urls: readonly string[] };
+type FoundValidators = {
+  readonly kind: "found";
+  readonly urls: readonly string[];
+  readonly archives?: readonly string[];
+};
 
 /** The validators to ask. */
 export async function findValidators(
@@ -152,9 +156,10 @@ async function discoverValidators(
   const owned = await listObjects(cluster, pods, `${instanceLabel}=${name}`);
   if (owned.kind === "failed") return owned;
   const urls = podsOf(name, owned.objects, "validator").flatMap((pod) => localAddressOf(cluster, pod, "rpc") ?? []);
+  const archives = podsOf(name, owned.objects, "archiver").flatMap((pod) => localAddressOf(cluster, pod, "rpc") ?? []);
   return urls.length === 0
     ? failed(exitCodes.notFound, `No validator of swarm ${name} is running.`)
-    : { kind: "found", urls };
+    : { kind: "found", urls, archives };
 }
 
 /** The genesis document that the operator stored, with its name for messages, and the published anchor or "". */

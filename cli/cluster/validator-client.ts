@@ -20,8 +20,15 @@ const readMaxBytes = 17 << 20;
 /** Finds the validators to ask. Connections open with the first call. */
 export async function connectValidators(
   open: OpenAccess,
-  options: ValidatorOptions,
-): Promise<{ readonly kind: "found"; readonly validators: readonly ValidatorClient[] } | Failed> {
+  options: ValidatorOptions & { readonly archive?: string },
+): Promise<
+  | {
+      readonly kind: "found";
+      readonly validators: readonly ValidatorClient[];
+      readonly archives: readonly ValidatorClient[];
+    }
+  | Failed
+> {
   const found = await findValidators(open, options);
   if (found.kind === "failed") return found;
   const nodeOptions: { cert?: Buffer; key?: Buffer; ca?: Buffer } = {};
@@ -34,13 +41,14 @@ export async function connectValidators(
   }
   // Idle connections are closed, so that the command can end.
   const settings = { httpVersion: "2", nodeOptions, readMaxBytes, idleConnectionTimeoutMs: 50 } as const;
-  const validators = [...new Set(found.urls)].map((url) => {
+  const connect = (url: string) => {
     const transport = withReadDeadline(createConnectTransport({ ...settings, baseUrl: url }));
     return {
       url,
       settlement: createClient(SettlementService, transport),
       admin: createClient(AdminService, transport),
     };
-  });
-  return { kind: "found", validators };
+  };
+  const archives = options.archive === undefined ? (found.archives ?? []) : [options.archive];
+  return { kind: "found", validators: [...new Set(found.urls)].map(connect), archives: archives.map(connect) };
 }

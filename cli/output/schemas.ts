@@ -2,6 +2,7 @@
  * Schemas of the JSON that `--output json` writes. Later versions may add fields; they never rename or remove one, or
  * change its meaning. Consumers must ignore unknown fields.
  */
+
 import { z } from "zod";
 import {
   dayResultSchema,
@@ -12,6 +13,8 @@ import {
 } from "../audit/json-output-schemas.ts";
 import {
   anchorOutputSchema,
+  archiveResultSchema,
+  archiveStateSchema,
   balanceResultSchema,
   checkResultSchema,
   proofResultSchema,
@@ -208,6 +211,7 @@ const swarm = z.object({
     .nullable()
     .meta({ description: "The current disruption lock; null while it is free." }),
   membershipChange: membershipChange.nullable().meta({ description: "The current change of the validator set." }),
+  archive: archiveStateSchema,
   lastCheckpoint: checkpoint
     .nullable()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),
@@ -393,6 +397,7 @@ export const outputSchemas = {
   "anchor update": anchorOutputSchema,
   "anchor show": anchorOutputSchema,
   "verify-chain": chainResultSchema,
+  "archive verify": archiveResultSchema,
   "audit verify": trailsResultSchema,
   "audit show": recordOutputSchema,
   "audit residency": residencyOutputSchema,

@@ -1,8 +1,16 @@
 /** Commands on payments and their proofs. Each command's code is loaded only when it runs. */
+
 import { type Command, Option } from "commander";
 import type { GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
 import type { TrustOptions } from "../cluster/trusted-chain.ts";
-import { collectUrls, parseFingerprint, parseName, parseSeconds, trustingPeriodOption } from "../parsing/arguments.ts";
+import {
+  collectUrls,
+  parseFingerprint,
+  parseName,
+  parseSeconds,
+  parseUrl,
+  trustingPeriodOption,
+} from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { ProofOptions } from "./fetch-proof-command.ts";
 import type { RefreshOptions } from "./refresh-proof.ts";
@@ -104,6 +112,11 @@ export function addAnchorCommands(program: Command, { command, onSwarm, withLazy
 export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster }: CommandBuilder): void {
   onValidators(onSwarm(command("proof", "Fetch the proof that a payment settled.")))
     .argument("<uetr>", "UETR of the payment")
+    .option(
+      "--archive <url>",
+      "URL of the archive, for payments that validators no longer keep; default: the devnet's",
+      parseUrl,
+    )
     .option("--from <bic>", "the sender, if several banks paid with this UETR")
     .option("-o, --out <file>", "file for the proof, - for standard output; default: UETR.proof")
     .action((uetr: string, options: ClusterCommandOptions<ProofOptions>) =>
@@ -121,6 +134,11 @@ export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster 
   withTrust(onValidators(onSwarm(command("refresh-proof", "Link a saved proof to a block of today's validators."))))
     .argument("<file>", "file with the proof")
     .option("-o, --out <file>", "file for the new proof; default: the same file")
+    .option(
+      "--archive <url>",
+      "URL of the archive, which is asked after the validators; default: the devnet's",
+      parseUrl,
+    )
     .action((file: string, options: ClusterCommandOptions<RefreshOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./refresh-proof.ts")).refreshProofFile(open, file, options, output),
@@ -141,6 +159,19 @@ export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster 
     .action((named: string | undefined, options: ClusterCommandOptions<VerifyChainOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./verify-chain.ts")).verifyChain(open, named, options, output),
+      ),
+    );
+}
+
+export function addArchiveCommands(program: Command, { command, onSwarm, withLazyCluster }: CommandBuilder): void {
+  const archive = program.command("archive").description("Check the archive of settled payments.");
+  withTrust(
+    onSwarm(command("verify", "Read a whole archive, and name every changed, missing or truncated object.", archive)),
+  )
+    .argument("<location>", "folder with the archive, or a JSON file with its `destination`")
+    .action((location: string, options: ClusterCommandOptions<TrustOptions>) =>
+      withLazyCluster(options, async (open, output) =>
+        (await import("./verify-archive.ts")).showArchiveVerdict(open, location, options, output),
       ),
     );
 }

@@ -1,8 +1,9 @@
 /** `swarm proof UETR` */
+
 import { writeFileSync } from "node:fs";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
 import { normalizeUuid } from "../../gateway/iso20022/uetr.ts";
-import { fetchProof } from "../client/fetch-payment-proof.ts";
+import { fetchProofWithArchives } from "../client/fetch-payment-proof.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { connectValidators } from "../cluster/validator-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -11,6 +12,7 @@ import type { ProofResult } from "./json-output-schemas.ts";
 
 export interface ProofOptions extends ValidatorOptions {
   readonly out?: string;
+  readonly archive?: string;
   /** BIC of the sender. */
   readonly from?: string;
 }
@@ -29,14 +31,17 @@ export async function showProof(
   }
   const found = await connectValidators(open, options);
   if (found.kind === "failed") return output.fail(found.code, found.reason);
-  const proof = await fetchProof(
+  const proof = await fetchProofWithArchives(
     found.validators.map(({ settlement }) => settlement),
     uetr,
     options.from && agentName(options.from),
+    found.archives.map(({ settlement }) => settlement),
   );
   switch (proof.kind) {
     case "unreachable":
       return output.fail(exitCodes.unreachable, "No validator answers. Is the swarm still running?");
+    case "unknown":
+      return output.fail(exitCodes.unreachable, `Whether there is a proof is unknown: ${proof.reason}`);
     case "none":
       return output.fail(exitCodes.notFound, `There is no proof: ${proof.reason}`);
     case "proof": {

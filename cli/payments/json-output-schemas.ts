@@ -129,3 +129,18 @@ export const anchorOutputSchema = z.object({
 });
 /** JSON output of the `swarm anchor` commands. */
 export type AnchorOutput = Readonly<z.infer<typeof anchorOutputSchema>>;
+
+export const archiveResultSchema = z.object({
+  from: count("First archived height."),
+  height: count("Last archived height."),
+  payments: count("Settled payments in the blocks that verified."),
+  faults: z
+    .array(z.string())
+    .readonly()
+    .meta({ description: "One sentence for each fault; empty if the archive is valid." }),
+});
+
+export const archiveStateSchema = z
+  .object({ state: text("Current, Behind, Failing or Unknown."), message: text("The state in a sentence.") })
+  .optional()
+  .meta({ description: "State of the archive; absent if the swarm has none." });

@@ -42,7 +42,7 @@ export async function refreshProofFile(
   if (found.kind === "failed") return output.fail(found.code, found.reason);
 
   const failures: Failed[] = [];
-  for (const validator of found.validators) {
+  for (const validator of [...found.validators, ...found.archives]) {
     const fresh = await refreshAt(validator, saved.value, trusted.genesis, options);
     if (!(fresh instanceof Uint8Array)) {
       failures.push(fresh);

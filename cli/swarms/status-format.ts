@@ -58,6 +58,9 @@ function activityLines(swarm: SwarmReport): readonly string[] {
           `change  ${cyan(membershipChange.id)}, ${membershipChange.kind} in epoch ${membershipChange.epoch}, moves ${membershipChange.powerMoved} power`,
         ]
       : []),
+    ...(swarm.archive?.state === "Behind" || swarm.archive?.state === "Failing"
+      ? [`archive ${swarm.archive.state}: ${swarm.archive.message}`]
+      : []),
     ...(lastCheckpoint
       ? [
           `checkpoint ${lastCheckpoint.name} at height ${lastCheckpoint.height}${lastCheckpoint.verified ? ", verified" : ""}`,

@@ -1,6 +1,7 @@
 /**
  * Combines a swarm's objects and live figures into one report. Anything unreadable is shown as absent, never as good.
  */
+
 import { z } from "zod";
 import {
   arrayAt,
@@ -11,6 +12,7 @@ import {
 } from "../../operator/kube/object-types-and-accessors.ts";
 import { isReady, podsOf, readinessOf } from "../cluster/pods.ts";
 import { type RegionReport, type SeatReport, type SwarmReport, statusParts } from "../output/schemas.ts";
+import { archiveStateSchema } from "../payments/json-output-schemas.ts";
 import type { LiveMetrics } from "./live-metrics.ts";
 
 const count = z.int().min(0);
@@ -55,6 +57,7 @@ const statusPart = z.object({
   membershipChange: statusParts.membershipChange.nullable().catch(null),
   rollout: statusParts.rollout.nullable().catch(null),
   canary: statusParts.canary.nullable().catch(null),
+  archive: archiveStateSchema.catch(undefined),
   lastCheckpoint: statusParts.checkpoint.nullable().catch(null),
 });
 

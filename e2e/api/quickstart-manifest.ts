@@ -11,7 +11,8 @@ const root = join(import.meta.dirname, "../..");
 /** Loads the manifest and adds the institutions' public keys; institutions keep the private keys. */
 export function loadQuickstartManifest(): JsonRecord {
   const manifest: unknown = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-  const spec = isRecord(manifest) && isRecord(manifest["spec"]) ? manifest["spec"] : {};
+  // These suites run no Deployments, and former validators would wait for the archiver.
+  const { archive: _, ...spec } = isRecord(manifest) && isRecord(manifest["spec"]) ? manifest["spec"] : {};
   const genesis = isRecord(spec["genesis"]) ? spec["genesis"] : {};
   const withKey = (each: unknown) => {
     const key = Buffer.from(ed25519Signer(randomBytes(32)).publicKey).toString("hex");

@@ -37,6 +37,14 @@ export interface Bank {
   readonly clients: ReadonlyMap<string, IssuedCertificate>;
 }
 
+const smallArchive = {
+  destination: { pvc: { size: "1Gi" } },
+  keys: undefined,
+  zones: [],
+  intervalSeconds: 10,
+  resources: {},
+};
+
 /** Writes the manifest, keys and certificates into the terminal's folder. */
 export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<Bank> {
   const manifest = parse(readFileSync(file, "utf8"));
@@ -71,6 +79,7 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<
   spec.monitoring.tracing.samplePercent = 100;
   // This suite has no object store; `e2e:rollouts` has one.
   spec.checkpoints = { ...spec.checkpoints, destination: { pvc: { size: "1Gi" } } };
+  spec.archive = { ...spec.archive, ...smallArchive };
 
   // Low shadow thresholds, so that a promotion takes minutes instead of hours.
   spec.rollout = { ...spec.rollout, shadow: { minBlocks: 10, minPayments: 60 } };

@@ -1,4 +1,5 @@
 /** Requirements on every object store: one regression case for each way a checkpoint was once lost. */
+
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -13,6 +14,7 @@ import { chunkKey, sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { pruneGraceMs } from "../../validator/checkpoint/object-store.ts";
 import { pruneCheckpoints } from "../../validator/checkpoint/retention.ts";
 import { openS3Store } from "../../validator/checkpoint/s3-store.ts";
+import { testConditionalAndRangedRequests } from "./archive-cases.ts";
 import { locked, type StoreFixture } from "./store-fixture.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -20,6 +22,7 @@ const dayMs = 86_400_000;
 
 export const cases: Readonly<Record<string, (fixture: StoreFixture) => Promise<string>>> = {
   "a lock and a legal hold": testLockAndLegalHold,
+  "conditional writes and ranged reads": testConditionalAndRangedRequests,
   "a clock that is days off": testClockSkew,
   "foreign bytes over a chunk": testOverwrittenChunk,
   "a later upgrade of the lock mode": testLockModeUpgrade,

@@ -3,9 +3,11 @@
  * SeaweedFS), or on another one: STORE_ENDPOINT, STORE_KEY, STORE_SECRET, and STORE_PID if that store may be stopped for
  * a while.
  */
+
 import { join } from "node:path";
 import { beforeAll, describe } from "vitest";
 import { scenario, useLogDirectory } from "../vitest-helpers.ts";
+import { testOldArchive, testRolloutWithoutArchiver } from "./archive-cases.ts";
 import { testArchiveOutage } from "./archive-outage.ts";
 import { cases } from "./conformance-cases.ts";
 import { startSeaweedfs } from "./seaweedfs.ts";
@@ -35,6 +37,7 @@ const stores: Readonly<Record<string, () => Promise<Server>>> =
 /** These take longest and say little about the store, so one is enough. */
 const firstStoreOnly: typeof cases = {
   "an outage of the archive": runOutageCase,
+  "two archivers for 400 days": testOldArchive,
   "verification with Tessera fsck": () => testTesseraFsck(directory),
 };
 
@@ -48,6 +51,10 @@ for (const [i, [store, start]] of Object.entries(stores).entries())
     for (const [name, run] of Object.entries(i === 0 ? { ...cases, ...firstStoreOnly } : cases))
       scenario(name, () => run(fixture));
   });
+
+scenario("a rollout while the archiver is away", () =>
+  testRolloutWithoutArchiver(join(directory, "rollout"), port + 300),
+);
 
 async function runOutageCase({ signal, createBucket, ...server }: StoreFixture): Promise<string> {
   if (!signal) return "skipped: this external store cannot be suspended";

@@ -374,6 +374,30 @@ spec:
       expression: variables.chosen_checkpoints_destination_s3_endpoint[0].filter(it, it != '' && !(it in
         variables.chosen_checkpoints_destination_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it ==
         one || it.startsWith(one + '/')))
+    - name: chosen_archive_destination_s3_endpoint
+      expression: variables.specs.map(spec, [spec.?archive.?destination.?s3.?endpoint.orValue('')])
+    - name: refused_archive_destination_s3_endpoint
+      expression: variables.chosen_archive_destination_s3_endpoint[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_destination_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one
+        || it.startsWith(one + '/')))
+    - name: chosen_archive_keys_endpoint
+      expression: variables.specs.map(spec, [spec.?archive.?keys.?endpoint.orValue('')])
+    - name: refused_archive_keys_endpoint
+      expression: variables.chosen_archive_keys_endpoint[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_keys_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
+        it.startsWith(one + '/')))
+    - name: chosen_archive_zones_destination_s3_endpoint
+      expression: variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?destination.?s3.?endpoint.orValue('')))
+    - name: refused_archive_zones_destination_s3_endpoint
+      expression: variables.chosen_archive_zones_destination_s3_endpoint[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_destination_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it
+        == one || it.startsWith(one + '/')))
+    - name: chosen_archive_zones_keys_endpoint
+      expression: variables.specs.map(spec, spec.?archive.?zones.orValue([]).map(it, it.?keys.?endpoint.orValue('')))
+    - name: refused_archive_zones_keys_endpoint
+      expression: variables.chosen_archive_zones_keys_endpoint[0].filter(it, it != '' && !(it in
+        variables.chosen_archive_zones_keys_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one ||
+        it.startsWith(one + '/')))
     - name: chosen_restoreFrom_s3_endpoint
       expression: variables.specs.map(spec, [spec.?restoreFrom.?s3.?endpoint.orValue('')])
     - name: refused_restoreFrom_s3_endpoint
@@ -430,6 +454,22 @@ spec:
       messageExpression: "variables.refused_checkpoints_destination_s3_endpoint[0].split('=')[0] + ' is not allowed:
         spec.checkpoints.destination.s3.endpoint makes the swarm send data to that host. The administrator of the
         operator can add it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_archive_destination_s3_endpoint) == 0
+      messageExpression: "variables.refused_archive_destination_s3_endpoint[0].split('=')[0] + ' is not allowed:
+        spec.archive.destination.s3.endpoint makes the swarm send data to that host. The administrator of the operator
+        can add it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_archive_keys_endpoint) == 0
+      messageExpression: "variables.refused_archive_keys_endpoint[0].split('=')[0] + ' is not allowed:
+        spec.archive.keys.endpoint makes the swarm send data to that host. The administrator of the operator can add it
+        to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_archive_zones_destination_s3_endpoint) == 0
+      messageExpression: "variables.refused_archive_zones_destination_s3_endpoint[0].split('=')[0] + ' is not allowed:
+        spec.archive.zones[].destination.s3.endpoint makes the swarm send data to that host. The administrator of the
+        operator can add it to editorPolicy.endpoints.'"
+    - expression: size(variables.refused_archive_zones_keys_endpoint) == 0
+      messageExpression: "variables.refused_archive_zones_keys_endpoint[0].split('=')[0] + ' is not allowed:
+        spec.archive.zones[].keys.endpoint makes the swarm send data to that host. The administrator of the operator can
+        add it to editorPolicy.endpoints.'"
     - expression: size(variables.refused_restoreFrom_s3_endpoint) == 0
       messageExpression: "variables.refused_restoreFrom_s3_endpoint[0].split('=')[0] + ' is not allowed:
         spec.restoreFrom.s3.endpoint makes the swarm send data to that host. The administrator of the operator can add

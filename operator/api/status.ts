@@ -388,6 +388,15 @@ export const status = z.strictObject({
   governance: governance.optional().meta({ description: "Who governs the chain. Unset until a quorum has proven it." }),
   rollout: rollout.optional().meta({ description: "The current or last rollout." }),
   canary: canary.optional().meta({ description: "The canary that the spec asks for. Unset: none." }),
+  archive: z
+    .strictObject({
+      state: z.enum(["Current", "Behind", "Failing", "Unknown"]).meta({
+        description: "Behind: by more than 15 minutes. Failing: an archiver reports a failure or a damaged object.",
+      }),
+      message: anyText(1_024).meta({ description: "The state in a sentence." }),
+    })
+    .optional()
+    .meta({ description: "The archive, as validators see it. Unset: the spec has none." }),
   lastCheckpoint: checkpoint
     .optional()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),

@@ -86,7 +86,7 @@ test("only gateways and the operator may call validators, and external members m
   // in other clusters, so every peer may dial.
   expect(callers).toEqual([
     ["p2p", undefined],
-    ["rpc", ["gateway", "true", "green-gateway", "checkpoint", "operators"]],
+    ["rpc", ["gateway", "true", "green-gateway", "archiver", "checkpoint", "operators"]],
     ["metrics", undefined],
   ]);
   const open = { ...spec, security: { ...spec.security, networkPolicy: false } };

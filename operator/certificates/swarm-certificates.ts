@@ -3,6 +3,7 @@
  * operator's own. The authority's key is in one Secret of the operator's namespace. Each swarm's certificate is in the
  * Secret that its pods mount; it is renewed after two thirds of its life, and validators reload it without a restart.
  */
+
 import { X509Certificate } from "node:crypto";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
@@ -23,6 +24,9 @@ import { controllerReference } from "../kube/owner-reference.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { Writer } from "../kube/writer.ts";
 import {
+  archiveName,
+  archiveSubject,
+  archiveTlsSecret,
   checkpointSubject,
   checkpointTlsSecret,
   gatewayName,
@@ -95,14 +99,7 @@ export function createCertificates(options: CertificateOptions): Certificates {
       const key = keyOf(swarm);
       const { name, namespace = "default", uid } = swarm.metadata;
       const validMs = (spec.tls.selfManaged?.validityDays ?? defaultValidityDays) * dayMs;
-      const gateway = `${gatewayName(name)}.${namespace}`;
-      const names = [`*.${peersService(name)}.${namespace}.svc`, gatewayName(name), gateway, `${gateway}.svc`];
-      const wanted: readonly DesiredCertificate[] = [
-        { secret: tlsSecret(name), subject: swarmSubject(name, namespace), names },
-        ...(spec.checkpoints
-          ? [{ secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] }]
-          : []),
-      ];
+      const wanted = desiredCertificates(name, namespace, spec);
       const { issuerRef } = spec.tls;
       const request = JSON.stringify([wanted, validMs, issuerRef]);
       const before = lastChecks.get(key);
@@ -139,6 +136,21 @@ export function createCertificates(options: CertificateOptions): Certificates {
     for (const each of wanted) results.push(await ensureSecret(options, { ...common, ...each, issuer }, writer));
     return results.find(({ kind }) => kind !== "ensured") ?? ensured;
   }
+}
+
+function desiredCertificates(name: string, namespace: string, spec: ValidatorSwarmSpec): readonly DesiredCertificate[] {
+  const gateway = `${gatewayName(name)}.${namespace}`;
+  const names = [`*.${peersService(name)}.${namespace}.svc`, gatewayName(name), gateway, `${gateway}.svc`];
+  const archivers = [`*.${archiveName(name)}.${namespace}.svc`];
+  return [
+    { secret: tlsSecret(name), subject: swarmSubject(name, namespace), names },
+    ...(spec.checkpoints
+      ? [{ secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] }]
+      : []),
+    ...(spec.archive
+      ? [{ secret: archiveTlsSecret(name), subject: archiveSubject(name, namespace), names: archivers }]
+      : []),
+  ];
 }
 
 /** Writes one Secret with a new certificate, unless the existing one is still good. */

@@ -49,6 +49,8 @@ test("a validator accepts its configuration: TLS for callers, and peers dialled 
     operators: ["CN=validator-swarm-operator"],
     gateways: ["CN=quickstart,O=bank"],
     backups: ["CN=quickstart-checkpoint,O=bank"],
+    archivers: ["CN=quickstart-archive,O=bank"],
+    readers: [],
   });
 });
 

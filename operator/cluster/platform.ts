@@ -1,5 +1,5 @@
 /** A Kubernetes cluster as a platform: every pod has its own address, and the headless Service gives it a name. */
-import { peersService, tlsSecret } from "../objects/names.ts";
+import { archiveName, peersService, tlsSecret } from "../objects/names.ts";
 import type { PeerTarget, Platform } from "../objects/platform-interface.ts";
 
 const ports = { rpc: 7101, metrics: 7102 };
@@ -21,6 +21,10 @@ export function clusterPlatform(image: string, operatorNamespace: string): Platf
     portsOf: (_, p2p) => ({ p2p, ...ports }),
     gatewayPorts: (_, asked = gatewayPort) => ({ clients: asked, metrics: ports.metrics }),
     peerAddress: (_, to, p2p) => `/dns4/${hostOf(to)}/tcp/${p2p}`,
+    archiverAddress: ({ identity, swarm, namespace }) => ({
+      port: ports.rpc,
+      url: `https://${identity}.${archiveName(swarm)}.${namespace}.svc:${ports.rpc}`,
+    }),
     rpcUrl: (target) => `https://${hostOf(target)}:${ports.rpc}`,
   };
 }

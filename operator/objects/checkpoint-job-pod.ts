@@ -19,8 +19,8 @@ import {
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { ownedMetadata, unownedMetadata } from "./metadata.ts";
-import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
-import { checkpointTlsSecret, swarmLabels } from "./names.ts";
+import { type Mount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import { type Component, checkpointTlsSecret, swarmLabels } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { isOnLostNode, mainContainerStatus } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
@@ -54,7 +54,12 @@ export function runObjects(
 ): readonly { readonly kind: Kind; readonly object: KubeObject }[] {
   return [
     ...(input.destination.pvc && input.command === "take"
-      ? [{ kind: persistentVolumeClaims, object: buildVolume(input) }]
+      ? [
+          {
+            kind: persistentVolumeClaims,
+            object: buildStoreVolume(input.swarm, input.claim, "checkpoint", input.destination.pvc),
+          },
+        ]
       : []),
     { kind: configMaps, object: buildConfigMap(input, platform) },
     { kind: pods, object: buildPod(input, platform) },
@@ -72,12 +77,16 @@ function buildMetadata({ swarm, name, owner, labels }: RunInput) {
   return ownedMetadata(swarm, name, { ...swarmLabels(swarm.metadata.name, "checkpoint"), ...labels }, owner);
 }
 
-/** Builds the checkpoints' volume. It has no owner, so that it outlives the swarm and its SwarmCheckpoints. */
-function buildVolume({ swarm, destination, claim }: RunInput): KubeObject {
+/** Builds the volume of checkpoints or of an archive. It has no owner, so that it outlives the swarm. */
+export function buildStoreVolume(
+  swarm: StoredObject,
+  claim: string,
+  component: Component,
+  { size, storageClassName }: NonNullable<Destination["pvc"]>,
+): KubeObject {
   const { name } = swarm.metadata;
-  const { size = "50Gi", storageClassName } = destination.pvc ?? {};
   return buildManifest("PersistentVolumeClaim", {
-    metadata: unownedMetadata(swarm, claim, swarmLabels(name, "checkpoint")),
+    metadata: unownedMetadata(swarm, claim, swarmLabels(name, component)),
     spec: {
       accessModes: ["ReadWriteOnce"],
       resources: { requests: { storage: size } },
@@ -96,7 +105,7 @@ function buildConfigMap(input: RunInput, platform: Platform): KubeObject {
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
     })),
     ...(platform.tlsSecret(name) === undefined ? {} : { tls: tlsFilesOf("tls") }),
-    destination: destinationConfig(destination),
+    destination: destinationConfig(destination, "checkpoints"),
     scratch: `${relativePath("data")}/scratch`,
     result: `${relativePath("data")}/result`,
   };
@@ -106,15 +115,20 @@ function buildConfigMap(input: RunInput, platform: Platform): KubeObject {
   });
 }
 
-function destinationConfig({ s3 }: Pick<Destination, "s3">): JsonRecord {
-  if (!s3) return { directory: relativePath("checkpoints") };
+/** Returns a store for a configuration file: the bucket with the credentials of one mount, or else another mount. */
+export function destinationConfig(
+  { s3 }: Pick<Destination, "s3">,
+  volume: Mount,
+  credentials: Mount = "store-keys",
+): JsonRecord {
+  if (!s3) return { directory: relativePath(volume) };
   const { bucket, prefix, endpoint, region, objectLock } = s3;
   return {
     s3: {
       bucket,
       prefix,
       region,
-      credentials: relativePath("store-keys"),
+      credentials: relativePath(credentials),
       ...(endpoint === undefined ? {} : { endpoint }),
       ...(objectLock === undefined ? {} : { objectLock }),
     },

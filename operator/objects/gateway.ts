@@ -10,6 +10,7 @@ import { configMaps, deployments, podDisruptionBudgets, services, statefulSets }
 import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { archiveEndpoints, archiverHosts } from "./archiver.ts";
 import { gatewayZones, servedInstitutions, zoneAffinity } from "./gateway-placement.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
@@ -137,6 +138,7 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
       ...seat,
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
     })),
+    archives: archiveEndpoints(swarm, spec, platform),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
     institutions: institutions.map(({ bic, zone, secondReference, webhook }) => ({
       bic,
@@ -334,9 +336,10 @@ function podTemplate(
 }
 
 /** Gateways read these settings only at their start, so a change has to change the pod template. */
-function restartAnnotations({ gateway }: ValidatorSwarmSpec) {
-  const settings = gateway.institutions.map(({ bic, zone, secondReference, webhook }) =>
+function restartAnnotations(spec: ValidatorSwarmSpec) {
+  const settings = spec.gateway.institutions.map(({ bic, zone, secondReference, webhook }) =>
     [bic, zone, secondReference, webhook?.url].join(" "),
   );
+  settings.push(...archiverHosts(spec));
   return settings.length === 0 ? {} : { annotations: { [institutionsAnnotation]: digestOf(settings.sort()) } };
 }

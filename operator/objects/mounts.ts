@@ -4,7 +4,17 @@
  * Volumes by purpose: data, configuration file, private keys, the pod's certificate, a gateway's certificate for
  * clients and their authority, checkpoints, and a store's credentials.
  */
-export type Mount = "data" | "config" | "keys" | "tls" | "server-tls" | "client-ca" | "checkpoints" | "store-keys";
+export type Mount =
+  | "data"
+  | "config"
+  | "keys"
+  | "tls"
+  | "server-tls"
+  | "client-ca"
+  | "checkpoints"
+  | "store-keys"
+  | "key-store-keys"
+  | "trail-store-keys";
 
 export const mountPath = (mount: Mount) => `/var/lib/swarm/${mount}`;
 
@@ -31,6 +41,8 @@ const filesOf = {
   "server-tls": ["tls.crt", "tls.key"],
   "client-ca": ["ca.crt"],
   "store-keys": ["accessKeyId", "secretAccessKey"],
+  "key-store-keys": ["accessKeyId", "secretAccessKey"],
+  "trail-store-keys": ["accessKeyId", "secretAccessKey"],
 } as const satisfies Partial<Record<Mount, readonly string[]>>;
 
 /** Volume and mount of a Secret in a pod's spec; both empty without a Secret. */

@@ -48,7 +48,7 @@ export const orderedByAnnotation = qualified("ordered-by");
 /** On a gateway's pod: digest of the configuration that it has to read. */
 export const configAnnotation = qualified("config");
 
-/** On gateways' pods: digest of `spec.gateway.institutions`. */
+/** On gateways' pods: digest of `spec.gateway.institutions` and of the archivers' names. */
 export const institutionsAnnotation = qualified("institutions");
 
 /** On Services and pods: names of the annotations and labels that the spec gave them. */
@@ -123,7 +123,7 @@ export const gatewaysLabel = qualified("gateways");
 export const managedSelector = `${managedByLabel}=${operatorName}`;
 
 /** Component of a swarm. A `green-gateway` belongs to a release that is being proven, and no Service selects it. */
-export type Component = "validator" | "gateway" | "green-gateway" | "checkpoint";
+export type Component = "validator" | "gateway" | "green-gateway" | "checkpoint" | "archiver";
 
 /** Labels of every object of a swarm. */
 export const swarmLabels = (swarm: string, component: Component): Readonly<Record<string, string>> => ({
@@ -161,7 +161,7 @@ export function identityOf({ metadata }: StoredObject): IdentityLabels | undefin
 }
 
 /** Suffixes that turn a swarm's name into that of one of its Services or certificates. */
-const suffixes = ["-peers", "-gateway", "-checkpoint", "-operator"];
+const suffixes = ["-peers", "-gateway", "-checkpoint", "-archive", "-operator"];
 /** Names of other swarms whose objects would have the same names as those of this one. */
 export const collidingNames = (swarm: string): readonly string[] =>
   suffixes.flatMap((end) => [`${swarm}${end}`, ...(swarm.endsWith(end) ? [swarm.slice(0, -end.length)] : [])]);
@@ -200,3 +200,10 @@ export const delegateKey = "delegate";
 
 /** The Lease of the webhooks, and the ServiceAccount that may use it (manifests/webhooks.yaml). */
 export const webhooksName = (swarm: string) => `${swarm}-webhooks`;
+/** The archivers' headless Service, and the prefix of their other objects. */
+export const archiveName = (swarm: string) => `${swarm}-archive`;
+/** On archivers' pods: their host name. */
+export const archiverLabel = qualified("archiver");
+/** Secret with the archivers' certificate; same files as in `tlsSecret`. */
+export const archiveTlsSecret = (swarm: string) => `${swarm}-archive-tls`;
+export const archiveSubject = (swarm: string, namespace: string) => `CN=${swarm}-archive,O=${namespace}`;

@@ -2,11 +2,12 @@
  * Decides who in the cluster can reach validators. Certificates and keys decide what a caller may do; this policy stops
  * others from calling at all.
  */
+
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
+import { archiveName, gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
 
 const namespaceWith = (matchLabels: Readonly<Record<string, string>>) => ({ namespaceSelector: { matchLabels } });
 const podsOf = (matchLabels: Readonly<Record<string, string>>) => ({ podSelector: { matchLabels } });
@@ -23,14 +24,12 @@ export function networkPolicyObject(
 ): KubeObject {
   const { name } = swarm.metadata;
   const validators = swarmLabels(name, "validator");
-  const gateways = { "app.kubernetes.io/name": "validator-swarm", "app.kubernetes.io/component": "gateway" };
+
   // Members that other institutions run may call from any address.
   const isOpen = spec.members.length > 0 || spec.exposure.type !== "ClusterIP";
   const callers = [
-    // Includes the gateways that banks run themselves.
-    podsOf(gateways),
-    { ...namespaceWith({ [gatewaysLabel]: "true" }), ...podsOf(gateways) },
-    podsOf(swarmLabels(name, "green-gateway")),
+    ...gatewaysOf(name),
+    podsOf(swarmLabels(name, "archiver")),
     podsOf(swarmLabels(name, "checkpoint")),
     {
       ...namespaceWith({ "kubernetes.io/metadata.name": operatorNamespace }),
@@ -51,5 +50,28 @@ export function networkPolicyObject(
           ]
         : [{}],
     },
+  });
+}
+
+/** Includes the gateways that banks run themselves. */
+function gatewaysOf(swarm: string) {
+  const gateways = podsOf({ "app.kubernetes.io/name": "validator-swarm", "app.kubernetes.io/component": "gateway" });
+  return [
+    gateways,
+    { ...namespaceWith({ [gatewaysLabel]: "true" }), ...gateways },
+    podsOf(swarmLabels(swarm, "green-gateway")),
+  ];
+}
+
+/** Builds the NetworkPolicy of a swarm's archivers, which admits gateways. */
+export function archiverNetworkPolicy(swarm: StoredObject, { security }: ValidatorSwarmSpec): KubeObject {
+  const { name } = swarm.metadata;
+  const archivers = swarmLabels(name, "archiver");
+  const ingress = security.networkPolicy
+    ? [{ ports: [{ port: "rpc", protocol: "TCP" }], from: gatewaysOf(name) }]
+    : [{}];
+  return buildManifest("NetworkPolicy", {
+    metadata: ownedMetadata(swarm, archiveName(name), archivers),
+    spec: { ...podsOf(archivers), policyTypes: ["Ingress"], ingress },
   });
 }

@@ -27,6 +27,8 @@ export interface Platform {
   readonly peerAddress: (from: string, to: PeerTarget, p2p: number) => string;
   /** URL of a validator's services for gateways. The operator itself takes addresses from the pods' status. */
   readonly rpcUrl: (target: PeerTarget) => string;
+  /** Port and URL of an archiver; `identity` is its host name. */
+  readonly archiverAddress: (target: PeerTarget) => { readonly port: number; readonly url: string };
   /** Ports of a gateway by the name of its Deployment; `asked` is the port in the spec, if there is one. */
   readonly gatewayPorts: (
     gateway: string,

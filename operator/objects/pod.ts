@@ -250,7 +250,7 @@ export const isReady = ({ status }: StoredObject): boolean =>
  * Names of the operator's own containers. A service mesh or another admission webhook may add containers, even before
  * them.
  */
-const ownContainers: ReadonlySet<string> = new Set(["validator", "gateway", "checkpoint"]);
+const ownContainers: ReadonlySet<string> = new Set(["validator", "gateway", "checkpoint", "archiver"]);
 const ownOf = (containers: readonly unknown[]) => containers.find((each) => ownContainers.has(textAt(each, "name")));
 
 /** Status of the pod's own container. */

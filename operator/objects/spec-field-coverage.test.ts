@@ -1,4 +1,5 @@
 /** Every field of a spec must influence a pod or another object, the plan, or the genesis. */
+
 import { expect, test } from "vitest";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { kinds } from "../api/crd/definitions.ts";
@@ -14,6 +15,7 @@ import { buildGenesisDocument } from "../genesis-document.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
 import { specOfRevision } from "../plan/revision.ts";
+import { archiverObjects } from "./archiver.ts";
 import { runObjects } from "./checkpoint-job-pod.ts";
 import { gatewayObjects } from "./gateway.ts";
 import { networkPolicyObject } from "./network-policy.ts";
@@ -30,6 +32,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   "capacity.duplicateWindowDays": "operator/plan/capacity-status.test.ts: it changes only defaults.",
   "authority.keySecretName": "e2e/api/swarm-lifecycle-scenarios.ts",
   restoreFrom: "e2e/rollouts/restore-from-checkpoint.ts",
+  "archive.zones[]": "operator/objects/archiver.test.ts",
   "monitoring.prometheus": "e2e/rollouts/canary.ts",
   "tls.issuerRef": "operator/certificates/cert-manager.test.ts",
   "tls.selfManaged": "operator/certificates/swarm-certificates.test.ts",
@@ -96,6 +99,8 @@ function effects(of: ValidatorSwarmSpec): string {
       seatServiceObject(swarm, of, identity),
     ],
     volumeObject(swarm, of, identity),
+    of.archive &&
+      archiverObjects({ swarm, spec: of, archive: of.archive, genesis: "", anchor: "", identities: [] }, platform),
     [policyOf(of), of.checkpoints?.retention, runObjects(run, platform)],
   ]);
 }
@@ -145,5 +150,5 @@ test("every field has an effect", () => {
 
 test("every field listed as covered elsewhere exists", () => {
   const paths = fields.map(({ path }) => path);
-  expect(Object.keys(elsewhere).filter((path) => !paths.includes(path))).toEqual([]);
+  expect(Object.keys(elsewhere).filter((path) => !paths.includes(path.replace(/\[\]$/, "")))).toEqual([]);
 });

@@ -14,7 +14,14 @@ import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { relativePath, tlsFilesOf } from "./mounts.ts";
-import { checkpointSubject, identityLabels, operatorSubject, regionAnnotation, swarmSubject } from "./names.ts";
+import {
+  archiveSubject,
+  checkpointSubject,
+  identityLabels,
+  operatorSubject,
+  regionAnnotation,
+  swarmSubject,
+} from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 
 export interface ConfigInput {
@@ -84,7 +91,7 @@ function validatorConfig({ swarm, spec, identity, region, genesis, others }: Con
     rpc: {
       host: platform.bindAddress,
       port: ports.rpc,
-      ...(platform.tlsSecret(name) === undefined ? {} : { tls: rpcTls(name, namespace) }),
+      ...(platform.tlsSecret(name) === undefined ? {} : { tls: rpcTls(name, namespace, spec) }),
     },
     metrics: { host: platform.bindAddress, port: ports.metrics },
     paymentsPerDay: spec.capacity.paymentsPerDay,
@@ -92,6 +99,7 @@ function validatorConfig({ swarm, spec, identity, region, genesis, others }: Con
     // Only a version after the first can be rehearsed.
     ...(spec.protocolVersion > 1 ? { rehearseProtocol: spec.protocolVersion } : {}),
     ...auditOf(spec, platform),
+    ...(spec.archive && { archived: true }),
     parameters: Object.fromEntries(own.map((parameter) => [parameter, spec.consensus[parameter]])),
   };
 }
@@ -102,7 +110,7 @@ function auditOf({ audit }: ValidatorSwarmSpec, platform: Platform) {
   return { audit: { auditorKey, ...(audit && { bytes: audit.gigabytes * 1e9 }) } };
 }
 
-function rpcTls(swarm: string, namespace: string) {
+function rpcTls(swarm: string, namespace: string, { security }: ValidatorSwarmSpec) {
   const { ca, cert, key } = tlsFilesOf("tls");
   return {
     cert,
@@ -111,5 +119,7 @@ function rpcTls(swarm: string, namespace: string) {
     operators: [operatorSubject],
     gateways: [swarmSubject(swarm, namespace)],
     backups: [checkpointSubject(swarm, namespace)],
+    archivers: [archiveSubject(swarm, namespace)],
+    readers: security.readers,
   };
 }

@@ -181,6 +181,13 @@ export interface Report {
   readonly liveMembers: readonly string[];
   /** Time of the newest final block, as it says, ms since the Unix epoch. */
   readonly blockTime?: number;
+  /** What archivers have reported to it (`ArchiveState` in validator.proto); absent if there are none. */
+  readonly archive?: {
+    readonly height: number;
+    readonly time: number;
+    readonly problem: string;
+    readonly pending: boolean;
+  };
   /** Outcomes of transactions whose receipts it showed under a certified root. */
   readonly outcomes: Claim<readonly TransactionOutcome[]>;
 }

@@ -1,6 +1,7 @@
 /** Restarts pods that have ended, replaces lost identities on chain, and removes identities that no set names. */
 
 import type { PodLocation } from "./actions.ts";
+import { awaitsArchive } from "./archive.ts";
 import { revisionFor } from "./blue-green/revision-for-pod.ts";
 import { describeLoss } from "./bootstrap.ts";
 import type { Chain } from "./chain-state.ts";
@@ -188,8 +189,17 @@ export function mayBeNamed({ chain, seats }: Facts, { name, seat, volume, keys }
   return current?.member !== undefined && (current.holder === undefined || current.holder.name === name);
 }
 
-function retireIdentity({ snapshot }: Facts, identity: Identity): readonly Decision[] {
+function retireIdentity(facts: Facts, identity: Identity): readonly Decision[] {
+  const { snapshot } = facts;
   const { name, pod, volume } = identity;
+  if (!pod?.deleting && awaitsArchive(facts, identity))
+    return [
+      wait(
+        "Repair",
+        "AwaitingArchive",
+        `${name} stays until its blocks and its audit trail are archived. If that lasts, see status.archive.`,
+      ),
+    ];
   const message = `No validator set contains ${name}, and nothing waits for it.`;
   const reason = "IdentityRetired";
   const dropped: readonly Decision[] =

@@ -1,5 +1,6 @@
 /** Applies the parts of the spec that need no plan. A refusal becomes an Event and stops nothing else. */
 
+import { ensureArchivers } from "../apply/archivers.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { ensureGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
@@ -10,6 +11,7 @@ import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
+import { publishedAnchor } from "./publish-anchor.ts";
 import type { RefusalCollector, StatusUpdate } from "./update-status.ts";
 
 export async function ensureResources(
@@ -34,6 +36,13 @@ export async function ensureResources(
   const runs = { chainId, planned: checkpoints, validators: voting, events: context.run.events };
   const checkpointed = await reconcileCheckpoints({ ...shared, ...runs });
   const restored = await reconcileRestore({ ...shared, ...observed.restoreInput });
+  const identities = snapshot.volumes.map(({ name }) => name).sort();
+  const archivers = await ensureArchivers(shared, {
+    genesis: new TextDecoder().decode(genesis),
+    anchor: publishedAnchor(context),
+    identities,
+  });
+  refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
   refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");
@@ -41,7 +50,10 @@ export async function ensureResources(
   refused.addResult(checkpointed, "CheckpointsRefused", "ReconcileCheckpoints");
   refused.addResult(volumes, "VolumesRefused", "ExpandVolumes");
   const pruned = await pruneRevisions(shared, [observed.status, status]);
-  return [gateways, exposed, running, checkpointed, restored, pruned].find(({ kind }) => kind === "failed") ?? volumes;
+  return (
+    [gateways, archivers, exposed, running, checkpointed, restored, pruned].find(({ kind }) => kind === "failed") ??
+    volumes
+  );
 }
 
 /** The identities that vote, and those that gateways may call. */

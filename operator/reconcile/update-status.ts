@@ -15,6 +15,7 @@ import { explanationObject } from "../objects/state-config-maps.ts";
 import { reconcileGovernance } from "../observe/governance-relay.ts";
 import type { Action } from "../plan/actions.ts";
 import { toStatus } from "../plan/api-conversion.ts";
+import { summarizeArchive } from "../plan/archive.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
@@ -43,7 +44,12 @@ export async function updateStatus(
   const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);
   const lastRefused = refusals.of(run.key);
   const sized = withCapacity(next, { spec: observed.swarm.spec, reports: snapshot.reports, before, now });
-  const unrefused = withCheckpoints(sized, observed.checkpoints, restoreFinding(observed.restoreInput));
+  const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
+  const unrefused = withCheckpoints(
+    { ...sized, ...archive },
+    observed.checkpoints,
+    restoreFinding(observed.restoreInput),
+  );
   const status = { ...statusWithRefusals(unrefused, lastRefused, before, now), ...(governance ? { governance } : {}) };
   const written = await statusWriter.write(status, before);
   if (written.kind === "failed") return retryAfter(written);

@@ -6,7 +6,11 @@ import { build, type Metafile, type Plugin } from "esbuild";
 export const root = join(import.meta.dirname, "../..");
 
 /** Folders of the programs that have no top-level folder of their name. */
-const nestedPrograms: Readonly<Record<string, string>> = { checkpoint: "validator/checkpoint", keys: "lib/keys" };
+const nestedPrograms: Readonly<Record<string, string>> = {
+  archiver: "validator/archive",
+  checkpoint: "validator/checkpoint",
+  keys: "lib/keys",
+};
 
 export interface Bundle {
   readonly files: readonly { readonly name: string; readonly contents: Uint8Array }[];

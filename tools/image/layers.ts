@@ -7,7 +7,7 @@ import { collectRuntime } from "./node-and-shared-libraries.ts";
 import { buildSbom } from "./sbom.ts";
 
 /** Folders with a `main.ts`. The last program is started by the others, for keys in devices. */
-export const programs = ["operator", "validator", "gateway", "checkpoint", "keys"];
+export const programs = ["operator", "validator", "gateway", "checkpoint", "archiver", "keys"];
 
 /** `plugins` are for building another release from these sources. */
 export async function buildImageLayers(plugins: Plugin[] = []): Promise<Layers> {

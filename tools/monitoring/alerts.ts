@@ -7,6 +7,7 @@
 import {
   missingSeats,
   seatsToSpare,
+  secondsUntilBlocksLost,
   secondsUntilTrailFull,
   settledPayments,
   settlementLatency,
@@ -248,6 +249,30 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
     forMinutes: 60,
     summary: `${swarm} has no recent verified checkpoint, or its newest run left work undone`,
     description: "The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.",
+  },
+  {
+    alert: "ArchiveBehind",
+    severity: "warning",
+    expr: secondsUntilBlocksLost(series),
+    forMinutes: 5,
+    summary: `The archive of ${swarm} is more than 15 minutes behind`,
+    description: "In {{ $value | humanizeDuration }} validators begin to delete blocks of which no other copy exists.",
+  },
+  {
+    alert: "ArchiveLossImminent",
+    severity: "critical",
+    expr: `${secondsUntilBlocksLost(series)} < 43200`,
+    forMinutes: 5,
+    summary: `Validators of ${swarm} run out of space for unarchived blocks`,
+    description: "In {{ $value | humanizeDuration }} validators begin to delete blocks of which no other copy exists.",
+  },
+  {
+    alert: "ArchiveFailing",
+    severity: "warning",
+    expr: `max by (swarm) (${of("archive_problem")}) == 1`,
+    forMinutes: 15,
+    summary: `An archiver of ${swarm} reports a failure`,
+    description: "It cannot write, cannot erase, or has found a damaged object. The swarm's status.archive says which.",
   },
   {
     alert: "AuditTrailNotArchived",

@@ -261,6 +261,33 @@ spec:
             summary: "{{ $labels.swarm }} has no recent verified checkpoint, or its newest run left work undone"
             description: The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.
             runbook_url: /d/swarm-runbooks#swarmcheckpointstale
+        - alert: ArchiveBehind
+          expr: min by (swarm) (archive_headroom_bytes / clamp_min(-deriv(archive_headroom_bytes[1h]), 1) and archive_lag_seconds > 900)
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The archive of {{ $labels.swarm }} is more than 15 minutes behind
+            description: In {{ $value | humanizeDuration }} validators begin to delete blocks of which no other copy exists.
+            runbook_url: /d/swarm-runbooks#archivebehind
+        - alert: ArchiveLossImminent
+          expr: min by (swarm) (archive_headroom_bytes / clamp_min(-deriv(archive_headroom_bytes[1h]), 1) and archive_lag_seconds > 900) < 43200
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: Validators of {{ $labels.swarm }} run out of space for unarchived blocks
+            description: In {{ $value | humanizeDuration }} validators begin to delete blocks of which no other copy exists.
+            runbook_url: /d/swarm-runbooks#archivelossimminent
+        - alert: ArchiveFailing
+          expr: max by (swarm) (archive_problem) == 1
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: An archiver of {{ $labels.swarm }} reports a failure
+            description: It cannot write, cannot erase, or has found a damaged object. The swarm's status.archive says which.
+            runbook_url: /d/swarm-runbooks#archivefailing
         - alert: AuditTrailNotArchived
           expr: min by (swarm, seat) ((audit_trail_limit_bytes - audit_trail_unarchived_bytes) / rate(audit_trail_written_bytes_total[10m])) and on (swarm, seat) audit_trail_unarchived_bytes > 0.5 * audit_trail_limit_bytes unless on (swarm, seat) audit_trail_archive_seen == 0
           for: 15m

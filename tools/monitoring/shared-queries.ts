@@ -28,3 +28,7 @@ export const secondsUntilTrailFull = ({ of }: Selectors) => {
   const left = `${of("audit_trail_limit_bytes")} - ${of("audit_trail_unarchived_bytes")}`;
   return `min by (swarm, seat) ((${left}) / rate(${of("audit_trail_written_bytes_total")}[10m]))`;
 };
+
+/** Seconds until the first validator deletes blocks that are not archived, at the last hour's rate. */
+export const secondsUntilBlocksLost = ({ of }: Selectors) =>
+  `min by (swarm) (${of("archive_headroom_bytes")} / clamp_min(-deriv(${of("archive_headroom_bytes")}[1h]), 1) and ${of("archive_lag_seconds")} > 900)`;

@@ -42,7 +42,7 @@ export const allSuites: readonly Suite[] = [
   { name: "webhooks", npm: script("e2e:webhooks"), minutes: 1 },
   { name: "idempotency", npm: script("e2e:idempotency"), minutes: 6 },
   { name: "attacks", npm: script("e2e:attacks"), minutes: 5 },
-  { name: "stores", npm: script("e2e:stores"), minutes: 3, needsPrograms: true },
+  { name: "stores", npm: script("e2e:stores"), minutes: 5, needsPrograms: true },
   { name: "rollouts", npm: script("e2e:rollouts"), minutes: 14, needsPrograms: true },
   { name: "kubernetes", npm: script("e2e"), minutes: 15, needsPrograms: true },
   { name: "first-payment", npm: script("e2e:first-payment"), minutes: 4, needsPrograms: true },

@@ -38,6 +38,7 @@ export interface Archiver {
 /** Time for which a fault that did not stop a round is reported, ms. */
 const problemMs = 3_600_000;
 const retryMs = 5_000;
+const maxRetryMs = 30_000;
 const reportTimeoutMs = 10_000;
 const trailIntervalMs = 60_000;
 const trailTimeoutMs = 600_000;
@@ -223,9 +224,10 @@ export async function startArchiver(
   const fileTrails = async () => trailFiler?.(config, snapshots.epoch());
 
   // Separate loops, so that a backlog of blocks does not delay the trails.
-  const loops = [archiveBlocks, fileTrails].map((work) =>
-    startLoop(work, () => 1_000 * config.intervalSeconds, signal, log),
-  );
+  const loops = [
+    startLoop(archiveBlocks, () => 1_000 * config.intervalSeconds, signal, log),
+    startLoop(fileTrails, () => 1_000, signal, log),
+  ];
   return {
     port: server.port,
     async sync() {
@@ -239,7 +241,7 @@ export async function startArchiver(
   };
 }
 
-/** Repeats `work` until the signal aborts, and sooner after a failure. */
+/** Repeats `work` until the signal aborts, with a growing delay after failures. */
 function startLoop(work: () => Promise<void>, intervalMs: () => number, signal: AbortSignal, log: Log) {
   const rounds = createMutex();
   const runNow = () => rounds(work);
@@ -252,7 +254,7 @@ function startLoop(work: () => Promise<void>, intervalMs: () => number, signal: 
         if (!signal.aborted) log("archive-failed", { error: textOf(error) });
         failures += 1;
       }
-      await sleep(failures === 0 ? intervalMs() : Math.min(failures * retryMs, intervalMs()), signal);
+      await sleep(failures === 0 ? intervalMs() : Math.min(failures * retryMs, maxRetryMs), signal);
     }
   }
   return { runNow, ended: repeat() };

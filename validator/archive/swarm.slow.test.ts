@@ -16,7 +16,8 @@ import { timelessClock } from "./config.ts";
 import { runArchiver, settingsFor, temporaryFolder } from "./testing/archive-fixture.ts";
 import { serveSwarm } from "./testing/served-swarm.ts";
 
-test("validators of every region serve all bookings, and each archiver stores only its zone's personal data", async () => {
+/** Settles a payment of a zone and a bundle, funds an account, and changes the epoch. */
+async function settleSamples() {
   const swarm = createSwarm({ seed: 1, zones: [["EU"], [], [], ["EU"]], trails: true });
   await swarm.startAll();
   const { genesis, chainId } = swarm.chain;
@@ -39,6 +40,11 @@ test("validators of every region serve all bookings, and each archiver stores on
     await swarm.until(() => swarm.status(1).settledHeight > until, 60_000);
   }
   expect(swarm.status(1).epoch).toBeGreaterThan(0);
+  return { swarm, genesis, chainId, services, bic, signed, inZone };
+}
+
+test("validators of every region serve all bookings, and each archiver stores only its zone's personal data", async () => {
+  const { swarm, genesis, chainId, services, bic, signed, inZone } = await settleSamples();
   const accesses: string[] = [];
   const urls = await serveSwarm(swarm, (_, { act, zone, access }) => {
     if (act === "private-access") accesses.push(`${zone} ${access}`);

@@ -9,7 +9,7 @@ import { eraEndOf, indexInEra } from "../../protocol/ledger/receipt-history-tree
 import { encodeHandover, type Handover } from "../../protocol/ledger/settlement-proof-codec.ts";
 import { fingerprintOf } from "../../protocol/ledger/trust-anchor.ts";
 import { genesisAnchor, parseHandoverSet, trustedSetOf } from "../../protocol/ledger/validator-set-handover.ts";
-import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
+import type { ObjectStore } from "../checkpoint/object-store.ts";
 import { utcDayOf } from "../storage/archive-progress.ts";
 import { ArchiveDamageError, type BlobReader, createPack, uniqueKey } from "./blobs.ts";
 import { indexEntriesOf, institutionMask } from "./block-contents.ts";
@@ -62,10 +62,11 @@ export async function extendArchive(context: WriterContext): Promise<boolean> {
   });
   const head = await applyRetention(context, await indexNextSegment(context, appended.head));
   if (head.height === before.height && head.indexed === before.indexed) return false;
-  // Readers have had one interval to leave the head before.
-  await mapConcurrently(before.garbage, (key) => unlocked.remove(key));
-  const isCommitted = await commitHead(blobs.store, chain.chainId, head);
-  return isCommitted && (appended.isBehind || (head.indexed > before.indexed && head.indexed < head.height));
+  if (!(await commitHead(blobs.store, chain.chainId, head))) return false;
+  // Readers have had one interval to leave the head before. An object that stays only takes space.
+  for (const key of before.garbage)
+    await unlocked.remove(key).catch((error: Error) => context.onProblem(error.message));
+  return appended.isBehind || (head.indexed > before.indexed && head.indexed < head.height);
 }
 
 /** A restored chain continues the earlier chain's archive from the restored height, if that is in the same store. */

@@ -81,6 +81,12 @@ const anyEdits = fc.record({
     fc.record({ seats: upTo(4), overrides: fc.record({ minTimeout: hundreds }, { requiredKeys: [] }) }),
   ),
   "spec.autoscaling": optional(fc.record({ minSeats: upTo(9), maxSeats: upTo(9) })),
+  "spec.archive": optional(
+    fc.record(
+      { destination, keys: fc.constant({ bucket: "keys", region: "eu", credentialsSecret: "keys" }) },
+      { requiredKeys: ["destination"] },
+    ),
+  ),
   "spec.checkpoints": optional(
     fc.record(
       { schedule: fc.constant("0 * * * *"), everyBlocks: hundreds, destination, tolerations },

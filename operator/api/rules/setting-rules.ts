@@ -194,6 +194,18 @@ export const settingRules: readonly Rule<Spec>[] = [
     ({ checkpoints }) => checkpoints?.destination.s3,
   ),
   {
+    field: "archive",
+    cel: `!has(self.archive) || (${celUsableStores("self.archive")} && self.archive.zones.all(z, ${celUsableStores("z")}))`,
+    sentence: "Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.",
+    holds: ({ archive }) =>
+      !archive ||
+      [archive, ...archive.zones].every(
+        ({ destination: { pvc, s3 }, keys }) =>
+          (pvc ? !s3 : s3 && keys) &&
+          [s3, keys].every((bucket) => !bucket || bucket.endpoint !== undefined || bucket.region !== ""),
+      ),
+  },
+  {
     field: "restoreFrom",
     cel: "!has(self.restoreFrom) || has(self.restoreFrom.checkpoint) != has(self.restoreFrom.s3)",
     sentence: "Set exactly one of checkpoint and s3.",
@@ -269,3 +281,11 @@ export const settingRules: readonly Rule<Spec>[] = [
     holds: ({ tls }) => tls.issuerRef === undefined || tls.selfManaged === undefined,
   },
 ];
+
+function celUsableStores(of: string): string {
+  const [s3, keys] = [`${of}.destination.s3`, `${of}.keys`];
+  const addressed = [s3, keys].map(
+    (bucket) => `(!has(${bucket}) || has(${bucket}.endpoint) || ${bucket}.region != '')`,
+  );
+  return `(has(${of}.destination.pvc) ? !has(${s3}) : has(${s3}) && has(${keys})) && ${addressed.join(" && ")}`;
+}

@@ -172,6 +172,12 @@ function noShrinkRule(field: string, of: (spec: Spec) => string | undefined): Ch
 
 /** Rules about a change of the spec, checked at admission. */
 export const changeRules: readonly ChangeRule<Spec>[] = [
+  {
+    field: "archive",
+    cel: "has(self.archive) || !has(oldSelf.archive)",
+    sentence: "This cannot be removed: validators keep their blocks until they are archived. Name another destination.",
+    holds: (now, before) => now.archive !== undefined || before.archive === undefined,
+  },
   immutableOptional(
     "storage.storageClassName",
     "existing volumes keep their StorageClass. Set it back, or start a new swarm.",

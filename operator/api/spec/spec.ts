@@ -1,5 +1,7 @@
 /** `spec` of a ValidatorSwarm, with its parts in reading order. */
+
 import { z } from "zod";
+import { archive } from "./archive.ts";
 import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
 import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
@@ -46,6 +48,10 @@ export const spec = z.strictObject({
   canary: canary.optional().meta({ description: "Trial of settings or an image on a few seats. Default: none." }),
   checkpoints: checkpoints.optional().meta({
     description: "Checkpoints kept outside the validators' volumes. Default: none.",
+  }),
+  archive: archive.optional().meta({
+    description:
+      "Archive of settled payments (docs/operations/archive.md). It cannot be removed again. Default: none; payments are known only while validators keep them.",
   }),
   restoreFrom: restoreFrom.optional().meta({
     description:

@@ -37,13 +37,13 @@ export const storage = z
   .prefault({});
 
 const volumeDestination = z.strictObject({
-  size: volumeSize().default("50Gi").meta({ description: "Size of the volume on which checkpoints are written." }),
+  size: volumeSize().default("50Gi").meta({ description: "Size of the volume." }),
   storageClassName: objectName()
     .optional()
     .meta({ description: "StorageClass of that volume. Default: the cluster's default class." }),
 });
 
-const bucketDestination = z.strictObject({
+export const bucketDestination = z.strictObject({
   bucket: text(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, 63, "must be the name of a bucket").meta({
     description: "Name of the bucket.",
   }),

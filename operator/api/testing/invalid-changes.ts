@@ -13,6 +13,13 @@ export const invalidChanges: readonly InvalidSpec[] = [
     message: "This cannot change: the quorum of every signed block depends on it. Set it back, or start a new swarm.",
   },
   {
+    name: "a removed archive",
+    before: started,
+    set: { "spec.archive": undefined },
+    field: "spec.archive",
+    message: "This cannot be removed: validators keep their blocks until they are archived. Name another destination.",
+  },
+  {
     name: "another opening balance",
     before: started,
     set: { "spec.genesis.accounts.0.balance": "1.00" },

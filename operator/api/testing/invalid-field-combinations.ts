@@ -242,6 +242,12 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "The store has no address. Set region for AWS, or endpoint for another store.",
   },
   {
+    name: "a zone's archive without a bucket for keys",
+    set: { "spec.archive.zones": [{ name: "EU", destination: { s3: { ...bucket, region: "eu-central-1" } } }] },
+    field: "spec.archive",
+    message: "Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.",
+  },
+  {
     name: "a restore from nowhere",
     set: { "spec.restoreFrom": { recoverySecret: "recovery" } },
     field: "spec.restoreFrom",

@@ -8,7 +8,7 @@ import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
 
 /** A validator's unproven statements about itself. */
-export interface ClaimedStatus {
+export interface ClaimedStatus extends Pick<Report, "archive"> {
   readonly role: Report["role"];
   readonly voting: boolean;
   readonly epoch: number;
@@ -33,9 +33,18 @@ const maxVersions = 64;
 
 export function readStatus(status: GetStatusResponse): ClaimedStatus {
   const role = roles.find((each) => each === status.role) ?? "unknown";
+  const { archive } = status;
   const days = Math.ceil(Number(status.duplicateWindow) / dayMs);
   return {
     role,
+    ...(archive && {
+      archive: {
+        height: toSafeInteger(archive.height),
+        time: toSafeInteger(archive.time),
+        problem: sanitizeText(archive.problem),
+        pending: archive.pending,
+      },
+    }),
     voting: status.voting,
     epoch: toSafeInteger(status.epoch),
     view: toSafeInteger(status.view),

@@ -63,7 +63,17 @@ export function digestOf(report: Report | undefined): string {
   const step = role === "learner" && height.kind === "verified" ? Math.floor(height.value / learnerStep) : 0;
   // A set does not change during its epoch.
   const { epoch: proven, degradedRegions, protocol } = sets.kind === "verified" ? sets.value.current : unproven;
-  const claims = [height.kind, root.kind, sets.kind, proven, degradedRegions, protocol, report.duplicateWindowDays];
+  const archived = report.archive && [report.archive.pending, report.archive.height > 0, report.archive.problem !== ""];
+  const claims = [
+    height.kind,
+    root.kind,
+    sets.kind,
+    proven,
+    degradedRegions,
+    protocol,
+    report.duplicateWindowDays,
+    archived,
+  ];
   // The counters are left out, because they grow with every block.
   const compared = shadow && [shadow.kind, shadow.kind === "verified" ? shadow.value.mismatch : undefined];
   return JSON.stringify([identity, podUid, keys, role, voting, epoch, step, claims, compared, liveMembers, outcomes]);

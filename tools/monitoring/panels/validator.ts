@@ -83,6 +83,23 @@ export const validator: Dashboard = {
       runbook: "SwarmSeatMissing",
     },
     {
+      title: "Archive lag",
+      description: "Block time by which the slowest archiver is behind. Validators keep all later blocks.",
+      view: "lines",
+      unit: "s",
+      queries: bySeat(`max by (seat) (${of("archive_lag_seconds")})`),
+      bad: { from: 900 },
+      runbook: "ArchiveBehind",
+    },
+    {
+      title: "Space for unarchived blocks",
+      description: "At 0 the validator deletes its oldest blocks, even if they are not archived.",
+      view: "lines",
+      unit: "bytes",
+      queries: bySeat(`min by (seat) (${of("archive_headroom_bytes")})`),
+      runbook: "ArchiveLossImminent",
+    },
+    {
       title: "Audit trail",
       description:
         "Records that the newest signed checkpoint of the trail covers. Blocks contain its hash, and so prove it.",

@@ -180,6 +180,8 @@ function outcomeOfBundle(institutions: readonly number[]): MessageOutcome {
 }
 
 /** Records a scripted validator's calls and sets its next answers. */
+const noArchive = { blockRange: async () => undefined, async *privatePayloads() {}, reportArchive: async () => {} };
+
 export interface Script {
   readonly services: ValidatorServices;
   readonly submitted: {
@@ -261,9 +263,7 @@ export function scriptedServices(): Script {
         institution === 0
           ? { kind: "proof", bytes: Uint8Array.of(1, 2, 3) }
           : { kind: "none", reason: "no such payment" },
-      blockRange: async () => undefined,
-      async *privatePayloads() {},
-      reportArchive: async () => {},
+      ...noArchive,
       refreshProof: async () => ({ kind: "none", reason: "no such payment" }),
       privatePayload: async (hash) =>
         hash[0] === 2

@@ -1,0 +1,54 @@
+/** `spec.archive` (docs/operations/archive.md). */
+
+import { z } from "zod";
+import { resources } from "./pods.ts";
+import { scheduling } from "./scheduling.ts";
+import { bic, integer, listMap, residencyZone, text } from "./schema-field-builders.ts";
+import { bucketDestination, destination } from "./storage.ts";
+
+const stores = () => ({
+  destination: destination().meta({ description: "Where the archive is written: exactly one of pvc and s3." }),
+  keys: bucketDestination.omit({ objectLock: true }).optional().meta({
+    description:
+      "Bucket for the keys of personal data, required with s3. Erasure deletes from it, so it must have no default retention. With pvc the keys are on the volume by default.",
+  }),
+});
+
+const zone = z.strictObject({
+  name: residencyZone().meta({ description: "Name of the residency zone." }),
+  ...stores(),
+});
+
+const erasure = z.strictObject({
+  bic: bic().meta({ description: "The institution that sent the payments." }),
+  day: text(/^2[0-9]{3}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$/, 10, "must be a date such as 2027-01-31").meta({
+    description: "UTC day on which the payments were executed.",
+  }),
+});
+
+export const archive = z.strictObject({
+  ...stores(),
+  zones: listMap(zone, ["name"], 8).default([]).meta({
+    description:
+      "Stores inside residency zones, for their private payloads. Each gets an archiver in the zone's regions. With s3, every zone of an institution needs an entry; with pvc, it gets a volume by default.",
+  }),
+  intervalSeconds: integer(1, 300).default(60).meta({ description: "Time between two writes of new blocks, seconds." }),
+  retentionDays: integer(1, 36_500)
+    .default(3_653)
+    .meta({ description: "How long blocks are kept, and with them status and proof of their payments, days." }),
+  personalData: z
+    .strictObject({
+      retentionDays: integer(1, 36_500).default(1_827).meta({
+        description:
+          "How long names, accounts and remittance information are kept, days; at most as long as blocks. Lowering it erases for good.",
+      }),
+      erasures: listMap(erasure, ["bic", "day"], 1_000).default([]).meta({
+        description:
+          "Personal data to erase once its day has ended. An erasure cannot be undone; its entry may then be removed.",
+      }),
+    })
+    .prefault({})
+    .meta({ description: "Retention and erasure of private payloads." }),
+  resources: resources().meta({ description: "Resource requests and limits of each archiver." }),
+  ...scheduling(),
+});

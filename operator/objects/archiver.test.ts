@@ -1,0 +1,52 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { archiverSchema } from "../../validator/archive/config.ts";
+import { spec as specSchema } from "../api/spec/spec.ts";
+import { storedSwarm } from "../api/testing/quickstart.ts";
+import { clusterPlatform } from "../cluster/platform.ts";
+import { type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { archiveEndpoints, archiverObjects, zonesWithoutStore } from "./archiver.ts";
+
+const spec = specSchema.parse(
+  parse(readFileSync(join(import.meta.dirname, "../../manifests/production.yaml"), "utf8")).spec,
+);
+const swarm = storedSwarm("production", "bank");
+const platform = clusterPlatform("image", "operators");
+
+function objectOf(kind: string, host: string): KubeObject {
+  const input = { swarm, spec, archive: spec.archive!, genesis: "{}", anchor: "", identities: ["one"] };
+  return archiverObjects(input, platform).find(
+    ({ object }) => object.kind === kind && object.metadata.name === `production-archive-${host}`,
+  )!.object;
+}
+
+test("a zone's archiver runs in the zone, and each archiver has only its own credentials", () => {
+  const [main, zone] = ["main", "eu-zone"].map((host) => JSON.stringify(objectOf("Deployment", host)));
+  const secretsIn = (text = "") => text.match(/(?<="secretName":")[^"]+/g);
+  expect(secretsIn(main)).toEqual(["production-archive-tls", "archive-store", "archive-keys", "checkpoint-store"]);
+  expect(secretsIn(zone)).toEqual(["production-archive-tls", "archive-store-eu", "archive-keys-eu"]);
+  expect(zone?.match(/\w\w-\w+-1/g)).toEqual(["eu-west-1", "eu-north-1", "eu-central-1", "eu-south-1"]);
+  expect(archiveEndpoints(swarm, spec, platform)).toEqual([
+    { url: "https://main.production-archive.bank.svc:7101" },
+    { url: "https://eu-zone.production-archive.bank.svc:7101", zone: "EU" },
+  ]);
+});
+
+test("the archiver accepts the configurations", () => {
+  const configOf = (host: string) =>
+    archiverSchema.parse(JSON.parse(textAt(objectOf("ConfigMap", host)["data"], "config.json")));
+  expect(configOf("main")).toMatchObject({
+    zone: "",
+    zones: ["EU"],
+    trails: { s3: { bucket: "bank-settlement-checkpoints" } },
+  });
+  expect(configOf("eu-zone")).toMatchObject({ zone: "EU", keys: { s3: { bucket: "bank-settlement-keys-eu" } } });
+});
+
+test("a zone never falls back to the main bucket", () => {
+  const without = { ...spec, archive: { ...spec.archive!, zones: [] } };
+  expect(archiveEndpoints(swarm, without, platform)).toHaveLength(1);
+  expect(zonesWithoutStore(without)).toEqual(["EU"]);
+});

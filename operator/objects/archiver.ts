@@ -1,0 +1,235 @@
+/** Builds the archivers' objects: one Deployment for the swarm, and one inside each residency zone. */
+
+import { createHash } from "node:crypto";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { configMaps, deployments, networkPolicies, persistentVolumeClaims, services } from "../kube/kinds.ts";
+import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import { buildStoreVolume, destinationConfig } from "./checkpoint-job-pod.ts";
+import { ownedMetadata } from "./metadata.ts";
+import { mountPath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import {
+  archiveName,
+  archiverLabel,
+  archiveTlsSecret,
+  configAnnotation,
+  operatorSubject,
+  swarmLabels,
+  swarmSubject,
+} from "./names.ts";
+import { archiverNetworkPolicy } from "./network-policy.ts";
+import type { Platform } from "./platform-interface.ts";
+import { nodeSelectorOf } from "./pod.ts";
+import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
+
+type ArchiveSpec = NonNullable<ValidatorSwarmSpec["archive"]>;
+
+/** An archiver with its stores. `name`: its residency zone; "" for the main one. */
+type Instance = ArchiveSpec["zones"][number];
+
+export interface ArchiverInput {
+  readonly swarm: StoredObject;
+  readonly spec: ValidatorSwarmSpec;
+  readonly archive: ArchiveSpec;
+  /** Texts of the genesis document and of the published anchor. */
+  readonly genesis: string;
+  readonly anchor: string;
+  /** Names of all identities. Former members are included, because their audit trails are filed before they go. */
+  readonly identities: readonly string[];
+}
+
+/** Returns the zones that need an archiver: the listed ones, and those of institutions. */
+function zonesToArchive({ archive, genesis, gateway }: ValidatorSwarmSpec): string[] {
+  const ofBanks = [...genesis.institutions, ...gateway.institutions].flatMap(({ zone }) => zone ?? []);
+  return archive ? [...new Set([...archive.zones.map(({ name }) => name), ...ofBanks])].sort() : [];
+}
+
+const regionsOf = ({ regions }: ValidatorSwarmSpec, zone: string) =>
+  regions.filter(({ zones }) => zones.includes(zone));
+
+function instancesOf(spec: ValidatorSwarmSpec): readonly Instance[] {
+  if (!spec.archive) return [];
+  const { destination, keys, zones } = spec.archive;
+  const inZones = zonesToArchive(spec)
+    .filter((name) => regionsOf(spec, name).length > 0)
+    .flatMap((name) => zones.find((zone) => zone.name === name) ?? (destination.pvc ? { name, destination } : []));
+  return [{ name: "", destination, keys }, ...inZones];
+}
+
+/** Returns the zones of this swarm's regions that lack a store. Validators keep all blocks until they have one. */
+export const zonesWithoutStore = (spec: ValidatorSwarmSpec): readonly string[] =>
+  zonesToArchive(spec).filter(
+    (zone) => regionsOf(spec, zone).length > 0 && instancesOf(spec).every(({ name }) => name !== zone),
+  );
+
+const hostnameOf = ({ name }: Instance) => (name === "" ? "main" : `${name.toLowerCase()}-zone`);
+const nameOf = (swarm: StoredObject, instance: Instance) =>
+  `${archiveName(swarm.metadata.name)}-${hostnameOf(instance)}`;
+
+function addressOf({ metadata: { name, namespace = "" } }: StoredObject, instance: Instance, platform: Platform) {
+  return platform.archiverAddress({ identity: hostnameOf(instance), swarm: name, namespace });
+}
+
+/** Returns the host names of all archivers. */
+export const archiverHosts = (spec: ValidatorSwarmSpec): readonly string[] => instancesOf(spec).map(hostnameOf);
+
+/** Returns `archives` of a gateway's configuration. */
+export const archiveEndpoints = (swarm: StoredObject, spec: ValidatorSwarmSpec, platform: Platform) =>
+  instancesOf(spec).map((instance) => ({
+    url: addressOf(swarm, instance, platform).url,
+    ...(instance.name !== "" && { zone: instance.name }),
+  }));
+
+/** Builds every object of the archivers, in the order of writing. */
+export function archiverObjects(
+  input: ArchiverInput,
+  platform: Platform,
+): readonly { kind: Kind; object: KubeObject }[] {
+  const { swarm, spec } = input;
+  const labels = swarmLabels(swarm.metadata.name, "archiver");
+  const service = buildManifest("Service", {
+    metadata: ownedMetadata(swarm, archiveName(swarm.metadata.name), labels),
+    spec: { clusterIP: "None", selector: labels, ports: [{ name: "rpc", port: 7101, targetPort: "rpc" }] },
+  });
+  return [
+    ...(platform.operatorNamespace === undefined
+      ? []
+      : [{ kind: networkPolicies, object: archiverNetworkPolicy(swarm, spec) }]),
+    { kind: services, object: service },
+    ...instancesOf(spec).flatMap((instance) => {
+      const name = nameOf(swarm, instance);
+      const data = { "config.json": `${JSON.stringify(configOf(input, instance, platform), undefined, 2)}\n` };
+      const { pvc } = instance.destination;
+      return [
+        ...(pvc ? [{ kind: persistentVolumeClaims, object: buildStoreVolume(swarm, name, "archiver", pvc) }] : []),
+        {
+          kind: configMaps,
+          object: buildManifest("ConfigMap", { metadata: ownedMetadata(swarm, name, labels), data }),
+        },
+        { kind: deployments, object: buildDeployment(input, instance, platform) },
+      ];
+    }),
+  ];
+}
+
+/** Auditors read the trails beside the checkpoints, so they go to that bucket if there is one. */
+const trailBucketOf = ({ checkpoints }: ValidatorSwarmSpec, { name }: Instance) =>
+  name === "" ? checkpoints?.destination.s3 : undefined;
+
+/** The settings that an archiver reads only at its start. */
+function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platform: Platform) {
+  const { name, namespace = "" } = swarm.metadata;
+  const destination = destinationConfig(instance.destination, "data");
+  const trails = trailBucketOf(spec, instance);
+  const roles = {
+    operators: [operatorSubject],
+    gateways: [swarmSubject(name, namespace)],
+    readers: spec.security.readers,
+  };
+  return {
+    zone: instance.name,
+    listen: { host: platform.bindAddress, port: addressOf(swarm, instance, platform).port },
+    ...(platform.tlsSecret(name) !== undefined && { tls: { ...tlsFilesOf("tls"), ...roles } }),
+    destination,
+    keys: destinationConfig({ s3: instance.keys }, "data", "key-store-keys"),
+    ...(instance.name === "" && {
+      trails: trails ? destinationConfig({ s3: trails }, "data", "trail-store-keys") : destination,
+    }),
+  };
+}
+
+function configOf(input: ArchiverInput, instance: Instance, platform: Platform) {
+  const { swarm, spec, genesis, anchor, identities } = input;
+  const { name, namespace = "" } = swarm.metadata;
+  const { intervalSeconds, retentionDays, personalData } = input.archive;
+  return {
+    ...startupConfig(input, instance, platform),
+    zones: zonesToArchive(spec).filter((zone) => regionsOf(spec, zone).length > 0),
+    validators: identities.map((identity) => ({
+      identity,
+      url: platform.rpcUrl({ identity, swarm: name, namespace }),
+    })),
+    ...{ intervalSeconds, retentionDays, personalData, genesis, anchor },
+  };
+}
+
+/** A zone's archiver may run in any of the zone's regions, and nowhere else. */
+function zonePlacement(spec: ValidatorSwarmSpec, zone: string) {
+  const regions = regionsOf(spec, zone);
+  const nodeSelectorTerms = regions.map(({ name }) => ({
+    matchExpressions: Object.entries(nodeSelectorOf(spec, name)).map(([key, value]) => ({
+      key,
+      operator: "In",
+      values: [value],
+    })),
+  }));
+  const tolerations = new Map(
+    regions.flatMap((region) => region.tolerations).map((each) => [JSON.stringify(each), each]),
+  );
+  return {
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+    tolerations: [...tolerations.values()],
+  };
+}
+
+function buildDeployment(input: ArchiverInput, instance: Instance, platform: Platform): KubeObject {
+  const { swarm, spec, archive } = input;
+  const { name } = swarm.metadata;
+  const own = nameOf(swarm, instance);
+  const labels = { ...swarmLabels(name, "archiver"), [archiverLabel]: hostnameOf(instance) };
+  const startup = startupConfig(input, instance, platform);
+  const mounts = [
+    {
+      volumes: [{ name: "config", configMap: { name: own } }],
+      volumeMounts: [{ name: "config", mountPath: mountPath("config"), readOnly: true }],
+    },
+    ...(instance.destination.pvc
+      ? [
+          {
+            volumes: [{ name: "data", persistentVolumeClaim: { claimName: own } }],
+            volumeMounts: [{ name: "data", mountPath: mountPath("data") }],
+          },
+        ]
+      : []),
+    secretMount("tls", startup.tls && archiveTlsSecret(name)),
+    secretMount("store-keys", instance.destination.s3?.credentialsSecret),
+    secretMount("key-store-keys", instance.keys?.credentialsSecret),
+    secretMount("trail-store-keys", trailBucketOf(spec, instance)?.credentialsSecret),
+  ];
+  const container = {
+    name: "archiver",
+    // The operator's own image, because the archive must not depend on an image that is being rolled out.
+    image: platform.image,
+    imagePullPolicy: spec.podTemplate.imagePullPolicy,
+    command: ["node", "/app/archiver.mjs"],
+    args: ["--config", `${mountPath("config")}/config.json`],
+    workingDir,
+    ports: [{ name: "rpc", containerPort: startup.listen.port }],
+    resources: archive.resources,
+    securityContext: restrictedContainer,
+    volumeMounts: mounts.flatMap(({ volumeMounts }) => volumeMounts),
+  };
+  return buildManifest("Deployment", {
+    metadata: ownedMetadata(swarm, own, labels),
+    spec: {
+      replicas: spec.hibernate ? 0 : 1,
+      selector: { matchLabels: labels },
+      // A volume cannot be attached to two nodes.
+      strategy: { type: "Recreate" },
+      template: {
+        metadata: {
+          labels,
+          annotations: { [configAnnotation]: createHash("sha256").update(JSON.stringify(startup)).digest("hex") },
+        },
+        spec: {
+          ...restrictedPod(spec, spec.podTemplate.serviceAccountName),
+          ...(instance.name === "" ? schedulingFields(archive) : zonePlacement(spec, instance.name)),
+          hostname: hostnameOf(instance),
+          subdomain: archiveName(name),
+          containers: [container],
+          volumes: mounts.flatMap(({ volumes }) => [...volumes]),
+        },
+      },
+    },
+  });
+}

@@ -16,7 +16,7 @@ import { readManifests } from "./read-manifest-files.ts";
 const directory = join(import.meta.dirname, "../../manifests");
 const files = readdirSync(directory).filter((name) => name.endsWith(".yaml"));
 const scalers = "autoscaling.yaml";
-const swarms = files.filter((name) => ![scalers, "network-policies.yaml"].includes(name));
+const swarms = files.filter((name) => ![scalers, "network-policies.yaml", "webhooks.yaml"].includes(name));
 
 const newKey = () => Buffer.from(ed25519Signer(randomBytes(32)).publicKey).toString("hex");
 

@@ -43,7 +43,8 @@ async function startGateway(): Promise<void> {
     pushed += 1;
   });
   await once(hook.listen(0, "127.0.0.1"), "listening");
-  const webhook = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`;
+  const webhook = { url: `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`, secretFile: keyOf("secret") };
+  await writeToDisk(webhook.secretFile, `whsec_${"A".repeat(32)}`);
   const config = {
     listen: { port: 0 },
     validators: swarm.validators,

@@ -235,3 +235,34 @@ test("a trail reports its unarchived bytes", async () => {
   expect(store.trail!.status.unarchived).toBeGreaterThan(bytes / 3);
   await store.close();
 });
+
+test("records that an archiver has not confirmed are kept up to twice the quota", async () => {
+  const store = await open(createSimDisk(createRandom(1)), 1, { bytes: 200_000 });
+  const trail = store.trail!;
+  await store.reportArchive({
+    zone: "",
+    zones: [],
+    height: 1,
+    time: 0,
+    dropUpTo: 0,
+    expiredBefore: "",
+    erased: [],
+    problem: "",
+  });
+  let logged = 0;
+  async function logUntil(isDone: () => boolean): Promise<void> {
+    while (!isDone()) {
+      expect(logged).toBeLessThan(20_000);
+      for (let i = 0; i < 100; i++) trail.logRecord(message(logged++));
+      await store.persist([ballot(logged)]);
+      await trail.publish();
+    }
+  }
+  await logUntil(() => trail.status.bytes > 300_000);
+  expect(trail.status.dropped).toBe(0);
+  await Array.fromAsync(trail.read({ trail: "000001", from: 2 }));
+  await logUntil(() => trail.status.bytes > 360_000);
+  expect(trail.status.dropped).toBe(2 * 256);
+  await logUntil(() => trail.status.dropped > 2 * 256);
+  expect(trail.status.bytes).toBeLessThan(450_000);
+});

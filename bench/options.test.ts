@@ -51,3 +51,9 @@ test.each([
   const parsed = parseOptions(args);
   expect(parsed.kind === "wrong" ? parsed.reason : parsed.kind).toContain(reason);
 });
+
+test("an age has a unit and a rate, and replaces the figures", () => {
+  expect(parseOptions(["--age", "1d"])).toMatchObject({ options: { age: { seconds: 86_400, rate: 1_000 } } });
+  for (const args of ["--age 1", "--age 6d", "--rate 5", "--age 1h --rate 0", "--age 1h --figure files"])
+    expect(parseOptions(args.split(" ")).kind, args).toBe("wrong");
+});

@@ -79,7 +79,7 @@ function windowRows({ keys, capacity, windowKeys, fresh, aged, window }: AgeFigu
 
 function renderTable(title: string, rows: readonly Row[]): string {
   const lines = rows.map(([name, fresh, aged, bound, target = 0]) => {
-    const held = bound === "≥" ? aged >= target : aged <= target;
+    const held = target > 0 && (bound === "≥" ? aged >= target : aged <= target);
     const verdict = bound ? `${bound} ${formatNumber(target)}, ${held ? "met" : "MISSED"}` : "";
     return `| ${name} | ${fresh === 0 ? "" : formatNumber(fresh)} | ${formatNumber(aged)} | ${verdict} |`;
   });
@@ -95,6 +95,6 @@ export function renderAgeReport(figures: AgeFigures): string {
     `Four validator processes and a joining learner; both chains declare ${millions(capacity)}. Ballast: the aged keys are random, in real files with a valid history. Their blocks do not exist, the members share the files, and the page cache may hold them. The learner fetches and verifies every key, without load.`,
     `Targets: 0.85 × the new chain's rate; the new chain's time plus 0.35 × (restart) or 0.25 × (join) what commit 57984fdf needs for the keys, ${formatNumber(oldRestart(keys))} s and ${formatNumber(oldJoin(keys))} s; 350 MB plus 2.6 bytes per declared key.`,
     renderTable(`full window, ${millions(windowKeys)}`, windowRows(figures)),
-    "The key store alone, with a full table. Ballast: beyond the aged keys it holds random fingerprints, whose false answers read a real file. Projected rows are computed from the measured ones.",
+    "The key store alone, with a full table. Ballast: beyond the aged keys it holds random fingerprints, whose false answers read a real file. Projected rows are computed from the measured ones, and magnify their noise if the age is short.",
   ].join("\n\n");
 }

@@ -23,8 +23,8 @@ export function withSlowJoins(
   const isAlive = watchProcess(swarm, node);
   const staged = store.stageKeys();
   async function disturb(): Promise<void> {
-    if (!isHostile() || random() < 0.5) return;
-    const isCut = random() < 0.3;
+    if (!isHostile()) return;
+    const isCut = random() < 0.25;
     log(`the join of ${node} is ${isCut ? "interrupted" : "slow"}`);
     if (isCut) schedule(0, () => isAlive() && isHostile() && crash(node));
     await new Promise<void>((resolve) => swarm.nodes[node]?.clock.after(1 + maxDelayMs * random() ** 2, resolve));

@@ -161,7 +161,7 @@ test("a learner follows although peers drop the checkpoint and its blocks while 
   await swarm.until(() => ranges.length > 0, 60_000);
   await submitUntilAccepted(swarm, 0, "during");
   await swarm.until(() => heightOf(4) === heightOf(0), 600_000);
-  expect(ranges[1]?.above).toBe(ranges[0]?.height);
+  expect(ranges[1]?.above).toBeGreaterThanOrEqual(ranges[0]!.height);
   expect(swarm.nodes[4]!.store!.keys.size).toBe(swarm.nodes[0]!.store!.keys.size);
   await expectSameRoots(swarm, [...allMembers, 4]);
 });

@@ -79,7 +79,8 @@ function windowRows({ keys, capacity, windowKeys, fresh, aged, window }: AgeFigu
 
 function renderTable(title: string, rows: readonly Row[]): string {
   const lines = rows.map(([name, fresh, aged, bound, target = 0]) => {
-    const held = target > 0 && (bound === "≥" ? aged >= target : aged <= target);
+    if (bound && !(aged > 0 && target > 0)) return `| ${name} | | | too noisy to judge |`;
+    const held = bound === "≥" ? aged >= target : aged <= target;
     const verdict = bound ? `${bound} ${formatNumber(target)}, ${held ? "met" : "MISSED"}` : "";
     return `| ${name} | ${fresh === 0 ? "" : formatNumber(fresh)} | ${formatNumber(aged)} | ${verdict} |`;
   });

@@ -2,12 +2,20 @@
 import { randomUUID } from "node:crypto";
 import { globSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { pino } from "pino";
 import { beforeAll, expect } from "vitest";
 import type { Devnet } from "../../devnet/devnet.ts";
+import { readHistory } from "../../gateway/chain/block-history.ts";
+import { archiveScope } from "../../gateway/chain/message-lookup.ts";
+import { readPayment } from "../../gateway/chain/payment-lookup.ts";
+import { RecentBlocks } from "../../gateway/chain/recent-blocks.ts";
+import { connectValidators, fetchDirectory } from "../../gateway/chain/validator-client.ts";
 import { createLeaseClient } from "../../gateway/runtime/lease-client.ts";
+import { createMetrics } from "../../gateway/runtime/metrics.ts";
+import { rebuildFile } from "../../gateway/submission/rebuild-file-from-chain.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { startWebhookServer } from "../../gateway/testing/webhook-server.ts";
-import { pods } from "../../operator/kube/kinds.ts";
+import { configMaps, pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { startQuickstart } from "../rollouts/harness.ts";
 import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
@@ -104,4 +112,40 @@ scenario("after the sender is killed and its volume lost, nothing is repeated or
   await payTwenty(gateways.filter((each) => !senders.includes(each)));
   revive();
   await expectDeliveries(40);
+});
+
+scenario("the archiver alone gives a gateway the same entries and statuses as validators do", async () => {
+  const [uetr, { api, namespace }] = [randomUUID(), devnet.cluster];
+  const payments = [{ uetr, debtorAgent: stockholm, creditorAgent: frankfurt }];
+  await call(gateways[0]!, stockholm, "/iso20022", writeFile({ instructingAgent: stockholm, payments }));
+  const path = pathOf(configMaps, namespace, "quickstart-gateway");
+  const { body } = Object(await api("test").request({ method: "GET", path, signal, deadlineMs: 10_000 }));
+  const connections = connectValidators(JSON.parse(body.data["config.json"]), pino(), createMetrics());
+  defer(connections.close);
+  const chain = (await fetchDirectory(connections.validators, 10_000))!;
+  const scope = { ...connections, directory: chain, institution: chain.institution(stockholm)!, timeoutMs: 10_000 };
+  const [archive, validators] = [archiveScope(scope)!, { ...scope, archives: [] }];
+  await expect.poll(() => readPayment(archive, "sent", { uetr }, 0), patience).toMatchObject({ reason: 0 });
+  const { height } = Object(await readPayment(validators, "sent", { uetr }, 0));
+  const recent = new RecentBlocks();
+  recent.skipTo(height, 0);
+  const read = async (lookups: typeof archive, history: typeof archive) => {
+    const blocks = [];
+    for (let from = 1, pages = 0; from <= height && pages < 20; pages++) {
+      const page = await readHistory(history, recent, from, signal);
+      blocks.push(...page.blocks.map((block) => [block.height, block.time, block.messages]));
+      from = page.last + 1;
+    }
+    const received = await readPayment(
+      { ...lookups, institution: chain.institution(frankfurt)! },
+      "received",
+      { uetr },
+      0,
+    );
+    const unknown = await readPayment(lookups, "sent", { uetr: randomUUID() }, 0);
+    return { blocks, received, unknown, file: await rebuildFile(lookups, "FILE-1", () => true) };
+  };
+  const archived = await read(archive, { ...scope, validators: [] });
+  expect(archived).toMatchObject({ file: { total: 1 }, blocks: expect.arrayContaining([expect.anything()]) });
+  expect(archived).toEqual(await read(validators, validators));
 });

@@ -292,6 +292,8 @@ test("a retry completes a partly submitted file, although its first part has set
 });
 
 test("a bank has one large message in flight at a time, and its other payments overtake them", async () => {
+  // After a timeout the held message would go to a second validator.
+  await it.restart({ submitTimeoutMs: 120_000 });
   const held = Promise.withResolvers<undefined>();
   const isLarge = (message: Uint8Array) => message.length > 200_000;
   it.swarm.scriptAll({ submit: (message) => (isLarge(message) ? held.promise : undefined) });

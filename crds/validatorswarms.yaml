@@ -1353,6 +1353,12 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 36500
+                    auditGigabytes:
+                      description: "Size beyond which a filed audit trail loses its oldest records, for a store without lifecycle rules. At least one more than `audit.gigabytes` is kept. Default: no limit."
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 20
                     personalData:
                       description: Retention and erasure of private payloads.
                       type: object

@@ -122,7 +122,8 @@ function createDevnetPlatform(addresses: Addresses, direct: boolean): Platform {
     peerAddress: (from, to) => `/ip4/127.0.0.1/tcp/${portOf(from, to.identity)}`,
     archiverAddress({ identity, swarm }) {
       const port = addresses.other(`${archiveName(swarm)}-${identity}`, "rpc");
-      return { port, url: `http://127.0.0.1:${port}` };
+      const healthPort = addresses.other(`${archiveName(swarm)}-${identity}`, "metrics");
+      return { port, healthPort, url: `http://127.0.0.1:${port}` };
     },
     rpcUrl: ({ identity }) => `http://127.0.0.1:${addresses.pod(identity).rpc}`,
   };

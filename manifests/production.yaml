@@ -52,7 +52,7 @@ spec:
       requiredRegions: { us-east: 1, ap-south: 1 }
 
   # 1,000 payments a second around the clock. For that the operator gives each validator 3840Mi of memory and a volume
-  # of 249Gi (docs/operations/sizing.md).
+  # of 251Gi (docs/operations/sizing.md).
   capacity:
     paymentsPerDay: 86400000
   storage:

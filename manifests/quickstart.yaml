@@ -73,3 +73,4 @@ spec:
   archive:
     destination: { pvc: {} }
     intervalSeconds: 10
+    auditGigabytes: 3

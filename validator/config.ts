@@ -39,7 +39,7 @@ const tls = z.strictObject({
   }),
   archivers: z.array(z.string().min(1)).default([]).meta({
     description:
-      "Subjects of client certificates that may read blocks, private payloads and the audit trail, and report what is archived or erased.",
+      "Subjects of client certificates that may read blocks, private payloads of no zone and the audit trail, and report what is archived or erased. The archiver of a zone has such a subject with `OU=zone-NAME` after its first part.",
   }),
   readers: z.array(z.string().min(1)).default([]).meta({
     description:
@@ -180,7 +180,7 @@ const configSchema = z.strictObject({
   }),
   archived: z.boolean().default(false).meta({
     description:
-      "Whether to keep blocks for an archiver even before its first report. Blocks that an archiver lacks are kept until the volume is full.",
+      "Whether to keep blocks for an archiver even before its first report. Blocks that an archiver lacks are kept, and new payments are refused before they fill the volume.",
   }),
   audit: z
     .strictObject({

@@ -217,7 +217,8 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         if (refusal !== undefined) return refusal;
         const hash = messageHash(message);
         const key = toHex(hash);
-        for (const [name, one] of partsOf(message, content)) if (!held.has(name) && !heights.has(name)) held.set(name, one);
+        for (const [name, one] of partsOf(message, content))
+          if (!held.has(name) && !heights.has(name)) held.set(name, one);
         return { outcome: Outcome.ACCEPTED, message: hash, height: heights.get(key) ?? 0n };
       },
       async *watchSettlements({ fromHeight, institution }, { signal }) {

@@ -10,10 +10,13 @@ export type Sizing = NonNullable<ValidatorSwarmStatus["capacity"]>;
 const [mebibyte, gibibyte] = [2 ** 20, 2 ** 30];
 /** Bytes on disk, for single payments with names and accounts. */
 const bytesOf = { key: 40, payment: 1_124, block: 683, openPayment: 3_000 } as const;
+/** Bytes of a payment in the archive: measured for blocks and index, and its private payload before compression. */
+const archivedPaymentBytes = 135 + 48 + 876;
 /** The oldest run of keys stays until all are forgotten, and a merge keeps its inputs for two more checkpoints. */
 const keyFileOverhead = 1.15;
 /** The log and the checkpoints of the state. */
 const logBytes = 4 * gibibyte;
+const archiverMemory = "512Mi";
 /** A gateway has room for the payments of a minute at ten times the mean rate. */
 const openSeconds = 600;
 /** A gateway uses no more; higher rates need more gateways. */
@@ -33,7 +36,8 @@ export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = si
   // An idle chain makes a block every second.
   const dayBytes = paymentsPerDay * bytesOf.payment + (busyBlocksPerDay(paymentsPerDay) + 86_400) * bytesOf.block;
   const openBytes = (paymentsPerDay / 86_400) * openSeconds * bytesOf.openPayment;
-  const auditBytes = (spec.audit?.gigabytes ?? 2) * 1e9;
+  // A trail grows to twice its quota while the archive is away.
+  const auditBytes = (spec.archive ? 2 : 1) * (spec.audit?.gigabytes ?? 2) * 1e9;
   return {
     paymentsPerDay,
     duplicateWindowDays,
@@ -42,7 +46,7 @@ export function computeSizing(spec: ValidatorSwarmSpec, duplicateWindowDays = si
     validatorVolume: inGi(keys * bytesOf.key * keyFileOverhead + 2 * dayBytes + auditBytes + logBytes),
     gatewayMemory: "512Mi",
     gatewayVolume: inMi(Math.max(256 * mebibyte, Math.min(openBytes, maxGatewayBytes))),
-    archiveGrowthPerDay: inMi(dayBytes),
+    archiveGrowthPerDay: inMi(paymentsPerDay * archivedPaymentBytes),
   };
 }
 
@@ -84,6 +88,7 @@ export function findShortfalls(spec: ValidatorSwarmSpec, needed: Sizing): readon
     ["gateway.storage.size", volumes.gateway, needed.gatewayVolume],
     ["gateway.resources.requests.memory", gateway.requests.memory, needed.gatewayMemory],
     ["gateway.resources.limits.memory", gateway.limits.memory, needed.gatewayMemory],
+    ["archive.resources.limits.memory", spec.archive?.resources.limits.memory, archiverMemory],
   ] as const;
   return fields
     .filter(([field]) => spec.gateway.replicas > 0 || !field.startsWith("gateway"))

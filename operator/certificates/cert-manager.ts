@@ -84,7 +84,7 @@ function certificateObject(
   { secret, subject, names }: DesiredCertificate,
 ): KubeObject {
   const { name, namespace } = swarm.metadata;
-  const [, commonName = "", organization] = /^CN=([^,]+)(?:,O=(.+))?$/.exec(subject) ?? [];
+  const [, commonName = "", unit, organization] = /^CN=([^,]+)(?:,OU=([^,]+))?(?:,O=(.+))?$/.exec(subject) ?? [];
   return {
     apiVersion: "cert-manager.io/v1",
     kind: "Certificate",
@@ -98,7 +98,9 @@ function certificateObject(
       secretName: secret,
       issuerRef: { ...issuerRef },
       commonName,
-      ...(organization === undefined ? {} : { subject: { organizations: [organization] } }),
+      ...(organization === undefined
+        ? {}
+        : { subject: { organizations: [organization], ...(unit && { organizationalUnits: [unit] }) } }),
       ...(names.length === 0 ? {} : { dnsNames: names }),
       privateKey: { algorithm: "ECDSA", size: 256, rotationPolicy: "Always" },
       usages: ["digital signature", ...(names.length === 0 ? [] : ["server auth"]), "client auth"],

@@ -23,10 +23,8 @@ import {
 import { controllerReference } from "../kube/owner-reference.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { Writer } from "../kube/writer.ts";
+import { archiverCertificates } from "../objects/archiver.ts";
 import {
-  archiveName,
-  archiveSubject,
-  archiveTlsSecret,
   checkpointSubject,
   checkpointTlsSecret,
   gatewayName,
@@ -141,15 +139,12 @@ export function createCertificates(options: CertificateOptions): Certificates {
 function desiredCertificates(name: string, namespace: string, spec: ValidatorSwarmSpec): readonly DesiredCertificate[] {
   const gateway = `${gatewayName(name)}.${namespace}`;
   const names = [`*.${peersService(name)}.${namespace}.svc`, gatewayName(name), gateway, `${gateway}.svc`];
-  const archivers = [`*.${archiveName(name)}.${namespace}.svc`];
   return [
     { secret: tlsSecret(name), subject: swarmSubject(name, namespace), names },
     ...(spec.checkpoints
       ? [{ secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] }]
       : []),
-    ...(spec.archive
-      ? [{ secret: archiveTlsSecret(name), subject: archiveSubject(name, namespace), names: archivers }]
-      : []),
+    ...archiverCertificates(name, namespace, spec),
   ];
 }
 

@@ -23,6 +23,7 @@ export function clusterPlatform(image: string, operatorNamespace: string): Platf
     peerAddress: (_, to, p2p) => `/dns4/${hostOf(to)}/tcp/${p2p}`,
     archiverAddress: ({ identity, swarm, namespace }) => ({
       port: ports.rpc,
+      healthPort: ports.metrics,
       url: `https://${identity}.${archiveName(swarm)}.${namespace}.svc:${ports.rpc}`,
     }),
     rpcUrl: (target) => `https://${hostOf(target)}:${ports.rpc}`,

@@ -3,11 +3,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { archiverSchema } from "../../validator/archive/config.ts";
+import { archiverZoneOf } from "../../validator/rpc/authorization.ts";
 import { spec as specSchema } from "../api/spec/spec.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { archiveEndpoints, archiverObjects, zonesWithoutStore } from "./archiver.ts";
+import { archiveEndpoints, archiverCertificates, archiverObjects, zonesWithoutStore } from "./archiver.ts";
 
 const spec = specSchema.parse(
   parse(readFileSync(join(import.meta.dirname, "../../manifests/production.yaml"), "utf8")).spec,
@@ -26,7 +27,7 @@ test("a zone's archiver runs in the zone, and each archiver has only its own cre
   const [main, zone] = ["main", "eu-zone"].map((host) => JSON.stringify(objectOf("Deployment", host)));
   const secretsIn = (text = "") => text.match(/(?<="secretName":")[^"]+/g);
   expect(secretsIn(main)).toEqual(["production-archive-tls", "archive-store", "archive-keys", "checkpoint-store"]);
-  expect(secretsIn(zone)).toEqual(["production-archive-tls", "archive-store-eu", "archive-keys-eu"]);
+  expect(secretsIn(zone)).toEqual(["production-archive-eu-zone-tls", "archive-store-eu", "archive-keys-eu"]);
   expect(zone?.match(/\w\w-\w+-1/g)).toEqual(["eu-west-1", "eu-north-1", "eu-central-1", "eu-south-1"]);
   expect(archiveEndpoints(swarm, spec, platform)).toEqual([
     { url: "https://main.production-archive.bank.svc:7101" },
@@ -49,4 +50,12 @@ test("a zone never falls back to the main bucket", () => {
   const without = { ...spec, archive: { ...spec.archive!, zones: [] } };
   expect(archiveEndpoints(swarm, without, platform)).toHaveLength(1);
   expect(zonesWithoutStore(without)).toEqual(["EU"]);
+});
+
+test("each certificate names its archiver's zone to validators, and its host to gateways", () => {
+  const named = archiverCertificates("production", "bank", spec).map(({ subject, names }) => ({
+    url: `https://${names.join()}:7101`,
+    zone: archiverZoneOf({ kind: "certificate", subject }, ["CN=production-archive,O=bank"]),
+  }));
+  expect(named).toEqual(archiveEndpoints(swarm, spec, platform).map((each) => ({ zone: "", ...each })));
 });

@@ -11,6 +11,7 @@ import { mountPath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import {
   archiveName,
   archiverLabel,
+  archiveSubject,
   archiveTlsSecret,
   configAnnotation,
   operatorSubject,
@@ -19,7 +20,7 @@ import {
 } from "./names.ts";
 import { archiverNetworkPolicy } from "./network-policy.ts";
 import type { Platform } from "./platform-interface.ts";
-import { nodeSelectorOf } from "./pod.ts";
+import { allocatorEnv, nodeSelectorOf } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
 
 type ArchiveSpec = NonNullable<ValidatorSwarmSpec["archive"]>;
@@ -72,6 +73,14 @@ function addressOf({ metadata: { name, namespace = "" } }: StoredObject, instanc
 
 /** Returns the host names of all archivers. */
 export const archiverHosts = (spec: ValidatorSwarmSpec): readonly string[] => instancesOf(spec).map(hostnameOf);
+
+/** Returns a certificate for each archiver, which is valid only for its own zone and host name. */
+export const archiverCertificates = (swarm: string, namespace: string, spec: ValidatorSwarmSpec) =>
+  instancesOf(spec).map((instance) => ({
+    secret: archiveTlsSecret(swarm, instance.name),
+    subject: archiveSubject(swarm, namespace, instance.name),
+    names: [`${hostnameOf(instance)}.${archiveName(swarm)}.${namespace}.svc`],
+  }));
 
 /** Returns `archives` of a gateway's configuration. */
 export const archiveEndpoints = (swarm: StoredObject, spec: ValidatorSwarmSpec, platform: Platform) =>
@@ -129,6 +138,7 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
   return {
     zone: instance.name,
     listen: { host: platform.bindAddress, port: addressOf(swarm, instance, platform).port },
+    healthPort: addressOf(swarm, instance, platform).healthPort,
     ...(platform.tlsSecret(name) !== undefined && { tls: { ...tlsFilesOf("tls"), ...roles } }),
     destination,
     keys: destinationConfig({ s3: instance.keys }, "data", "key-store-keys"),
@@ -141,7 +151,7 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
 function configOf(input: ArchiverInput, instance: Instance, platform: Platform) {
   const { swarm, spec, genesis, anchor, identities } = input;
   const { name, namespace = "" } = swarm.metadata;
-  const { intervalSeconds, retentionDays, personalData } = input.archive;
+  const { intervalSeconds, retentionDays, personalData, auditGigabytes } = input.archive;
   return {
     ...startupConfig(input, instance, platform),
     zones: zonesToArchive(spec).filter((zone) => regionsOf(spec, zone).length > 0),
@@ -149,6 +159,8 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
       identity,
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
     })),
+    // A verifier accepts only those gaps that the validator has recorded for its own volume.
+    ...(auditGigabytes && { trailBytes: 1e9 * Math.max(auditGigabytes, (spec.audit?.gigabytes ?? 2) + 1) }),
     ...{ intervalSeconds, retentionDays, personalData, genesis, anchor },
   };
 }
@@ -191,7 +203,7 @@ function buildDeployment(input: ArchiverInput, instance: Instance, platform: Pla
           },
         ]
       : []),
-    secretMount("tls", startup.tls && archiveTlsSecret(name)),
+    secretMount("tls", startup.tls && archiveTlsSecret(name, instance.name)),
     secretMount("store-keys", instance.destination.s3?.credentialsSecret),
     secretMount("key-store-keys", instance.keys?.credentialsSecret),
     secretMount("trail-store-keys", trailBucketOf(spec, instance)?.credentialsSecret),
@@ -204,7 +216,17 @@ function buildDeployment(input: ArchiverInput, instance: Instance, platform: Pla
     command: ["node", "/app/archiver.mjs"],
     args: ["--config", `${mountPath("config")}/config.json`],
     workingDir,
-    ports: [{ name: "rpc", containerPort: startup.listen.port }],
+    ports: [
+      { name: "rpc", containerPort: startup.listen.port },
+      { name: "health", containerPort: startup.healthPort },
+    ],
+    env: allocatorEnv,
+    readinessProbe: {
+      httpGet: { path: "/readyz", port: "health" },
+      periodSeconds: 5,
+      timeoutSeconds: 5,
+      failureThreshold: 6,
+    },
     resources: archive.resources,
     securityContext: restrictedContainer,
     volumeMounts: mounts.flatMap(({ volumeMounts }) => volumeMounts),

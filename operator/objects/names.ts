@@ -204,6 +204,8 @@ export const webhooksName = (swarm: string) => `${swarm}-webhooks`;
 export const archiveName = (swarm: string) => `${swarm}-archive`;
 /** On archivers' pods: their host name. */
 export const archiverLabel = qualified("archiver");
-/** Secret with the archivers' certificate; same files as in `tlsSecret`. */
-export const archiveTlsSecret = (swarm: string) => `${swarm}-archive-tls`;
-export const archiveSubject = (swarm: string, namespace: string) => `CN=${swarm}-archive,O=${namespace}`;
+/** Secret with an archiver's certificate; same files as in `tlsSecret`. `zone`: "" for the main archiver. */
+export const archiveTlsSecret = (swarm: string, zone = "") =>
+  `${swarm}-archive${zone && `-${zone.toLowerCase()}-zone`}-tls`;
+export const archiveSubject = (swarm: string, namespace: string, zone = "") =>
+  `CN=${swarm}-archive${zone && `,OU=zone-${zone}`},O=${namespace}`;

@@ -28,7 +28,11 @@ export interface Platform {
   /** URL of a validator's services for gateways. The operator itself takes addresses from the pods' status. */
   readonly rpcUrl: (target: PeerTarget) => string;
   /** Port and URL of an archiver; `identity` is its host name. */
-  readonly archiverAddress: (target: PeerTarget) => { readonly port: number; readonly url: string };
+  readonly archiverAddress: (target: PeerTarget) => {
+    readonly port: number;
+    readonly healthPort: number;
+    readonly url: string;
+  };
   /** Ports of a gateway by the name of its Deployment; `asked` is the port in the spec, if there is one. */
   readonly gatewayPorts: (
     gateway: string,

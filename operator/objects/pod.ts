@@ -37,8 +37,8 @@ import {
 import type { Platform } from "./platform-interface.ts";
 import { restrictedContainer, restrictedPod } from "./pod-security-context.ts";
 
-/** Variables that bound the freed memory that a validator keeps (docs/operations/running-a-validator.md). */
-const allocatorEnv = [
+/** Variables that bound the freed memory that a process keeps (docs/operations/running-a-validator.md). */
+export const allocatorEnv = [
   { name: "MALLOC_ARENA_MAX", value: "2" },
   { name: "MALLOC_MMAP_THRESHOLD_", value: "1048576" },
   { name: "MALLOC_TRIM_THRESHOLD_", value: "16777216" },

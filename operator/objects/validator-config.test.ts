@@ -15,7 +15,7 @@ const platform: Platform = {
   bindAddress: "127.0.0.1",
   portsOf: () => ({ p2p: 1, rpc: 2, metrics: 3 }),
   peerAddress: () => "/ip4/127.0.0.1/tcp/1",
-  archiverAddress: () => ({ port: 0, url: "" }),
+  archiverAddress: () => ({ port: 0, healthPort: 0, url: "" }),
   rpcUrl: () => "",
   gatewayPorts: () => ({ clients: 4, metrics: 5 }),
   tlsSecret: () => undefined,

@@ -33,7 +33,7 @@ export function summarizeArchive(
   if (median.lag > maxLagMs)
     return {
       state: "Behind",
-      message: `The archive ends at block ${median.height}. Validators keep later blocks until their volumes are full.`,
+      message: `The archive ends at block ${median.height}. Validators keep later blocks, and refuse new payments before their volumes are full.`,
     };
   return { state: "Current", message: "The archive is less than 15 minutes behind." };
 }

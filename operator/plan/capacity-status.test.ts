@@ -28,7 +28,7 @@ test("the samples carry their rates, and the defaults carry any", () => {
   const largest = { ...quickstart, capacity: { paymentsPerDay: 2e9, duplicateWindowDays: 30 } };
   for (const spec of [quickstart, production, declared, largest]) expect(conditionOf(spec)?.status).toBe("True");
   expect(podResources(declared).validator.requests.memory).toBe("3840Mi");
-  expect([volumeSizes(quickstart).validator, volumeSizes(declared).validator]).toEqual(["20Gi", "249Gi"]);
+  expect([volumeSizes(quickstart).validator, volumeSizes(declared).validator]).toEqual(["20Gi", "251Gi"]);
 });
 
 test("a spec that is too small keeps its values, and its condition gives the numbers", () => {
@@ -38,7 +38,7 @@ test("a spec that is too small keeps its values, and its condition gives the num
   expect(conditionOf(spec)).toMatchObject({
     status: "False",
     message:
-      "For 86,400,000 payments a day with a duplicate window of 5 days, storage.size is 200Gi and needs 249Gi; resources.limits.memory is 2Gi and needs 3840Mi.",
+      "For 86,400,000 payments a day with a duplicate window of 5 days, storage.size is 200Gi and needs 251Gi; resources.limits.memory is 2Gi and needs 3840Mi.",
   });
 });
 

@@ -7,7 +7,7 @@
 import {
   missingSeats,
   seatsToSpare,
-  secondsUntilBlocksLost,
+  secondsUntilBacklogFull,
   secondsUntilTrailFull,
   settledPayments,
   settlementLatency,
@@ -253,18 +253,20 @@ or max by (swarm) (${of("storage_executed_keys")} / ${of("capacity_executed_keys
   {
     alert: "ArchiveBehind",
     severity: "warning",
-    expr: secondsUntilBlocksLost(series),
+    expr: secondsUntilBacklogFull(series),
     forMinutes: 5,
     summary: `The archive of ${swarm} is more than 15 minutes behind`,
-    description: "In {{ $value | humanizeDuration }} validators begin to delete blocks of which no other copy exists.",
+    description:
+      "In {{ $value | humanizeDuration }} validators refuse new payments, to keep the blocks that are not archived.",
   },
   {
     alert: "ArchiveLossImminent",
     severity: "critical",
-    expr: `${secondsUntilBlocksLost(series)} < 43200`,
+    expr: `${secondsUntilBacklogFull(series)} < 43200`,
     forMinutes: 5,
     summary: `Validators of ${swarm} run out of space for unarchived blocks`,
-    description: "In {{ $value | humanizeDuration }} validators begin to delete blocks of which no other copy exists.",
+    description:
+      "In {{ $value | humanizeDuration }} validators refuse new payments, to keep the blocks that are not archived.",
   },
   {
     alert: "ArchiveFailing",

@@ -29,6 +29,6 @@ export const secondsUntilTrailFull = ({ of }: Selectors) => {
   return `min by (swarm, seat) ((${left}) / rate(${of("audit_trail_written_bytes_total")}[10m]))`;
 };
 
-/** Seconds until the first validator deletes blocks that are not archived, at the last hour's rate. */
-export const secondsUntilBlocksLost = ({ of }: Selectors) =>
+/** Seconds until the first validator has no room for more unarchived blocks, at the last hour's rate. */
+export const secondsUntilBacklogFull = ({ of }: Selectors) =>
   `min by (swarm) (${of("archive_headroom_bytes")} / clamp_min(-deriv(${of("archive_headroom_bytes")}[1h]), 1) and ${of("archive_lag_seconds")} > 900)`;

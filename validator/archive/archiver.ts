@@ -25,7 +25,9 @@ import { headKey, loadHead } from "./head.ts";
 import { openDataKeys } from "./personal-data.ts";
 import { readPems, startArchiveServer } from "./server.ts";
 import { type ArchiveSnapshot, checkTrust, openSnapshot } from "./snapshot.ts";
+import { createSourceOrder } from "./source-order.ts";
 import { type ArchiveSource, connectSource } from "./sources.ts";
+import { trimTrails } from "./trail-retention.ts";
 import { extendArchive, type WriterContext } from "./writer.ts";
 
 export interface Archiver {
@@ -41,6 +43,7 @@ const retryMs = 5_000;
 const maxRetryMs = 30_000;
 const reportTimeoutMs = 10_000;
 const trailIntervalMs = 60_000;
+const trimIntervalMs = 3_600_000;
 const trailTimeoutMs = 600_000;
 
 const textOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
@@ -152,7 +155,9 @@ function createStep(snapshots: ReturnType<typeof createSnapshots>, recentProblem
       problem: failures.length > 0 ? textOf(failures[0]) : recentProblem(),
     };
     // A validator that misses a report keeps more than it has to, and its metrics show that.
-    await Promise.allSettled(sources.map(({ admin }) => admin.reportArchive(report, { timeoutMs: reportTimeoutMs })));
+    await Promise.allSettled(
+      [...sources].map(({ admin }) => admin.reportArchive(report, { timeoutMs: reportTimeoutMs })),
+    );
     if (failures.length > 0) throw failures[0];
     return isBehind === true;
   };
@@ -206,6 +211,7 @@ export async function startArchiver(
   const snapshots = createSnapshots(stores.blobs, () => chain);
   const server = await startArchiveServer(config, { chain, ...stores, ...snapshots, onProblem }, log);
   const step = createStep(snapshots, () => (performance.now() < problem.until ? problem.message : ""));
+  const slowLast = createSourceOrder();
 
   async function archiveBlocks(): Promise<void> {
     for (let isBehind = true; isBehind && !signal.aborted; ) {
@@ -214,7 +220,7 @@ export async function startArchiver(
       const pems = readPems(config);
       if (pems) server.renew(pems);
       await withSources(config, signal, async (sources) => {
-        isBehind = await step({ chain, config, ...stores, sources, onProblem });
+        isBehind = await step({ chain, config, ...stores, sources: slowLast(sources), onProblem });
       });
       log("archived", { height: snapshots.head()?.height ?? 0 });
     }
@@ -222,11 +228,18 @@ export async function startArchiver(
 
   const trailFiler = trails && createTrailFiler(trails, chain.chainId, signal, log, onProblem);
   const fileTrails = async () => trailFiler?.(config, snapshots.epoch());
+  async function trimFiledTrails(): Promise<void> {
+    const { validators, trailBytes } = config;
+    if (!trails || trailBytes === undefined) return;
+    for (const { identity } of validators)
+      if (!signal.aborted) await trimTrails(trails, `audit/${chain.chainId}/${identity}`, trailBytes);
+  }
 
   // Separate loops, so that a backlog of blocks does not delay the trails.
   const loops = [
     startLoop(archiveBlocks, () => 1_000 * config.intervalSeconds, signal, log),
     startLoop(fileTrails, () => 1_000, signal, log),
+    startLoop(trimFiledTrails, () => trimIntervalMs, signal, log),
   ];
   return {
     port: server.port,

@@ -1,4 +1,4 @@
-/** The archiver's configuration: one JSON file. It is read again for each round, except for stores, zone and port. */
+/** The archiver's configuration: one JSON file. It is read again for each round, except for stores, zone and ports. */
 
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
@@ -30,6 +30,8 @@ export const archiverSchema = z.strictObject({
   listen: z
     .strictObject({ host: z.string(), port: z.int().min(0).max(65_535) })
     .default({ host: "127.0.0.1", port: 0 }),
+  /** Plain HTTP port for probes, which answers while the process serves calls. */
+  healthPort: z.int().min(1).max(65_535).optional(),
   /** PEM files, used as client and as server, and the subjects with a role as at validators. */
   tls: z
     .strictObject({ cert: path, key: path, ca: path, operators: subjects, gateways: subjects, readers: subjects })
@@ -39,6 +41,8 @@ export const archiverSchema = z.strictObject({
   keys: destinationSchema,
   /** Store for the validators' audit trails; absent: they are not filed. */
   trails: destinationSchema.optional(),
+  /** Size beyond which a filed trail loses its oldest records. It must exceed the validators' `audit.bytes`. */
+  trailBytes: z.int().positive().optional(),
   intervalSeconds: z.number().positive().max(3_600).default(60),
   retentionDays: days.default(3_653),
   personalData: z

@@ -2,7 +2,9 @@
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { parseArgs } from "node:util";
+import { setFlagsFromString } from "node:v8";
 import { z } from "zod";
 import { createLog } from "../rpc/logging.ts";
 import { openArchiveStores, startArchiver } from "./archiver.ts";
@@ -35,8 +37,14 @@ async function main(): Promise<number> {
     await resetIndex(blobs.store, unlocked, archivedChainOf(config).chainId);
     return 0;
   }
+  // By default V8 lets the heap grow to four times what is live.
+  setFlagsFromString("--heap-growing-percent=50");
   const stopped = Promise.race([once(process, "SIGTERM"), once(process, "SIGINT")]);
   const archiver = await startArchiver(settings, createLog({ level: "info", seat: "archiver" }));
+  const { listen, healthPort } = archiverSchema.parse(settings());
+  // Readiness ignores the store: an unready pod has no DNS name, and callers would not learn the store's fault.
+  if (healthPort)
+    await once(createServer((_, response) => response.end("ok\n")).listen(healthPort, listen.host), "listening");
   await stopped;
   await archiver.stop();
   return 0;

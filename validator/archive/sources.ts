@@ -114,7 +114,7 @@ function checkResponse(
 
 /** Returns the next range; undefined if there is none yet. Rejects with `NoSourceError`. */
 export async function fetchNextRange(
-  sources: readonly ArchiveSource[],
+  sources: Iterable<ArchiveSource>,
   state: FollowerState,
   anchor: TrustAnchor,
 ): Promise<FetchedRange | undefined> {
@@ -140,8 +140,9 @@ export async function fetchNextRange(
       reasons.push(`${name}: ${rawMessage}`);
     }
   }
-  if (keptFrom.length === 0 && reasons.length < Math.max(1, sources.length)) return undefined;
-  const lowest = keptFrom.length === sources.length ? Math.min(...keptFrom) : undefined;
+  const { length } = [...sources];
+  if (keptFrom.length === 0 && reasons.length < Math.max(1, length)) return undefined;
+  const lowest = keptFrom.length === length ? Math.min(...keptFrom) : undefined;
   throw new NoSourceError(`no validator serves block ${first} (${reasons.join("; ")})`, lowest);
 }
 
@@ -150,7 +151,7 @@ export async function fetchNextRange(
  * having. Rejects with `NoSourceError` if a validator that did not answer may have one.
  */
 export async function fetchPrivatePayloads(
-  sources: readonly ArchiveSource[],
+  sources: Iterable<ArchiveSource>,
   { range, directory }: FetchedRange,
   zone: string,
   writer: PrivateWriter,

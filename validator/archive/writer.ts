@@ -36,7 +36,7 @@ export interface WriterContext {
   /** The destination without Object Lock. */
   readonly unlocked: ObjectStore;
   readonly keys: DataKeys;
-  readonly sources: readonly ArchiveSource[];
+  readonly sources: Iterable<ArchiveSource>;
   /** Called for a fault that does not stop the archiving. */
   readonly onProblem: (message: string) => void;
 }

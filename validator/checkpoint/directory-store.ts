@@ -1,6 +1,6 @@
 /** A store in a directory, such as a mounted volume. */
 import { randomUUID } from "node:crypto";
-import { link, open, readdir, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { link, open, readdir, rename, rm, rmdir, stat, utimes, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
@@ -70,6 +70,8 @@ export function openDirectoryStore(root: string): ObjectStore {
       const found = await wrapErrors(ignoreNotFound(stat(at(key))));
       if (found && found.mtimeMs > before) return { kind: "held", until: undefined };
       await wrapErrors(rm(at(key), { force: true }));
+      // An audit trail gains such folders every minute. This fails while one has other files.
+      if (dirname(key).endsWith(".p")) await rmdir(dirname(at(key))).catch(() => {});
       return { kind: "removed" };
     },
   };

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { startSwarm } from "./testing/swarm.ts";
 
 test.each([
@@ -33,4 +33,22 @@ test("messages awaiting verification use queue capacity, and forged ones release
   await swarm.until(() => answers.every(({ result }) => result !== undefined), 20_000);
   expect(answers.map(({ result }) => result?.kind)).toEqual(["refused", "refused", "overloaded"]);
   expect(services.status().queuedPayments).toBe(0);
+});
+
+test("while unarchived blocks fill the volume, new payments wait and known ones are answered", async () => {
+  const swarm = await startSwarm({ seed: 94 });
+  await swarm.until(() => swarm.status(0).executedHeight > 0, 20_000);
+  async function submit(message: Uint8Array) {
+    const answer = swarm.submit(0, message);
+    await swarm.until(() => answer.result !== undefined, 20_000);
+    return answer.result?.kind;
+  }
+  const [first, second] = [swarm.message({ id: "first" }), swarm.message({ id: "second" })];
+  await submit(first);
+  const { history } = swarm.nodes[0]!.store!;
+  vi.spyOn(history, "capacityBytes", "get").mockReturnValue(1e9);
+  const backlog = vi.spyOn(history, "unarchivedBytes", "get").mockReturnValue(0.8e9);
+  expect([await submit(first), await submit(second)]).toEqual(["accepted", "not-ready"]);
+  backlog.mockReturnValue(0.7e9);
+  expect(await submit(second)).toBe("accepted");
 });

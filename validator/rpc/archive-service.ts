@@ -4,9 +4,9 @@ import { Code, type ConnectRouter } from "@connectrpc/connect";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorStatus } from "../driver/service-interfaces.ts";
-import { defaultMinFreeBytes } from "../storage/store.ts";
+import { archiveHeadroom } from "../storage/archive-progress.ts";
 import type { Store } from "../storage/types.ts";
-import { callerKey, mayOperate } from "./authorization.ts";
+import { archiverZoneOf, type Caller, callerKey } from "./authorization.ts";
 import type { BackupOptions } from "./backup-service.ts";
 import { forbidden, invalid, retryLater } from "./errors.ts";
 import { requireServices } from "./host-process-interface.ts";
@@ -21,11 +21,13 @@ export function routeArchive(
   auditAccess: AuditPrivateAccess,
 ): void {
   const streams = createWatchers(128);
+  const mayArchive = (caller: Caller, zone: string) =>
+    caller.kind === "local" || archiverZoneOf(caller, readers) === zone;
   router.rpc(
     AdminService.method.readPrivatePayloads,
     calls.stream(async function* ({ messages }, context) {
       const caller = context.values.get(callerKey);
-      if (!mayOperate(caller, readers)) throw forbidden("read private payloads");
+      if (archiverZoneOf(caller, readers) === undefined) throw forbidden("read private payloads");
       const services = requireServices(host);
       const { settledHeight } = services.status();
       if (messages.some(({ height }) => height > settledHeight))
@@ -34,6 +36,7 @@ export function routeArchive(
       try {
         const wanted = messages.map(({ height, message }) => ({ height: Number(height), message }));
         for await (const { zone = "", ...payload } of services.privatePayloads(wanted)) {
+          if (!mayArchive(caller, zone)) throw forbidden("read private payloads of another zone");
           auditAccess(caller, zone, "read");
           yield payload;
         }
@@ -45,7 +48,7 @@ export function routeArchive(
   router.rpc(
     AdminService.method.reportArchive,
     calls.unary(async ({ chainId, zone, zones, time, height, dropUpTo, expiredBefore, erased, problem }, context) => {
-      if (!mayOperate(context.values.get(callerKey), readers)) throw forbidden("report an archive");
+      if (!mayArchive(context.values.get(callerKey), zone)) throw forbidden("report this archive");
       const services = requireServices(host);
       if (toHex(chainId) !== services.directory().chainId) throw invalid("chain_id", "is not this chain's");
       if (height > Number.MAX_SAFE_INTEGER || dropUpTo > height) throw invalid("height", "is out of bounds");
@@ -65,18 +68,10 @@ export function routeArchive(
 }
 
 /** Exports the archive's progress. `status` is the validator's. */
-export function observeArchive(
-  metrics: Metrics,
-  store: Pick<Store, "space" | "history">,
-  status: () => ValidatorStatus,
-): void {
+export function observeArchive(metrics: Metrics, store: Pick<Store, "history">, status: () => ValidatorStatus): void {
   metrics.beforeScrape(() => {
     const { archive, blockTime } = status();
-    metrics.set(
-      "archive_headroom_bytes",
-      {},
-      Math.max(0, store.space.left - store.history.unarchivedBytes - defaultMinFreeBytes),
-    );
+    metrics.set("archive_headroom_bytes", {}, Math.max(0, archiveHeadroom(store.history)));
     if (!archive) return;
     metrics.set("archive_height", {}, archive.height);
     metrics.set("archive_lag_seconds", {}, Math.max(0, blockTime - archive.time) / 1_000);

@@ -71,3 +71,13 @@ export function mayActFor(caller: Caller, institutions: readonly number[], direc
   if (caller.subject === "") return false;
   return institutions.some((index) => directory.institutions[index]?.certificateSubject === caller.subject);
 }
+
+/**
+ * Returns the residency zone of an archiver: "" for a listed subject, and `EU` for one that adds `OU=zone-EU` after its
+ * first part, so that a new zone needs no restart. Undefined for any other caller.
+ */
+export function archiverZoneOf(caller: Caller, archivers: readonly string[]): string | undefined {
+  if (caller.kind === "local" || archivers.includes(caller.subject)) return "";
+  const [, first, zone, rest = ""] = /^([^,\\]+),OU=zone-([A-Z0-9-]+)(,.+)?$/.exec(caller.subject) ?? [];
+  return archivers.includes(`${first}${rest}`) ? zone : undefined;
+}

@@ -366,7 +366,7 @@ export const metricTable = {
     labels: {},
     unit: "bytes",
     owner: "storage",
-    help: "Bytes that the volume can still take before it deletes blocks that are not archived.",
+    help: "Bytes of unarchived blocks that the validator can still take before it refuses new payments.",
   },
   archive_problem: {
     type: "gauge",

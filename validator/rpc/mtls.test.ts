@@ -4,7 +4,7 @@ import { type ClientHttp2Session, connect } from "node:http2";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import * as x509 from "@peculiar/x509";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import {
   type Authority,
   createCrl,
@@ -55,6 +55,7 @@ beforeAll(async () => {
     operators: ["CN=operator"],
     gateways: ["CN=swarm,O=bank"],
     backups: ["CN=backup"],
+    archivers: ["CN=archive,O=bank"],
   };
   server = await startTestServer(scriptedHost(script.services), {
     config: configFrom({ rpc: { host: "127.0.0.1", port: 0, tls } }).rpc,
@@ -97,6 +98,25 @@ async function codeOf(call: Promise<unknown>): Promise<Code | "ok"> {
 async function expectDenied(call: Promise<unknown>): Promise<void> {
   expect(await codeOf(call)).toBe(Code.PermissionDenied);
 }
+
+test.each([
+  ["O=bank, OU=zone-EU, CN=archive", [true, true, true, false]],
+  ["O=bank, OU=zone-CH, CN=archive", [true, false, false, false]],
+  ["O=bank, CN=archive", [true, false, false, true]],
+  ["O=other, OU=zone-EU, CN=archive", [false, false, false, false]],
+])("an archiver reads payloads and reports only for its own zone: %s", async (subject, allowed) => {
+  vi.spyOn(script.services, "privatePayloads").mockImplementation(async function* () {
+    yield { message: new Uint8Array(32), content: Uint8Array.of(1), zone: "EU" };
+  });
+  const { admin, settlement } = as(await issueCertificate(authority, subject));
+  const chainId = Buffer.from(script.services.directory().chainId, "hex");
+  const calls = [
+    settlement.getBlockRange({ fromHeight: 1n }),
+    Array.fromAsync(admin.readPrivatePayloads({})),
+    ...["EU", ""].map((zone) => admin.reportArchive({ chainId, zone })),
+  ];
+  expect(await Promise.all(calls.map(codeOf))).toEqual(allowed.map((may) => (may ? "ok" : Code.PermissionDenied)));
+});
 
 describe("connections", () => {
   test("a certificate of the authority, over HTTP/2 with TLS", async () => {

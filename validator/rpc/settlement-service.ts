@@ -33,7 +33,7 @@ import {
   type ValidatorServices,
   type ValidatorStatus,
 } from "../driver/service-interfaces.ts";
-import { callerKey, mayActFor, mayOperate, type Subjects } from "./authorization.ts";
+import { archiverZoneOf, callerKey, mayActFor, mayOperate, type Subjects } from "./authorization.ts";
 import { callerGone, forbidden, invalid, queueFull, retryLater } from "./errors.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Middleware } from "./middleware.ts";
@@ -78,6 +78,7 @@ export interface ReadOptions {
   readonly auditAccess?: AuditPrivateAccess;
   /** Client subjects that may read block ranges. */
   readonly readers: readonly string[];
+  readonly archivers?: readonly string[];
   readonly watchers: Watchers;
   /** Client subjects that may read everything. */
   readonly operators: readonly string[];
@@ -236,11 +237,18 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
   routeRanges(router, options);
 }
 
-function routeRanges(router: ConnectRouter, { services, calls, readers, operators, gateways }: ReadOptions): void {
+function routeRanges(
+  router: ConnectRouter,
+  { services, calls, readers, operators, gateways, archivers = [] }: ReadOptions,
+): void {
   router.rpc(
     SettlementService.method.getBlockRange,
     calls.unary(async ({ fromHeight, fromEpoch, knownDirectory }, context) => {
-      if (!mayOperate(context.values.get(callerKey), [...readers, ...operators, ...gateways]))
+      const caller = context.values.get(callerKey);
+      if (
+        !mayOperate(caller, [...readers, ...operators, ...gateways]) &&
+        archiverZoneOf(caller, archivers) === undefined
+      )
         throw forbidden("read block ranges");
       requireProtobuf(context);
       if (fromHeight === 0n) throw invalid("from_height", "must be at least 1");

@@ -4,7 +4,7 @@ import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import type { ValidatorConfig } from "../config.ts";
 import { type AdminOptions, routeAdmin } from "./admin-service.ts";
 import { routeArchive } from "./archive-service.ts";
-import { type Caller, isKnownCaller } from "./authorization.ts";
+import { archiverZoneOf, type Caller, isKnownCaller } from "./authorization.ts";
 import { routeBackup } from "./backup-service.ts";
 import type { Host } from "./host-process-interface.ts";
 import { requireServices } from "./host-process-interface.ts";
@@ -42,8 +42,9 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const { config, host, metrics, log, telemetry } = options;
   const watchers = createWatchers(config.limits.watchers);
   const { operators = [], gateways = [], backups = [], archivers = [], readers = [] } = config.tls ?? {};
-  const named = [...operators, ...gateways, ...backups, ...archivers, ...readers];
-  const knows = (caller: Caller) => isKnownCaller(caller, named, () => host.services()?.directory());
+  const named = [...operators, ...gateways, ...backups, ...readers];
+  const knows = (caller: Caller) =>
+    isKnownCaller(caller, named, () => host.services()?.directory()) || archiverZoneOf(caller, archivers) !== undefined;
   const calls = createMiddleware({ metrics, log, knows, note: host.note });
   const auditAccess = createPrivateAccessAudit(host.note);
   const maxBytesByMethod: Readonly<Record<string, number>> = {
@@ -69,7 +70,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     metrics,
     log,
     routes: (router) => {
-      const roles = { operators, gateways, readers: [...readers, ...archivers] };
+      const roles = { operators, gateways, readers, archivers };
       routeSettlement(router, {
         services: () => requireServices(host),
         calls,

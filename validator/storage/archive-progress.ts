@@ -79,3 +79,12 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
     },
   };
 }
+
+/** Share of the history's space that unarchived blocks may take. The rest is for the log, the trail and empty blocks. */
+const unarchivedShare = 0.75;
+
+/** Returns the bytes of unarchived blocks that a validator can still take. Below 0 it refuses new payments. */
+export const archiveHeadroom = (history: {
+  readonly capacityBytes: number;
+  readonly unarchivedBytes: number;
+}): number => unarchivedShare * history.capacityBytes - history.unarchivedBytes;

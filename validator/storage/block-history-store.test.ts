@@ -231,3 +231,29 @@ test("an erasure deletes archived history, and outlasts a restart and a failing 
   const { archive } = await openArchived(disk, 1 << 30);
   expect([archive.isErased("QSWADEFFXXX", 0), archive.isErased("QSWADEFFXXX", 86_400_000)]).toEqual([true, false]);
 });
+
+test("an erasure deletes the blocks that a new validator has backfilled", async () => {
+  const store = await openArchived(createSimDisk(createRandom(1)), 1 << 30);
+  const bytes = Uint8Array.of(1);
+  await store.history.add(
+    { height: 3, block: bytes, finalization: bytes, outcome: bytes },
+    (async function* () {})(),
+    -1,
+  );
+  await store.history.flush(-1);
+  expect(store.history.has(3)).toBe(true);
+  await store.reportArchive({ ...report, zones: [], height: 30, dropUpTo: 5 });
+  expect(store.history.bytes).toBe(0);
+});
+
+test("erased payloads leave a log whose segment never fills within three checkpoints", async () => {
+  const store = unwrapStore(await openStore(createSimDisk(createRandom(1)), "/v", { ...small, segmentBytes: 1 << 26 }));
+  for (let at = 1; at <= 40; at++) {
+    await settle(store, at);
+    if (at % 10 !== 0) continue;
+    await prune(store, at);
+    await store.reportArchive({ ...report, zones: [], height: at, dropUpTo: 10 });
+  }
+  expect(await store.privatePayload(digestOf("message 10"), height(10))).toBeUndefined();
+  expect(await readBlock(store, 40)).toBe(40);
+});

@@ -49,8 +49,8 @@ export interface History {
   /** Size of the files with blocks that an archiver still needs. */
   readonly unarchivedBytes: number;
   /**
-   * Drops the oldest blocks until `free` bytes of the disk are free, even unarchived ones, because settlement must
-   * continue. Returns the free bytes.
+   * Drops the oldest blocks until `free` bytes of the disk are free, even unarchived ones, because voting must
+   * continue; `archiveHeadroom` stops new payments well before that. Returns the free bytes.
    */
   reclaimSpace(free: number): Promise<number>;
   /** Free bytes of the disk plus those of the history, all of which the log can use, as of the last `reclaimSpace`. */
@@ -111,6 +111,8 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   const eras = await openEraLeaves(disk, directory);
   const bytes = () => runs.reduce((sum, run) => sum + run.bytes, 0);
   const writers = new Map<1 | -1, RunWriter>();
+  /** Number of writes under way in each direction. */
+  const busy = { 1: 0, [-1]: 0 };
   const damaged = new Set<number>();
   let capacityBytes = (await disk.free()) + bytes();
   const maxBytes = () => options.bytes ?? capacityBytes / 2;
@@ -175,12 +177,14 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
 
   /** Runs writes in one direction. After a disk error synced blocks stay, and the rest goes to a new run. */
   async function runWrite(step: 1 | -1, work: () => Promise<void>): Promise<void> {
+    busy[step] += 1;
     try {
       await work();
     } catch (error) {
       await closeWriter(step);
       throw asStorageFault(error, directory);
     } finally {
+      busy[step] -= 1;
       version += 1;
     }
   }
@@ -188,8 +192,9 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   const flush = (step: 1 | -1) =>
     runWrite(step, async () => {
       await writers.get(step)?.sync();
-      const open = writers.get(step);
-      if (open && isErased(open.run)) await closeWriter(step);
+      // A finished backfill leaves its last run open, and never flushes again.
+      for (const [each, { run }] of writers)
+        if (isErased(run) && (each === step || busy[each] === 0)) await closeWriter(each);
       while (await dropOldest((run) => isArchived(run) && (isErased(run) || bytes() > maxBytes())));
     });
 

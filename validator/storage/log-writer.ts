@@ -50,6 +50,8 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
   let prepared: OpenSegment | undefined;
   /** True after a failed sync. Nothing more is written to that file, because its pages cannot be trusted. */
   let untrusted = false;
+  /** Number of a segment that takes no further groups although it has room. */
+  let ended = -1;
   const markerMutex = createMutex();
   /** Updates the boot marker, one change at a time: new segments, pruning and checkpoints all change it. */
   function mark(change: Partial<BootMarker>): Promise<void> {
@@ -83,7 +85,7 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
     const bytes = records.reduce((sum, record) => sum + recordBytes(record), 0);
     const length = head?.segment.length ?? 0;
     const full = length > segmentHeaderBytes && length + bytes > options.segmentBytes;
-    if (head === undefined || full || untrusted || prepared !== undefined) await roll();
+    if (head === undefined || full || ended === state.newest || untrusted || prepared !== undefined) await roll();
     try {
       return await writeGroup(records);
     } catch (error) {
@@ -120,7 +122,11 @@ export function createLogWriter(disk: Disk, directory: string, options: LogOptio
     }));
   }
 
-  return { roll, write, check: () => checkInPlace(head), mark };
+  function endSegment(): void {
+    ended = state.newest;
+  }
+
+  return { roll, endSegment, write, check: () => checkInPlace(head), mark };
 }
 
 function createHeader(state: ScannedLog, options: LogOptions, number: number): SegmentHeader {

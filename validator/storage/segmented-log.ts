@@ -28,6 +28,8 @@ export interface Log {
   /** Reads several records. Adjacent records of one segment take one read. */
   readAll(records: readonly { readonly location: Location; readonly kind: number }[]): Promise<readonly Uint8Array[]>;
   segmentLength(segment: number): number;
+  /** Makes the next commit begin a new segment, so that the newest one can be dropped. */
+  endSegment(): void;
   /** Removes the segments below this one, never the newest. */
   dropBelow(segment: number): Promise<void>;
   /** Height of the newest checkpoint that the boot marker demands. */
@@ -102,7 +104,7 @@ function createLog(
   state: ScannedLog,
 ): Log & { begin(): Promise<void> } {
   const { segments, boot } = state;
-  const { roll, write, check, mark } = createLogWriter(disk, directory, options, state);
+  const { roll, endSegment, write, check, mark } = createLogWriter(disk, directory, options, state);
   let queue: Pending[] = [];
   let bufferedBytes = 0;
   let draining: Promise<void> | undefined;
@@ -178,6 +180,7 @@ function createLog(
       return sum;
     },
     begin: roll,
+    endSegment,
     commit,
     buffer: (records, durable) => enqueue(pendingOf(records, durable, undefined)),
     read: async (location, kind) => (await readAll(disk, segments, [{ location, kind }]))[0]!,

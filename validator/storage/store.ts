@@ -53,7 +53,6 @@ export interface StoreOptions extends Omit<ExecutedKeysOptions, "random"> {
 }
 
 const defaultSegmentBytes = 64 << 20;
-export const defaultMinFreeBytes = 2 * defaultSegmentBytes;
 
 export type StoreOpening =
   | { readonly kind: "ok"; readonly store: Store }
@@ -159,6 +158,8 @@ function createStore(parts: Parts): Store {
   const { directory, log, checkpoints, contents, history, keys, handovers, vault, trail } = parts;
   const pendingWrites = createPendingWrites(contents, vault, parts.grace);
   const pruneMutex = createMutex();
+  /** The log's newest segment has no payloads of blocks up to this height. */
+  let cleanUpTo = 0;
 
   /** Adds the trail's pending entries to the next commit, before its own records. */
   function bufferAuditEntries(): void {
@@ -189,6 +190,10 @@ function createStore(parts: Parts): Store {
     await trail?.publish().catch(rethrowAsFault(directory));
     await archiveSettledBlocks(log, contents, history, below);
     await compactLog(log, contents, below, parts.grace, waiting);
+    if (parts.archive.dropUpTo <= cleanUpTo) return;
+    // A quiet chain may take days to fill the segment with erased payloads.
+    log.endSegment();
+    cleanUpTo = Math.max(0, below - parts.grace - 1);
   }
 
   return {

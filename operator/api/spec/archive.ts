@@ -36,6 +36,10 @@ export const archive = z.strictObject({
   retentionDays: integer(1, 36_500)
     .default(3_653)
     .meta({ description: "How long blocks are kept, and with them status and proof of their payments, days." }),
+  auditGigabytes: integer(1, 20).optional().meta({
+    description:
+      "Size beyond which a filed audit trail loses its oldest records, for a store without lifecycle rules. At least one more than `audit.gigabytes` is kept. Default: no limit.",
+  }),
   personalData: z
     .strictObject({
       retentionDays: integer(1, 36_500).default(1_827).meta({

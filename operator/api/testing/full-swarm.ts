@@ -36,6 +36,7 @@ const written = withEdits(quickstart, {
   },
   "spec.archive.personalData": { erasures: [{ bic: "QSWADEFFXXX", day: "2027-01-31" }] },
   "spec.security": { readers: ["CN=books"] },
+  "spec.archive.auditGigabytes": 15,
   "spec.archive.keys": s3,
   "spec.archive.zones": [{ name: "EU", destination: { s3 }, keys: s3 }],
   "spec.restoreFrom": { s3: { ...s3, manifest: "m.json" }, recoverySecret: "recovery" },

@@ -225,7 +225,7 @@ groups:
           severity: warning
         annotations:
           summary: The archive of {{ $labels.swarm }} is more than 15 minutes behind
-          description: In {{ $value | humanizeDuration }} validators begin to delete blocks of which no other copy exists.
+          description: In {{ $value | humanizeDuration }} validators refuse new payments, to keep the blocks that are not archived.
           runbook_url: /d/swarm-runbooks#archivebehind
       - alert: ArchiveLossImminent
         expr: min by (swarm) (archive_headroom_bytes / clamp_min(-deriv(archive_headroom_bytes[1h]), 1) and archive_lag_seconds > 900) < 43200
@@ -234,7 +234,7 @@ groups:
           severity: critical
         annotations:
           summary: Validators of {{ $labels.swarm }} run out of space for unarchived blocks
-          description: In {{ $value | humanizeDuration }} validators begin to delete blocks of which no other copy exists.
+          description: In {{ $value | humanizeDuration }} validators refuse new payments, to keep the blocks that are not archived.
           runbook_url: /d/swarm-runbooks#archivelossimminent
       - alert: ArchiveFailing
         expr: max by (swarm) (archive_problem) == 1

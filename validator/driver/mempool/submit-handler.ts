@@ -4,6 +4,7 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { messageIdOf } from "../../../protocol/codec/payment-message.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Digest, Height } from "../../../protocol/consensus/types.ts";
+import { archiveHeadroom } from "../../storage/archive-progress.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import { maxBatchesPerMember } from "../limits.ts";
@@ -26,7 +27,7 @@ export interface SubmitHandler extends Pick<ValidatorServices, "submit" | "shed"
 }
 
 export interface SubmitHandlerOptions
-  extends Pick<DriverContext, "clock" | "observe" | "runCooperatively" | "membership" | "limits"> {
+  extends Pick<DriverContext, "clock" | "observe" | "runCooperatively" | "membership" | "limits" | "store"> {
   readonly chain: () => ChainView;
   readonly submissions: SubmissionQueue;
   readonly index: MessageIndex;
@@ -207,6 +208,7 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
       if (checked.kind === "refused") return checked;
       const known = await checkDuplicate(checked.submission);
       if (known) return known;
+      if (archiveHeadroom(options.store.history) < 0) return refuseUntilArchived(options);
       // Another call with the same id may have arrived during the lookup in the log.
       const { message, hash } = checked.submission;
       if (submissions.find(message.header.institution, messageIdOf(message.header, hash)))
@@ -219,4 +221,11 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
       return whenAccepted(entry);
     },
   };
+}
+
+/** Measures the free space again for the client's next attempt, because the volume may have been expanded. */
+async function refuseUntilArchived({ store }: SubmitHandlerOptions): Promise<SubmitResult> {
+  // A failing disk is reported by the next write.
+  await store.history.reclaimSpace(0).catch(() => {});
+  return { kind: "not-ready", reason: "the volume is full of blocks that are not archived yet" };
 }

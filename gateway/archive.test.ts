@@ -124,3 +124,14 @@ test("a recent payment has its status while the archive is down", async () => {
   await it.settle();
   expect(await (await it.get(`/payments/${uetrAt(9)}`, receiver)).json()).toMatchObject({ status: "ACSC" });
 });
+
+test("an archive that a restore left behind reports and delivers no undone payment", async () => {
+  await pay();
+  const { settings } = await startArchive(it.swarm, Buffer.from(it.gateway.directory()!.chainId).toString("hex"));
+  await it.stop();
+  it.swarm.restore(0);
+  it.swarm.pass(Date.now());
+  await it.restart(settings);
+  expect((await it.get(...queries[1])).status).toBe(404);
+  expect(await it.feedOf(receiver)).toEqual([]);
+});

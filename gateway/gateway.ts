@@ -101,7 +101,13 @@ function assembleGateway(config: GatewayConfig, log: Logger, keys: GatewayKeys, 
   const { submitTimeoutMs: timeoutMs, messageLifetimeMs } = config;
   const { institutions } = keys;
   const [metrics, store, recent] = [createMetrics(), new Store(), new RecentBlocks()];
-  const { validators, archives, use: useValidators, close: disconnect } = connectValidators(config, log, metrics);
+  const chain = (): Directory | undefined => watch.newest;
+  const {
+    validators,
+    archives,
+    use: useValidators,
+    close: disconnect,
+  } = connectValidators(config, log, metrics, chain);
   const stop = new AbortController();
   const { signal } = stop;
   const hooks = { prepare: (found: Directory) => openStore(gateway, found), onPoll: () => void measure(gateway) };

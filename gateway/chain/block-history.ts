@@ -21,11 +21,13 @@ const PAGE = { messages: 2_000, ms: 3_000 };
 const MAX_CONCURRENT_READS = 4;
 const withStreamSlot = createKeyedMutex();
 
+/** `failures`: reads in a row that got nothing. Each doubles the time, or a slow source's large block would never arrive. */
 export async function readHistory(
   scope: LookupScope,
   recent: RecentBlocks,
   from: number,
   signal: AbortSignal,
+  failures = 0,
 ): Promise<HistoryPage> {
   const { institution } = scope;
   const end = from < recent.first ? recent.first - 1 : recent.height;
@@ -42,10 +44,10 @@ export async function readHistory(
   };
   if (from >= recent.first) return recent.from(from).every(add) ? { ...page, last: end } : page;
   return withStreamSlot(institution % MAX_CONCURRENT_READS, async () => {
-    const { covered = 0, keptFrom = 0 } = await withinPageTime(signal, (ended) => readArchive(scope, from, add, ended));
-    page.last = Math.max(page.last, Math.min(end, covered));
+    const ms = PAGE.ms * 2 ** Math.min(failures, 3);
+    const keptFrom = await withinPageTime(ms, signal, (ended) => readArchive(scope, from, add, ended));
     if (page.last >= from) return page;
-    const pruned = await withinPageTime(signal, (ended) => readValidators(scope, from, add, ended));
+    const pruned = await withinPageTime(ms, signal, (ended) => readValidators(scope, from, add, ended));
     const last = Math.min(end, pruned, keptFrom - 1);
     return page.last < from && last >= from ? { blocks: [], last, isGap: true } : page;
   });
@@ -55,9 +57,13 @@ export async function readHistory(
 type AddBlock = (block: SettledBlock) => boolean;
 
 /** Ends the streams of `read` when it returns, or after the time for a page. */
-async function withinPageTime<T>(signal: AbortSignal, read: (ended: AbortSignal) => Promise<T>): Promise<T> {
+async function withinPageTime<T>(
+  ms: number,
+  signal: AbortSignal,
+  read: (ended: AbortSignal) => Promise<T>,
+): Promise<T> {
   const stop = new AbortController();
-  const timer = setTimeout(() => stop.abort(), PAGE.ms);
+  const timer = setTimeout(() => stop.abort(), ms);
   try {
     return await read(AbortSignal.any([signal, stop.signal]));
   } finally {
@@ -66,26 +72,18 @@ async function withinPageTime<T>(signal: AbortSignal, read: (ended: AbortSignal)
   }
 }
 
-/** `covered`: the archived height, if all was read. `keptFrom`: the archive's first block, if it lacks `from`. */
-async function readArchive(
-  scope: LookupScope,
-  from: number,
-  add: AddBlock,
-  signal: AbortSignal,
-): Promise<{ readonly covered?: number; readonly keptFrom?: number }> {
+/** Returns the archive's first height if it lacks `from`, else 0. Its stream ends with the newest archived block. */
+async function readArchive(scope: LookupScope, from: number, add: AddBlock, signal: AbortSignal): Promise<number> {
   const { institution } = scope;
   const client = archiveScope(scope)?.validators[0]?.client;
-  if (client === undefined) return { keptFrom: Number.POSITIVE_INFINITY };
+  if (client === undefined) return Number.POSITIVE_INFINITY;
   try {
-    // The stream omits blocks without messages, so it does not show where it ended.
-    const covered = Number((await client.findPayments({ institution }, { signal })).horizon?.height ?? 0);
-    if (covered < from) return {};
     for await (const block of client.watchSettlements({ institution, fromHeight: BigInt(from) }, { signal }))
-      if (!add(block)) return {};
-    return signal.aborted ? {} : { covered };
+      if (!add(block)) break;
+    return 0;
   } catch (error) {
     const { code, metadata } = ConnectError.from(error);
-    return code === Code.OutOfRange ? { keptFrom: Number(metadata.get("kept-from")) } : {};
+    return code === Code.OutOfRange ? Number(metadata.get("kept-from")) : 0;
   }
 }
 

@@ -19,12 +19,13 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { failOver, markUnresponsive } from "./failover.ts";
+import type { Directory } from "./participant-directory.ts";
 import type { Validator } from "./validator-client.ts";
 
 /** A settled message with its private payload, checked against the hash that validators agreed on. */
 export interface MessageWithPayload {
   readonly message: PaymentMessage;
-  /** Undefined when the message commits to no private payload. */
+  /** Undefined when the message commits to no private payload. For a recipient, other items than its own are unverified. */
   readonly items: readonly PrivateItem[] | undefined;
 }
 
@@ -36,6 +37,14 @@ export interface FetchResult {
   readonly opened: ReadonlyMap<string, MessageWithPayload>;
   /** Seats of which every validator says that it has none of the missing messages. */
   readonly absentAt: ReadonlySet<string>;
+  /** True if fetching stopped at `maxBytes`. */
+  readonly isTooLarge: boolean;
+}
+
+export interface FetchOptions {
+  /** Fetches only the items of payments to this institution's accounts, as the directory has them. */
+  readonly recipient?: { readonly institution: number; readonly directory: Directory } | undefined;
+  readonly maxBytes?: number | undefined;
 }
 
 /** Fetches messages of the block at this height, each from the first validator that serves it correctly. */
@@ -44,7 +53,10 @@ export async function fetchMessages(
   outcomes: readonly Pick<MessageOutcome, "message">[],
   height: bigint,
   timeoutMs: number,
+  { recipient, maxBytes = 0 }: FetchOptions = {},
 ): Promise<FetchResult> {
+  const request = { height, maxBytes, ...(recipient && { creditor: recipient.institution }) };
+  let [bytes, isTooLarge] = [0, false];
   const opened = new Map<string, MessageWithPayload>();
   const [absentAt, othersAt] = [new Set<string>(), new Set<string>()];
   const missing = new Map(outcomes.map(({ message }) => [toHex(message), message]));
@@ -55,21 +67,26 @@ export async function fetchMessages(
       // Messages that do not fit into one answer come with the next.
       for (let requested = Number.POSITIVE_INFINITY; missing.size > 0 && missing.size < requested; ) {
         requested = missing.size;
-        const answer = await client.getPrivate({ messages: [...missing.values()], height }, { timeoutMs });
+        const answer = await client.getPrivate({ ...request, messages: [...missing.values()] }, { timeoutMs });
+        for (const { length } of [...answer.signed, ...answer.contents]) bytes += length;
+        if (maxBytes > 0 && bytes > maxBytes) throw new ConnectError("too large", Code.OutOfRange);
         for (const [at, signed] of answer.signed.entries()) {
-          const one = await runCooperatively(verifyServedMessage(signed, answer.contents[at] ?? new Uint8Array()));
+          const one = await runCooperatively(
+            verifyServedMessage(signed, answer.contents[at] ?? new Uint8Array(), recipient),
+          );
           if (one !== undefined && missing.delete(one.name)) opened.set(one.name, one.opened);
         }
       }
     } catch (error) {
       const { code } = ConnectError.from(error);
       isAbsent = code === Code.NotFound || code === Code.FailedPrecondition;
+      isTooLarge ||= maxBytes > 0 && code === Code.OutOfRange;
       if (code === Code.DeadlineExceeded) markUnresponsive(validator);
     }
     (isAbsent ? absentAt : othersAt).add(seat);
-    return missing.size === 0 ? opened : undefined;
+    return missing.size === 0 || isTooLarge ? opened : undefined;
   });
-  return { opened, absentAt: absentAt.difference(othersAt) };
+  return { opened, absentAt: absentAt.difference(othersAt), isTooLarge };
 }
 
 /** Fetches one message; undefined when no validator serves it now. */
@@ -90,7 +107,11 @@ interface NamedMessage {
 }
 
 /** Decodes a served message, computes its name from its bytes, and checks that the private payload belongs to it. */
-function* verifyServedMessage(signed: Uint8Array, content: Uint8Array): Generator<void, NamedMessage | undefined> {
+function* verifyServedMessage(
+  signed: Uint8Array,
+  content: Uint8Array,
+  recipient: FetchOptions["recipient"],
+): Generator<void, NamedMessage | undefined> {
   if (signed.length === entryLength) return verifyServedEntry(signed, content);
   const checked = checkMessage(signed);
   if (checked.kind === "refused") return undefined;
@@ -99,9 +120,29 @@ function* verifyServedMessage(signed: Uint8Array, content: Uint8Array): Generato
   if (message.header.privateRoot.every((byte) => byte === 0)) return { name, opened: { message, items: undefined } };
   yield;
   const items = decodePrivatePayload(content);
-  if (items.kind === "refused" || !(yield* matchesMessage(message, items.value, sha256))) return undefined;
-  return { name, opened: { message, items: items.value } };
+  if (items.kind === "refused") return undefined;
+  const matches = recipient
+    ? matchesPaymentsTo(recipient, message, items.value)
+    : matchesMessage(message, items.value, sha256);
+  return (yield* matches) ? { name, opened: { message, items: items.value } } : undefined;
 }
+
+function* matchesPaymentsTo(
+  { institution, directory }: NonNullable<FetchOptions["recipient"]>,
+  { header, records }: PaymentMessage,
+  items: readonly PrivateItem[],
+): Generator<void, boolean> {
+  if (items.length !== header.count) return false;
+  for (const [at, item] of items.entries()) {
+    const { creditor, commitment } = readRecord(records, at);
+    if (directory.accounts.get(creditor)?.institution === institution && !isCommitted(item, commitment)) return false;
+    yield;
+  }
+  return true;
+}
+
+const isCommitted = (item: PrivateItem, commitment: Uint8Array): boolean =>
+  Buffer.compare(privateLeaf(item, sha256).subarray(0, commitment.length), commitment) === 0;
 
 /** Does the same for a bundle entry, whose name also comes from its bytes. */
 function verifyServedEntry(entry: Uint8Array, content: Uint8Array): NamedMessage | undefined {
@@ -112,6 +153,5 @@ function verifyServedEntry(entry: Uint8Array, content: Uint8Array): NamedMessage
   const items = decodePrivatePayload(content);
   const [item, ...others] = items.kind === "ok" ? items.value : [];
   if (item === undefined || others.length > 0) return undefined;
-  const matches = Buffer.compare(privateLeaf(item, sha256).subarray(0, commitment.length), commitment) === 0;
-  return matches ? { name, opened: { message, items: [item] } } : undefined;
+  return isCommitted(item, commitment) ? { name, opened: { message, items: [item] } } : undefined;
 }

@@ -1,8 +1,9 @@
 /** Validator client: connections, submission with failover, and reads that any validator can serve. */
-import { type Client, Code, ConnectError, createClient } from "@connectrpc/connect";
+import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
 import type { Logger } from "pino";
 import { createSession } from "../../lib/net/http2-session.ts";
 import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import { SettlementService, SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
@@ -45,11 +46,21 @@ export interface Connections {
 /** Above the largest report of a block: 320 batches of 4,000 single payments, at about 96 bytes each. */
 const MAX_RESPONSE_BYTES = 160 * 1024 * 1024;
 
+/** Names the chain in each call. An archive that a restore has left behind then refuses, and reports no undone payment. */
+function forChain(transport: Transport, chain: () => Directory | undefined): Transport {
+  const header = (known = chain()) => known && { "chain-id": toHex(known.chainId) };
+  return {
+    unary: (method, signal, timeoutMs, _, input) => transport.unary(method, signal, timeoutMs, header(), input),
+    stream: (method, signal, timeoutMs, _, input) => transport.stream(method, signal, timeoutMs, header(), input),
+  };
+}
+
 /** Opens HTTP/2 clients. They connect when first used, and reconnect with the certificate that is current then. */
 export function connectValidators(
   { validators: first, validatorTls: tls, archives }: Pick<GatewayConfig, "archives" | "validators" | "validatorTls">,
   log: Logger,
   { overdue }: Pick<Metrics, "overdue">,
+  chain: () => Directory | undefined = () => undefined,
 ): Connections {
   // Every new session reads this object, so renewed certificates are assigned to it.
   const secure: Partial<TlsMaterial> = {};
@@ -62,12 +73,12 @@ export function connectValidators(
   const open = new Map<string, ReturnType<typeof connect>>();
   const validators: Validator[] = [];
 
-  const connect = ({ seat, url }: Targets[number]) => {
+  const connect = ({ seat, url }: Targets[number], isArchive = false) => {
     const session = createSession(url, () => secure);
     const transport = createValidatorTransport(url, session, MAX_RESPONSE_BYTES);
     const validator: { -readonly [field in keyof Validator]: Validator[field] } = {
       seat,
-      client: createClient(SettlementService, transport),
+      client: createClient(SettlementService, isArchive ? forChain(transport, chain) : transport),
       isSilent: session.isSilent,
     };
     return { validator, end: session.end };
@@ -84,7 +95,10 @@ export function connectValidators(
     for (const [name, { validator, end }] of open) if (!now.includes(validator) && open.delete(name)) end();
   };
   use(first);
-  const archivers = archives.map(({ url, zone }) => ({ zone, ...connect({ seat: `archive ${zone ?? ""}`, url }) }));
+  const archivers = archives.map(({ url, zone }) => ({
+    zone,
+    ...connect({ seat: `archive ${zone ?? ""}`, url }, true),
+  }));
   return {
     archives: archivers.map(({ validator, zone }) => ({ ...validator, zone })),
     validators,

@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
+import { decodePrivatePayload, encodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { parseStoredMessage } from "../testing/fake-ledger.ts";
 import { BANKS, failWith } from "../testing/fake-swarm.ts";
@@ -126,9 +127,9 @@ test("a reader that disconnects frees its place", async () => {
   await expect.poll(async () => (await read()).status).toBe(200);
 });
 
-test("readers that do not read hold a bounded number of a feed's payments", async () => {
+test("readers that do not read hold a bounded part of a feed", async () => {
   it.swarm.scriptAll({
-    report: (block) => ({ ...block, messages: block.messages.map((one) => ({ ...one, settled: 8_000 })) }),
+    report: (block) => ({ ...block, messages: block.messages.map((one) => ({ ...one, settled: 8_192 })) }),
   });
   await pay(1);
   const fetches = vi.spyOn(it.gateway.validators[0]!.client, "getPrivate");
@@ -138,4 +139,39 @@ test("readers that do not read hold a bounded number of a feed's payments", asyn
   expect(fetches).toHaveBeenCalledTimes(3);
   await readers[0]?.return(undefined);
   expect(await entries[3]).toMatchObject({ value: { kind: "pacs.008" } });
+});
+
+test("messages that exceed their reservation are fetched one at a time, as the reader takes them", async () => {
+  const after = `<RmtInf>${`<Ustrd>${"x".repeat(140)}</Ustrd>`.repeat(400)}</RmtInf>`;
+  for (const n of [1, 2, 3]) await it.post(writeFile({ messageId: `M-${n}`, payments: [{ uetr: uetrAt(n), after }] }));
+  await it.settle();
+  const fetches = vi.spyOn(it.gateway.validators[0]!.client, "getPrivate");
+  await it.feedOf(newcomer, "?limit=1");
+  expect(fetches.mock.calls.map(([{ messages }]) => messages?.length)).toEqual([3, 1]);
+  expect((await it.feedOf(newcomer)).flatMap(({ uetrs }) => uetrs)).toEqual([1, 2, 3].map(uetrAt));
+});
+
+test("a payment to an account that the gateway does not know yet is not skipped", async () => {
+  await pay(1);
+  const accounts = it.gateway.directory()!.accounts as Map<number, unknown>;
+  const all = [...accounts];
+  accounts.clear();
+  let fetches = 0;
+  it.swarm.forgePrivate = (content) => {
+    if (++fetches === 2) for (const [index, account] of all) accounts.set(index, account);
+    return content;
+  };
+  expect(await heights(newcomer)).toEqual([1]);
+});
+
+test("a delivery needs no other bank's items, and a validator cannot withhold the bank's own", async () => {
+  await it.post(writeFile({ payments: [{}, { creditorAgent: "QSWCSGSGXXX" }] }));
+  await it.settle();
+  const whole = await it.feedOf(newcomer);
+  const empty = { salt: new Uint8Array(16), content: new Uint8Array(0) };
+  it.swarm.forgePrivate = (content, seat) => {
+    const items = decodePrivatePayload(content);
+    return encodePrivatePayload([seat === "d" && items.kind === "ok" ? items.value[0]! : empty, empty]);
+  };
+  expect(await it.feedOf(newcomer)).toEqual(whole);
 });

@@ -50,20 +50,26 @@ export type ReadFeed = (
 ) => AsyncGenerator<FeedEvent>;
 
 const RETRY_MS = 250;
-/** Groups of messages that are fetched at once, and their payments: a round trip may take longer than a block. */
-const READ_AHEAD = { groups: 16, payments: 4_000 };
-/** Payments that the readers of one feed may hold in memory. Beyond that they wait for each other. */
-const MAX_HELD_PAYMENTS = 24_000;
+const MIB = 2 ** 20;
+/** Groups of messages that are fetched at once, and their bytes: a round trip may take longer than a block. */
+const READ_AHEAD = { groups: 16, bytes: 8 * MIB };
+/** Bytes that the readers of one feed may reserve. Beyond that they wait for each other. */
+const MAX_HELD_BYTES = 48 * MIB;
+/** Sizes are not known before fetching. A group that exceeds its reservation is fetched again, message by message. */
+const RESERVED_BYTES = { group: 64 * 1024, payment: 2_048, largestMessage: 17 * MIB };
+
+/** Reserved bytes. Single messages have their own share, because their readers already hold groups. */
+type Held = Record<"groups" | "messages", number>;
 
 export function createFeedReader(sources: FeedSources): ReadFeed {
   const { recent, scopeOf } = sources;
   /** The first height that may have an entry after a cursor, so that a quiet bank's polls read each block once. */
   const searched = createCache<string, number>(20_000);
-  const heldBy = new Map<string, { payments: number }>();
+  const heldBy = new Map<string, Held>();
   return async function* (institution, name, after, signal) {
-    const held = heldBy.get(`${institution}/${name}`) ?? { payments: 0 };
+    const held = heldBy.get(`${institution}/${name}`) ?? { groups: 0, messages: 0 };
     heldBy.set(`${institution}/${name}`, held);
-    let cursor = after;
+    let [cursor, failures] = [after, 0];
     const memo = () => `${institution}/${name}/${cursor}`;
     for (let from = searched.get(memo()) ?? heightAfter(cursor); !signal.aborted; ) {
       const isCurrent = from > recent.height;
@@ -75,12 +81,13 @@ export function createFeedReader(sources: FeedSources): ReadFeed {
       const page: HistoryPage =
         name === "local-reports"
           ? { blocks: [], last: recent.height }
-          : await readHistory(scopeOf(institution), recent, from, signal);
+          : await readHistory(scopeOf(institution), recent, from, signal, failures);
       if (page.isGap && cursor > 0n) {
         const detail = `blocks ${from} to ${page.last} are no longer kept: their payments are not in this feed`;
         return yield { kind: "gone", detail, cursor: lastCursorOfBlock(page.last) };
       }
-      if (page.last < from) await sleep(RETRY_MS, signal);
+      failures = page.last < from ? failures + 1 : 0;
+      if (failures > 0) await sleep(RETRY_MS, signal);
       const reader = { ...sources, institution, name, signal };
       for await (const entry of runSteps(await planPage(reader, page, from, cursor), held, signal)) {
         cursor = cursorOf(entry);
@@ -105,8 +112,9 @@ interface Placed extends ChainPosition {
 
 /** Work that makes consecutive entries. Its result is incomplete if the reader's signal has aborted. */
 interface Step extends ChainPosition {
-  readonly payments: number;
-  readonly run: () => Promise<readonly FeedEntry[]>;
+  readonly bytes: number;
+  /** Returns the steps that replace this one if it needs more than its bytes. */
+  readonly run: () => Promise<readonly FeedEntry[] | { readonly steps: readonly Step[] }>;
 }
 
 async function planPage(reader: Reader, { blocks, last }: HistoryPage, first: number, after: bigint) {
@@ -119,48 +127,66 @@ async function planPage(reader: Reader, { blocks, last }: HistoryPage, first: nu
     const [height, time] = [Number(block.height), Number(block.time)];
     const placed = block.messages.map((outcome, position) => ({ height, time, position, outcome }));
     for (const { group, payments } of groupMessages(placed.filter(isWanted)))
-      steps.push({ ...group[0]!, payments, run: () => buildEntries(reader, group) });
+      steps.push(planGroup(reader, group, RESERVED_BYTES.group + payments * RESERVED_BYTES.payment));
   }
   const hasLocal = name === "reports" || name === "local-reports";
   for (const report of hasLocal ? await store.reportsBetween(institution, first, last) : [])
-    if (cursorOf(report) > after) steps.push({ ...report, payments: 1, run: () => buildLocalReport(reader, report) });
+    if (cursorOf(report) > after)
+      steps.push({ ...report, bytes: RESERVED_BYTES.group, run: () => buildLocalReport(reader, report) });
   return steps.sort((a, b) => a.height - b.height || a.position - b.position);
+}
+
+function planGroup(reader: Reader, group: readonly Placed[], bytes: number): Step {
+  const planMessage = (one: Placed): Step => ({
+    ...one,
+    bytes: RESERVED_BYTES.largestMessage,
+    run: async () => (await buildEntries(reader, [one], 0))!,
+  });
+  return {
+    ...group[0]!,
+    bytes,
+    run: async () => (await buildEntries(reader, group, bytes)) ?? { steps: group.map(planMessage) },
+  };
 }
 
 async function* runSteps(
   steps: readonly Step[],
-  held: { payments: number },
+  held: Held,
   signal: AbortSignal,
+  share: keyof Held = "groups",
 ): AsyncGenerator<FeedEntry> {
   const running: ReturnType<Step["run"]>[] = [];
-  let [next, payments] = [0, 0];
+  let [next, bytes] = [0, 0];
   const hold = (more: number) => {
-    payments += more;
-    held.payments += more;
+    bytes += more;
+    held[share] += more;
   };
-  const hasRoom = () =>
-    running.length < READ_AHEAD.groups && payments < READ_AHEAD.payments && held.payments < MAX_HELD_PAYMENTS;
+  const hasRoom = () => running.length < READ_AHEAD.groups && bytes < READ_AHEAD.bytes && held[share] < MAX_HELD_BYTES;
   try {
     for (const step of steps) {
       while (running.length === 0 && !hasRoom() && !signal.aborted) await sleep(RETRY_MS, signal);
       for (; next < steps.length && hasRoom(); next++) {
-        hold(steps[next]!.payments);
+        hold(steps[next]!.bytes);
         running.push(steps[next]!.run());
         // The reader gets the error when it reaches this step.
         running.at(-1)?.catch(() => {});
       }
-      const entries = await running.shift()!;
+      const result = await running.shift()!;
       if (signal.aborted) return;
-      yield* entries;
-      hold(-step.payments);
+      yield* "steps" in result ? runSteps(result.steps, held, signal, "messages") : result;
+      hold(-step.bytes);
     }
   } finally {
-    hold(-payments);
+    // Fetches outlive a reader that has left.
+    void Promise.allSettled(running).then(() => hold(-bytes));
   }
 }
 
-/** Builds the entries of messages of one block. A report on a file of this gateway needs no private payload. */
-async function buildEntries(reader: Reader, group: readonly Placed[]): Promise<readonly FeedEntry[]> {
+/**
+ * Builds the entries of messages of one block; undefined if they exceed `maxBytes`, unless that is 0. A report on a file
+ * of this gateway needs no private payload.
+ */
+async function buildEntries(reader: Reader, group: readonly Placed[], maxBytes: number) {
   const { institution, name, store, scopeOf, signal } = reader;
   const findOwn = async ({ outcome }: Placed) => {
     const part = await store.part(institution, toHex(outcome.messageKey));
@@ -168,13 +194,15 @@ async function buildEntries(reader: Reader, group: readonly Placed[]): Promise<r
   };
   const own = name === "feed" ? [] : await Promise.all(group.map(findOwn));
   const others = group.flatMap(({ outcome }, at) => (own[at] ? [] : outcome));
-  const fetched = await fetchSettled(() => scopeOf(institution), others, BigInt(group[0]!.height), signal);
+  const options = { isRecipient: name === "feed", maxBytes };
+  const fetched = await fetchSettled(() => scopeOf(institution), others, BigInt(group[0]!.height), signal, options);
+  if (fetched === undefined) return undefined;
   const { directory } = scopeOf(institution);
 
   function* build(place: Placed, part: (typeof own)[number]): Generator<void, FeedEntry | undefined> {
     const { outcome, height, time } = place;
     const hash = toHex(outcome.message);
-    const opened = fetched.get(hash);
+    const opened = fetched?.get(hash);
     if (typeof opened === "string") return buildNotice(opened, outcome.institution, place, directory);
     if (name === "feed") return opened && (yield* buildDeliveryEntry(outcome, opened, institution, place, directory));
     const file = part ? yield* sliceRecord(part.file, part.part) : opened && (yield* rebuildRecord(opened, hash));

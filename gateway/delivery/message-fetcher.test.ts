@@ -26,7 +26,7 @@ async function search(answer: (seat: string, request: number) => Code | undefine
   });
   const { signal } = new AbortController();
   const scope = { validators, directory, institution: 0, timeoutMs: 1_000 };
-  const [found] = (await fetchSettled(() => scope, [outcome], 1n, signal, 0)).values();
+  const [found] = (await fetchSettled(() => scope, [outcome], 1n, signal, { retryMs: 0 }))!.values();
   return typeof found === "object" ? "found" : found;
 }
 

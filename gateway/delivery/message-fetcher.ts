@@ -1,6 +1,7 @@
 /** Fetches settled messages for a feed, and retries while neither validators nor archives serve them. */
 import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
@@ -29,21 +30,35 @@ export function groupMessages<Item extends { readonly outcome: MessageOutcome }>
   return groups;
 }
 
-/** Returns a group of one block's messages by their names, hexadecimal. Some are missing only if the signal aborts. */
+/**
+ * Returns a group of one block's messages by their names, hexadecimal; undefined if they exceed `maxBytes`. Some are
+ * missing only if the signal aborts. `isRecipient`: only the payments to the scope's institution are needed.
+ */
 export async function fetchSettled(
   scopeOf: () => LookupScope,
   outcomes: readonly MessageOutcome[],
   height: bigint,
   signal: AbortSignal,
-  retryMs = 250,
-): Promise<ReadonlyMap<string, FetchedMessage>> {
+  { isRecipient = false, maxBytes = 0, retryMs = 250 } = {},
+): Promise<ReadonlyMap<string, FetchedMessage> | undefined> {
   const found = new Map<string, FetchedMessage>();
   let [missing, denied, before] = [outcomes, 0, ""];
   for (let round = 0; missing.length > 0; round++) {
     if (round > 0) await sleep(Math.min(round, MAX_BACKOFF_FACTOR) * retryMs, signal);
     if (signal.aborted) break;
     const scope = scopeOf();
-    const { opened, absentAt } = await fetchMessages(payloadSources(scope), missing, height, scope.timeoutMs);
+    const options = { recipient: isRecipient ? scope : undefined, maxBytes };
+    const { opened, absentAt, isTooLarge } = await fetchMessages(
+      payloadSources(scope),
+      missing,
+      height,
+      scope.timeoutMs,
+      options,
+    );
+    if (isTooLarge) return undefined;
+    // The directory is polled, so it may lack an account that was just opened. Its payments would not be delivered.
+    if (isRecipient && missing.some((one) => hasUnknownAccount(scope.directory, one, opened.get(toHex(one.message)))))
+      continue;
     for (const [name, message] of opened) found.set(name, message);
     missing = missing.filter(({ message }) => !opened.has(toHex(message)));
     const holders = possibleHolders(scope.directory, absentAt);
@@ -56,6 +71,14 @@ export async function fetchSettled(
     break;
   }
   return found;
+}
+
+function hasUnknownAccount({ accounts }: Directory, { reasons }: MessageOutcome, opened?: MessageWithPayload): boolean {
+  for (let at = 0; opened && at < opened.message.header.count; at++) {
+    const { debtor, creditor } = readRecord(opened.message.records, at);
+    if (!reasons[at] && !(accounts.has(debtor) && accounts.has(creditor))) return true;
+  }
+  return false;
 }
 
 /**

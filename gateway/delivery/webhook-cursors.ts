@@ -23,7 +23,9 @@ const ANNOTATION = "validatorswarm.io/webhook-cursors";
 
 /** The cursors have a file of their own, because they stay valid when the chain is restored and its store replaced. */
 export async function sendWithLocalCursors(file: string, send: Send, signal: AbortSignal): Promise<void> {
-  const cursors = decode(await readFile(file, "utf8").catch(() => undefined));
+  // Without its cursor a webhook would skip its backlog.
+  const unlessAbsent = (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? undefined : Promise.reject(error));
+  const cursors = decode(await readFile(file, "utf8").catch(unlessAbsent));
   // An unsaved cursor only repeats entries.
   const save = () => replaceFile(file, encode(cursors)).catch(() => {});
   async function saveRepeatedly(): Promise<void> {

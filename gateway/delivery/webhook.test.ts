@@ -5,13 +5,15 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { Code } from "@connectrpc/connect";
 import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import type { Lease } from "../runtime/lease-client.ts";
+import { failWith } from "../testing/fake-swarm.ts";
 import { harness, until, WEBHOOK_SECRET } from "../testing/harness.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
-import { sendWhileLeader } from "./webhook-cursors.ts";
+import { sendWhileLeader, sendWithLocalCursors } from "./webhook-cursors.ts";
 import { postWebhook, signWebhook } from "./webhook-request.ts";
 
 const it = harness();
@@ -105,4 +107,18 @@ test("a sender that is cut off from the Lease stops before another one continues
   await Promise.all(running);
   expect(events).toEqual(["a starts anew", "a stops", "b starts from a", "b stops"]);
   expect(lease.spec?.holderIdentity).toBe("");
+});
+
+test("an entry that is erased before its delivery is counted as skipped", async () => {
+  await it.restart({}, await listen((_, response) => response.end()));
+  it.swarm.forgePrivate = failWith("erased", Code.FailedPrecondition);
+  await it.post(writeFile());
+  await it.settle();
+  await expect
+    .poll(async () => (await it.get("/metrics")).text(), { timeout: 20_000 })
+    .toContain('{result="skipped"} 1');
+});
+
+test("cursors that cannot be read are not replaced by new ones", async () => {
+  await expect(sendWithLocalCursors(it.folder, async () => {}, AbortSignal.abort())).rejects.toThrow("EISDIR");
 });

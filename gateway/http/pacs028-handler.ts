@@ -98,6 +98,8 @@ async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpRes
 
 /** How far back a reference is sought that is not a key of the ledger: in blocks, and in the institution's payments. */
 const MAX_SCANNED = { blocks: 4_096, payments: 10_000 };
+/** A group of messages above this size is not searched. */
+const MAX_GROUP_BYTES = 4 * 2 ** 20;
 
 /** Returns the matching payments that the institution sent in the blocks above `after`; undefined if it cannot now. */
 async function scanRecentBlocks(query: StatusQuery, wanted: PaymentQuery) {
@@ -123,12 +125,10 @@ async function scanRecentBlocks(query: StatusQuery, wanted: PaymentQuery) {
   }
   const payments: FilePayment[] = [];
   await forEachConcurrently(groups.reverse(), async ({ height, group }) => {
-    for (const [hash, opened] of await fetchSettled(
-      () => query,
-      group.map(({ outcome }) => outcome),
-      height,
-      signal,
-    )) {
+    const outcomes = group.map(({ outcome }) => outcome);
+    const fetched = await fetchSettled(() => query, outcomes, height, signal, { maxBytes: MAX_GROUP_BYTES });
+    if (fetched === undefined) after = Math.max(after, Number(height));
+    for (const [hash, opened] of fetched ?? []) {
       const record = typeof opened === "string" ? undefined : await runCooperatively(rebuildRecord(opened, hash));
       if (typeof opened === "string") after = Math.max(after, Number(height));
       payments.push(...(record?.payments.filter((payment) => matchesQuery(wanted, payment)) ?? []));

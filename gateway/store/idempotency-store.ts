@@ -61,6 +61,8 @@ export class Store {
   appliedHeight = 0;
   /** Why the last file could not be recorded; undefined if it was. */
   failure: string | undefined;
+  /** Pending messages whose id an earlier file seems to have used. The next block decides on them. */
+  readonly disputed = new Set<FilePart>();
   private opened: Tables | undefined;
   private readonly cache = new RecordCache();
   private readonly changed = new Set<StoredRecord>();

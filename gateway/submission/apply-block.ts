@@ -8,7 +8,7 @@ import { type FilePart, stateOf } from "../store/file-record.ts";
 import { type ExpiryOptions, forEachConcurrently, reconcileExpired, reconcileMessage } from "./reconciliation.ts";
 
 /** First positions of a block's local reports. A block has fewer than 2^21 messages, whose reports come before. */
-const POSITIONS = { expired: 2 ** 21, conflicting: 2 ** 22 };
+const POSITIONS = { expired: 2 ** 21, conflicting: 2 ** 22, disputed: 3 * 2 ** 21 };
 
 /**
  * Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch: that of the newest
@@ -42,9 +42,13 @@ export async function applyBlock(
     else if (abandoned.has(part.hash)) store.apply(part, state);
     else store.report(part, { height, time, position: POSITIONS.expired + at, state });
   }
+  for (const [at, part] of [...store.disputed].entries()) conflicting.push([part, POSITIONS.disputed + at]);
+  store.disputed.clear();
   // Two gateways accepted files under one message id: if the other's payments settled, this gateway's never will.
   await forEachConcurrently(conflicting, async ([part, position]) => {
-    if (stateOf(part).kind !== "pending" || (await reconcileMessage(options, part, block)) !== "id-conflict") return;
+    const isPending = () => stateOf(part).kind === "pending";
+    const result = isPending() && (await reconcileMessage(options, part, block));
+    if (result !== "id-conflict" || !isPending()) return;
     store.report(part, { height, time, position, state: { kind: "refused", code: "DU01", message: REASONS.DU01 } });
     await store.recordResponse(part.file, []);
   });

@@ -194,3 +194,19 @@ test("a payment that another gateway settled long ago gets that outcome, though 
   it.swarm.settle(undefined, Date.now() + 20_000);
   await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_500 }).toBe("ACSC");
 });
+
+test("a bundled payment under a message id that was used before the gateway started is refused without expiring", async () => {
+  await it.post(writeFile());
+  await it.settle();
+  await it.stop();
+  await start({ dataDir: join(it.folder, "new") });
+  it.swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  const other = writeFile({ creationTime: new Date().toISOString(), payments: [{ uetr: uetrAt(2) }] });
+  expect((await it.post(other)).status).toBe(202);
+  const readReports = async () => {
+    it.swarm.pass(Date.now() + 20_000);
+    return (await it.feedOf("QSWADEFFXXX", "", "reports"))[1]?.xml ?? "";
+  };
+  await expect.poll(readReports, { timeout: 15_000 }).toContain("DU01");
+  expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
+});

@@ -100,6 +100,7 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
       // The message is not missing while the chain is stalled or still includes earlier messages.
       const waitedMs = includedUpTo() - since;
       if (remaining === "some" || waitedMs < INCLUSION_DEADLINE_MS.unknown) continue;
+      await adoptRepeatedEntries(contents);
       const sent = await find(hash);
       if (typeof sent !== "object") continue;
       const answer = await resubmitMessage(options, sent, pending, acceptedBy, waitedMs);
@@ -138,6 +139,16 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
     },
     hasOpen: () => tracked.values().some((contents) => contents.some((one) => one?.isPending())),
   };
+}
+
+/** Larger bundles are late because of load, which a lookup of each entry would add to. */
+const MAX_LOOKED_UP_ENTRIES = 4;
+
+/** Looks up the entries of a late bundle: it gets no outcome if all their message ids were used before. */
+async function adoptRepeatedEntries(contents: Contents): Promise<void> {
+  const answer = { kind: "accepted", seat: "", height: 0, isDisputed: true } as const;
+  if (contents.length > MAX_LOOKED_UP_ENTRIES) return;
+  await Promise.all(contents.map((one) => one?.resubmitUnbundled && one.isPending() && one.adopt(answer)));
 }
 
 /** Retries the failed entries of an executed bundle, and returns whether any remain; undefined for other messages. */

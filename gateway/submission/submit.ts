@@ -347,6 +347,9 @@ function trackMessage(
       const adopted = await adoptIfExecuted(sender, validators(), { key, paid, hash }, answer, true).catch(
         () => "unknown",
       );
+      // The file was acknowledged, and no block will ever report on it.
+      const part = adopted === "other" && options.store.cachedPart(institution, name);
+      if (part) options.store.disputed.add(part);
       return adopted === "new" ? answer.kind === "accepted" || answer.kind === "refused" : adopted !== "unknown";
     },
   };

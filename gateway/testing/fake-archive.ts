@@ -1,6 +1,6 @@
 /** An archiver for tests: it serves the blocks that a fake swarm had at its start, whatever validators forget later. */
 import type { ServerHttp2Session } from "node:http2";
-import { Code, ConnectError, type ServiceImpl } from "@connectrpc/connect";
+import { Code, ConnectError, type HandlerContext, type ServiceImpl } from "@connectrpc/connect";
 import { onTestFinished } from "vitest";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import {
@@ -12,8 +12,8 @@ import { blockFor, findPayments, listen, type TestSwarm, urlOf } from "./fake-sw
 
 type Service = Partial<ServiceImpl<typeof SettlementService>>;
 
-/** `failures`: the error of each method that fails. The archive stops with the test. */
-export async function startArchive(swarm: TestSwarm) {
+/** `failures`: the error of each method that fails. Without `chainId` it serves any chain. The archive stops with the test. */
+export async function startArchive(swarm: TestSwarm, chainId?: string) {
   const [blocks, held, ledger] = [[...swarm.blocks], new Map(swarm.held), new FakeLedger()];
   const outcomes = blocks.flatMap(({ messages, height, time }) =>
     messages.map((outcome) => ({ outcome, height, time })),
@@ -30,7 +30,7 @@ export async function startArchive(swarm: TestSwarm) {
   const service: Service = {
     async *watchSettlements({ fromHeight, institution }) {
       const all = blocks.slice(Number(fromHeight) - 1).map((block) => blockFor(block, institution));
-      yield* all.filter(({ messages }) => messages.length > 0);
+      yield* all.filter(({ messages, height }) => messages.length > 0 || height === blocks.at(-1)?.height);
     },
     getMessage({ institution, messageKey }) {
       const found = outcomes.findLast(
@@ -50,7 +50,9 @@ export async function startArchive(swarm: TestSwarm) {
   };
   const failing = Object.entries(service).map(([name, method]) => [
     name,
-    (request: never, context: never) => {
+    (request: never, context: HandlerContext) => {
+      if (chainId && (context.requestHeader.get("chain-id") ?? chainId) !== chainId)
+        throw new ConnectError("another chain", Code.Unavailable);
       const code = failures.get(name as keyof Service);
       if (code !== undefined) throw new ConnectError(Code[code], code);
       return method(request, context);

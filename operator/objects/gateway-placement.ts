@@ -38,6 +38,11 @@ export function gatewayZones(spec: ValidatorSwarmSpec): readonly string[] {
   return zones;
 }
 
+export function unservedZones(spec: ValidatorSwarmSpec): readonly string[] {
+  const wanted = new Set(servedInstitutions(spec).flatMap(({ zone }) => zone ?? []));
+  return [...wanted.difference(new Set(gatewayZones(spec)))];
+}
+
 const required = "requiredDuringSchedulingIgnoredDuringExecution";
 
 /** Returns the pod's field `affinity`: that of the spec, narrowed to those zones. Empty if there are none. */

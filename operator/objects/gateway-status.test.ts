@@ -61,3 +61,13 @@ test("an unready gateway is reported with the kubelet's message", () => {
   const pod = stored("Pod", "q-gateway-a", "gateway", { status: { containerStatuses } });
   expect(read(set(1, { replicas: 1 }), pod).message).toBe("q-gateway-a: ImagePullBackOff no such image");
 });
+
+test("a residency zone that shares no region with the gateways' is named", () => {
+  const regions = spec.regions.map((region) => (region.name === "us-east" ? { ...region, zones: ["US"] } : region));
+  const institutions = [
+    { bic: "QSWADEFFXXX", zone: "EU" },
+    { bic: "QSWBUS33XXX", zone: "US" },
+  ];
+  const gateway = { ...spec.gateway, institutions };
+  expect(readGateways("q", { ...spec, regions, gateway }, [], []).unservedZones).toEqual(["US"]);
+});

@@ -2,13 +2,14 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import type { Gateways, GreenGateway } from "../plan/observed-state-types.ts";
+import { unservedZones } from "./gateway-placement.ts";
 import { type Component, gatewayName, greenGatewayName, revisionAnnotation, swarmLabels } from "./names.ts";
 import { historyOf, isOnLostNode, isReady, mainContainerStatus } from "./pod.ts";
 
 /** `workloads`: the swarm's StatefulSets and Deployments. */
 export function readGateways(
   swarm: string,
-  { gateway }: ValidatorSwarmSpec,
+  spec: ValidatorSwarmSpec,
   workloads: readonly StoredObject[],
   pods: readonly StoredObject[],
 ): Gateways {
@@ -21,7 +22,8 @@ export function readGateways(
   const lost = unready.every(isOnLostNode) ? unready[0] : undefined;
   return {
     // An external scaler may own the replica count, but zero counts as a fault when the spec requests gateways.
-    wanted: scaled || gateway.replicas,
+    wanted: scaled || spec.gateway.replicas,
+    unservedZones: unservedZones(spec),
     ready: numberAt(serving?.["status"], "availableReplicas") ?? 0,
     revision: serving ? revisionOf(serving) : "",
     replaced: serving !== undefined && isReplaced(serving),

@@ -422,6 +422,8 @@ export interface Gateways {
   readonly revision: string;
   /** Whether no gateway of another revision is left. */
   readonly replaced: boolean;
+  /** Residency zones that they run outside of, and whose institutions they refuse. */
+  readonly unservedZones?: readonly string[];
   /** True if they were scaled to zero. */
   readonly stopped?: boolean;
   /** Whether some are not ready, and the nodes of all these do not answer. */

@@ -342,8 +342,14 @@ function evictionCondition(facts: Facts): ConditionValue {
 
 /** Whether gateways take payments: banks have no other way in. */
 function gatewaysCondition({ snapshot, desired }: Facts): ConditionValue {
-  const { wanted = 0, ready = 0, message = "" } = snapshot.gateways ?? {};
+  const { wanted = 0, ready = 0, message = "", unservedZones = [] } = snapshot.gateways ?? {};
   if (wanted === 0) return yes("NoGatewaysRequested", "The spec asks for no gateway.");
+  // Not a fault: those banks may run gateways of their own.
+  if (ready > 0 && unservedZones.length > 0)
+    return yes(
+      "ZonesNotServed",
+      `${ready} of ${wanted} gateways take payments, but run outside ${unservedZones.join(", ")}. Banks there need a gateway inside their residency zone.`,
+    );
   if (ready > 0) return yes("GatewaysServing", `${ready} of ${wanted} gateways take payments.`);
   if (desired.hibernate) return hibernating;
   if (!snapshot.genesis) return no("Starting", "Gateways start after the chain.");

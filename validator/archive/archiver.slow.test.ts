@@ -228,7 +228,7 @@ test("a restored chain serves the earlier chain's payments up to the restored he
 });
 
 test("over TLS a reader gets ranges only, and a stranger nothing", async () => {
-  const { pay, start, settings, folder } = await setUp();
+  const { chain, pay, start, settings, folder } = await setUp();
   const paid = pay("first");
   await (await start()).sync();
   const authority = await makeAuthority();
@@ -243,19 +243,20 @@ test("over TLS a reader gets ranges only, and a stranger nothing", async () => {
   };
   const { port, sync } = await runArchiver({ ...settings, validators: [], tls });
   await sync();
-  async function allowed(subject: string) {
+  async function allowed(subject: string, chainId: string = chain.chainId) {
     const { settlement } = createClients(`https://127.0.0.1:${port}`, {
       ...(await issueCertificate(authority, subject)),
       ca: pems.ca,
     });
     const calls = await Promise.allSettled([
       settlement.getBlockRange({ fromHeight: 1n }),
-      settlement.getPayment(paid),
+      settlement.getPayment(paid, { headers: { "chain-id": chainId } }),
       settlement.getPrivate(paid),
     ]);
     return calls.map(({ status }) => status === "fulfilled");
   }
   expect(await allowed("CN=gateway")).toEqual([true, true, true]);
+  expect(await allowed("CN=gateway", "ab".repeat(32))).toEqual([true, false, true]);
   expect(await allowed("CN=reader")).toEqual([true, false, false]);
   expect(await allowed("CN=stranger")).toEqual([false, false, false]);
 });

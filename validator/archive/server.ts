@@ -137,7 +137,13 @@ export function startArchiveServer(config: ArchiverConfig, archive: ServedArchiv
   const services = createReadServices(archive);
   const isKnown = (caller: Caller) =>
     isKnownCaller(caller, [...operators, ...gateways, ...readers], services.directory);
-  const calls = createMiddleware({ metrics: noMetrics, log, knows: isKnown, note() {} });
+  const calls = createMiddleware({
+    metrics: noMetrics,
+    log,
+    knows: isKnown,
+    note() {},
+    chainId: archive.chain.chainId,
+  });
   return startRpcServer({
     ...config.listen,
     tls: readPems(config),

@@ -31,13 +31,17 @@ export interface MiddlewareOptions {
   /** Returns whether the caller is known. Others are refused. */
   readonly knows: (caller: Caller) => boolean;
   readonly note: RecordAction;
+  /** Hexadecimal. If set, calls whose header `chain-id` names another chain are refused. */
+  readonly chainId?: string;
 }
 
 /** Returns wrappers for the methods of all services. */
-export function createMiddleware({ metrics, log, knows, note }: MiddlewareOptions): Middleware {
+export function createMiddleware({ metrics, log, knows, note, chainId }: MiddlewareOptions): Middleware {
   const withConcurrencyLimit = createConcurrencyLimiter();
   const admit = (context: HandlerContext): void => {
     if (!knows(context.values.get(callerKey))) throw forbidden("call this validator: its subject is unknown");
+    if (chainId !== undefined && (context.requestHeader.get("chain-id") ?? chainId) !== chainId)
+      throw new ConnectError(`this is an archive of another chain, ${chainId}`, Code.Unavailable);
   };
   const recordResult = (context: HandlerContext, request: object, code: string): void => {
     metrics.count("rpc_requests_total", { method: context.method.name, code });

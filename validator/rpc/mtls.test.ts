@@ -4,7 +4,7 @@ import { type ClientHttp2Session, connect } from "node:http2";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import * as x509 from "@peculiar/x509";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   type Authority,
   createCrl,
@@ -12,6 +12,8 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../lib/testing/certificates.ts";
+import { messageHeaderLength, recordOffset } from "../../protocol/codec/payment-message.ts";
+import { encodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
@@ -248,6 +250,33 @@ describe("what a certificate may read", () => {
     expect(await codeOf(as(bankA).settlement.getPrivate({ messages: [message] }))).toBe("ok");
     expect(await codeOf(as(bankB).settlement.getPrivate({ messages: [message] }))).toBe("ok");
     expect(await codeOf(as(operator).settlement.getPrivate({ messages: [message] }))).toBe(Code.NotFound);
+  });
+
+  test("a credited bank gets only the items of payments to it, and a caller no more bytes than it allows", async () => {
+    onTestFinished(() => void vi.restoreAllMocks());
+    const signed = paymentMessage(0, 2);
+    signed.fill(0, messageHeaderLength + recordOffset.creditor, messageHeaderLength + recordOffset.creditor + 4);
+    const item = (n: number) => ({ salt: new Uint8Array(16).fill(n), content: new Uint8Array(n) });
+    const [content, redacted] = [encodePrivatePayload([item(1), item(2)]), encodePrivatePayload([item(0), item(2)])];
+    const directory = script.services.directory();
+    const accounts = [0, 1].map((index) => ({ ...directory.accounts[0]!, index, institution: index }));
+    vi.spyOn(script.services, "directory").mockReturnValue({ ...directory, accounts });
+    vi.spyOn(script.services, "privatePayload").mockResolvedValue({
+      kind: "found",
+      content,
+      signed,
+      institution: 0,
+      creditors: [0, 1],
+    });
+    const read = async (caller: Issued, more = {}) =>
+      new Uint8Array(
+        (await as(caller).settlement.getPrivate({ messages: [new Uint8Array(32)], ...more })).contents[0]!,
+      );
+    expect(await read(bankA)).toEqual(content);
+    expect(await read(bankB)).toEqual(redacted);
+    expect(await read(gateway, { creditor: 1 })).toEqual(redacted);
+    expect(await read(bankB, { creditor: 0 })).toEqual(encodePrivatePayload([item(0), item(0)]));
+    expect(await codeOf(read(bankA, { maxBytes: 100 }))).toBe(Code.OutOfRange);
   });
 
   test("messages, payments and proofs are read by their parties and by operators", async () => {

@@ -26,6 +26,7 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import {
   BlockPrunedError,
+  type Directory,
   type MessageState,
   type PrivateResult,
   type SettledBlock,
@@ -37,6 +38,7 @@ import { archiverZoneOf, callerKey, mayActFor, mayOperate, type Subjects } from 
 import { callerGone, forbidden, invalid, queueFull, retryLater } from "./errors.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Middleware } from "./middleware.ts";
+import { redactPayload } from "./payload-redaction.ts";
 import type { Telemetry } from "./payment-tracing.ts";
 import type { AuditPrivateAccess } from "./private-access-audit.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";
@@ -60,7 +62,8 @@ export interface ReadServices
   /** May leave out blocks that have nothing for `institution`. */
   settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
   paidAt(institution: number, payments: readonly PaymentKeys[], signal?: AbortSignal): Promise<readonly number[]>;
-  directory(): Subjects;
+  /** With the institution of each account, in either form. */
+  directory(): Subjects & (Pick<Directory, "accounts"> | { readonly owners: ArrayLike<number> });
   status(): Pick<ValidatorStatus, "settledHeight">;
 }
 
@@ -184,7 +187,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
 /** Routes the calls that validators and archivers both serve. */
 export function routeReads(router: ConnectRouter, options: ReadOptions): void {
   const { services } = options;
-  const { unary, stream } = options.calls;
+  const { stream } = options.calls;
   const { actsForAll, actsFor, isOperator } = createAccessChecks(options);
 
   router.rpc(
@@ -211,30 +214,38 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
   );
 
   routeLookups(router, options);
-
   routeProofs(router, options);
+  routePrivatePayloads(router, options);
+  routeRanges(router, options);
+}
 
+function routePrivatePayloads(router: ConnectRouter, options: ReadOptions): void {
+  const { services, calls } = options;
+  const { actsFor } = createAccessChecks(options);
+  const ownerOf = (account: number, known = services().directory()) =>
+    "owners" in known ? known.owners[account] : known.accounts[account]?.institution;
   router.rpc(
     SettlementService.method.getPrivate,
-    unary(async ({ messages, height }, context) => {
+    calls.unary(async ({ messages, height, creditor, maxBytes }, context) => {
       if (messages.length === 0) throw invalid("messages", "must name one");
       for (const message of messages) requireLength("messages", message, 32);
       const of = height === 0n ? undefined : toHeight(safeNumber("height", height));
       // A caller takes NOT_FOUND for a denial, and this validator will have the block's payloads.
       if (of !== undefined && of > services().status().settledHeight)
         throw retryLater(Code.Unavailable, `block ${of} has not settled here yet`, 1_000);
-      return collectPrivatePayloads(messages, context.signal, async (message) => {
+      return collectPrivatePayloads(messages, maxBytes || Number.POSITIVE_INFINITY, context.signal, async (message) => {
         const found = await services().privatePayload(message, of);
         // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.
         const isTheirs = found.kind === "none" || actsFor(context, [found.institution, ...found.creditors]);
-        if (isTheirs && found.kind === "found")
-          options.auditAccess?.(context.values.get(callerKey), found.zone ?? "", "read");
-        return isTheirs ? found : { kind: "none", reason: "no private payload of this message for this caller" };
+        if (!isTheirs) return { kind: "none", reason: "no private payload of this message for this caller" };
+        if (found.kind !== "found") return found;
+        options.auditAccess?.(context.values.get(callerKey), found.zone ?? "", "read");
+        if (creditor === undefined && actsFor(context, [found.institution])) return found;
+        const own = new Set(found.creditors.filter((each) => each === (creditor ?? each) && actsFor(context, [each])));
+        return { ...found, content: redactPayload(found, (account) => own.has(ownerOf(account) ?? -1)) };
       });
     }),
   );
-
-  routeRanges(router, options);
 }
 
 function routeRanges(
@@ -393,6 +404,7 @@ function toSubmitResponse(result: SubmitResult): MessageInitShape<typeof SubmitR
 /** Returns the payloads that exist, as many as fit into an answer. Throws if none does. */
 async function collectPrivatePayloads(
   messages: readonly Uint8Array[],
+  maxBytes: number,
   signal: AbortSignal,
   find: (message: Uint8Array) => Promise<PrivateResult>,
 ): Promise<{ readonly contents: Uint8Array[]; readonly signed: Uint8Array[] }> {
@@ -410,6 +422,7 @@ async function collectPrivatePayloads(
       continue;
     }
     bytes += found.content.length + found.signed.length;
+    if (bytes > maxBytes) throw new ConnectError(`the payloads exceed ${maxBytes} bytes`, Code.OutOfRange);
     if (signed.length > 0 && bytes > maxPrivateResponseBytes) break;
     contents.push(found.content);
     signed.push(found.signed);

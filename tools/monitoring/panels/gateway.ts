@@ -51,7 +51,7 @@ export const gateway: Dashboard = {
     {
       title: "Delivered",
       description:
-        "pacs.008 to creditors' banks and pacs.002 to senders. delayed: the content waits for its residency zone. undeliverable: the payment's private payload is lost.",
+        "pacs.008 to creditors' banks and pacs.002 to senders. delayed: the content waits for its residency zone. erased: it is no longer kept. Counted as banks read them.",
       view: "lines",
       unit: "ops",
       queries: [{ expr: rate(of("gateway_deliveries_total"), "kind"), legend: "{{kind}}" }],

@@ -635,6 +635,21 @@ export declare type GetPrivateRequest = Message<"validator.v1.GetPrivateRequest"
    * @generated from field: uint64 height = 2;
    */
   height: bigint;
+
+  /**
+   * Asks only for the payments to this institution; the items of the others are empty, with a zero salt. A caller that
+   * does not act for the sender never gets more than the payments to its own institutions.
+   *
+   * @generated from field: optional uint32 creditor = 3;
+   */
+  creditor?: number | undefined;
+
+  /**
+   * Fails with OUT_OF_RANGE instead of returning more bytes than this; 0: no such limit.
+   *
+   * @generated from field: uint32 max_bytes = 4;
+   */
+  maxBytes: number;
 };
 
 /**

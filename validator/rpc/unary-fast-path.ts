@@ -49,6 +49,7 @@ export async function handleUnary(
 ): Promise<void> {
   try {
     const input = fromBinary(method.input, await readAll(request, onChunk));
+    const chainId = request.headers["chain-id"];
     const context = createHandlerContext({
       method,
       service: method.parent,
@@ -56,6 +57,8 @@ export async function handleUnary(
       requestMethod: "POST",
       url: request.url,
       contextValues: values,
+      // The only header that unary handlers need.
+      ...(typeof chainId === "string" && { requestHeader: { "chain-id": chainId } }),
     });
     // Otherwise a long search would continue after its caller has left, and block the next one.
     const onClose = () => context.abort();

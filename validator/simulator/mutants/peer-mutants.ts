@@ -367,11 +367,15 @@ export const peerMutants: readonly Mutant[] = [
     name: "gateway takes any private payload",
     breaks: "a private payload must match its commitment",
     edits: [
-      { file: "gateway/chain/private-payload-fetcher.ts", search: "return matches ?", replace: "return true ?" },
       {
         file: "gateway/chain/private-payload-fetcher.ts",
-        search: "!(yield* matchesMessage(message, items.value, sha256))",
-        replace: "false",
+        search: "return isCommitted(item, commitment) ?",
+        replace: "return true ?",
+      },
+      {
+        file: "gateway/chain/private-payload-fetcher.ts",
+        search: "(yield* matches)",
+        replace: "true",
       },
     ],
     test: { file: "gateway/chain/private-payload-fetcher.test.ts", title: "a missing or forged message" },

@@ -46,6 +46,8 @@ const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["a sidecar's image", { "spec.podTemplate.sidecars": [{ name: "agent", image: "evil/x" }] }],
   ["a store for checkpoints", { "spec.checkpoints": { everyBlocks: 100, destination: { s3 } } }],
   ["a store for one checkpoint", { "spec.destination": { s3 } }],
+  ["a webhook", { "spec.gateway.institutions": [{ bic: "A" }, { bic: "B", webhook: { url: s3.endpoint } }] }],
+  ["a zone's archive", { "spec.archive.zones": [{ name: "EU", destination: { s3 } }] }],
   ["a store to restore from", { "spec.restoreFrom": { s3 } }],
   ["a Prometheus server", { "spec.monitoring.prometheus": { url: s3.endpoint } }],
   ["a receiver of traces", { "spec.monitoring.tracing": { endpoint: s3.endpoint } }],

@@ -78,7 +78,7 @@ function addAuditorCommands(audit: Command, { command, run }: Pick<CommandBuilde
       run(options, async (output) => (await import("./auditor-keys-command.ts")).generateAuditorKeys(folder, output)),
     );
   command("sign", "Add up whole days from the archive, and sign their totals as the auditor.", audit)
-    .argument("<location>", "folder with the archive, or a configuration of the checkpoint program for its bucket")
+    .argument("<location>", "folder with the archive, or a JSON file with its `destination`")
     .option(
       "--checkpoints <location>",
       "the same for the checkpoints and signed days, if they are not beside the archive",

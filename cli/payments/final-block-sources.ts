@@ -1,5 +1,7 @@
 /** Sources of a chain's final blocks: the validators of a swarm, and checkpoints. */
-import { statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
+import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
 import { blocksOf, type Holder } from "../../operator/fork/bisect.ts";
 import { type Comparison, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
 import { pods } from "../../operator/kube/kinds.ts";
@@ -7,7 +9,7 @@ import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { chainManifestPrefix } from "../../protocol/checkpoint/manifest.ts";
 import { verifyFinality } from "../../protocol/ledger/finality-proof.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
-import { readConfig } from "../../validator/checkpoint/config.ts";
+import { destinationSchema } from "../../validator/checkpoint/config.ts";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
 import { openDestination } from "../../validator/checkpoint/object-store-factory.ts";
@@ -82,12 +84,12 @@ export async function readCheckpoints(
   return { holders, uncounted };
 }
 
-/** Throws if the location does not exist. */
+/** Opens a folder, or the `destination` of a JSON file. Throws if the location is neither. */
 export function openCheckpointLocation(location: string): ObjectStore {
   if (statSync(location).isDirectory()) return openDirectoryStore(location);
-  const read = readConfig(location);
-  if (read.kind === "invalid") throw new Error(read.message);
-  return openDestination(read.config);
+  const parsed = z.object({ destination: destinationSchema }).safeParse(tryParseJson(readFileSync(location, "utf8")));
+  if (!parsed.success) throw new Error(`${location}: ${z.prettifyError(parsed.error)}`);
+  return openDestination(parsed.data);
 }
 
 /** The blocks that a checkpoint contains for its replay, or an error message if they are not proven. */

@@ -1,29 +1,16 @@
 /** `swarm archive verify LOCATION` */
 
-import { readFileSync, statSync } from "node:fs";
-import { z } from "zod";
-import { tryParseJson } from "../../lib/json.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
 import { verifyArchive } from "../../validator/archive/verify.ts";
-import { destinationSchema } from "../../validator/checkpoint/config.ts";
-import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
-import { openDestination } from "../../validator/checkpoint/object-store-factory.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { loadTrust, remedies, type TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
+import { openCheckpointLocation } from "./final-block-sources.ts";
 
 const progressIntervalMs = 5_000;
-
-/** Throws if the location is neither a folder nor a configuration with a usable destination. */
-function openLocation(location: string): ObjectStore {
-  if (statSync(location).isDirectory()) return openDirectoryStore(location);
-  const parsed = z.object({ destination: destinationSchema }).safeParse(tryParseJson(readFileSync(location, "utf8")));
-  if (!parsed.success) throw new Error(z.prettifyError(parsed.error));
-  return openDestination(parsed.data);
-}
 
 export async function showArchiveVerdict(
   open: OpenAccess,
@@ -40,7 +27,7 @@ export async function showArchiveVerdict(
     return output.fail(exitCodes.refused, `Nothing was verified: ${expired.reason}. ${remedies["anchor-expired"]}`);
   let store: ObjectStore;
   try {
-    store = openLocation(location);
+    store = openCheckpointLocation(location);
   } catch (error) {
     return output.fail(exitCodes.usage, `${location} cannot be used: ${(error as Error).message}`);
   }

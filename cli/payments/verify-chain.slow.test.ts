@@ -122,8 +122,7 @@ test("checkpoints are compared offline, in folders and where a configuration say
   keep("ours", main, [0, 1, 2]);
   keep("copy", main, [0, 1, 2]);
   keep("theirs", other, [1, 2, 3]);
-  const { chainId } = main.blocks[0]!.header;
-  const config = { chainId, destination: { directory: join(home.path, "theirs") }, scratch: home.path };
+  const config = { destination: { directory: join(home.path, "theirs") }, scratch: home.path };
   writeFileSync(join(home.path, "theirs.json"), JSON.stringify(config));
   await cluster.server.close();
 

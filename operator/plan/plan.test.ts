@@ -194,6 +194,7 @@ describe("settlement coverage", () => {
     const world = afterSpecChange(covered);
     expect(kinds(planFor(world, covered))).toEqual([]);
     expect(waits(planFor(world, covered))).toContain("CoverageAtRisk");
+    expect(conditionIn(planFor(world, covered), "Progressing")?.message).toContain("allowSettlementPause");
   });
 
   test("a seat of a residency zone is not restarted while the zone needs it because another is down", () => {

@@ -210,7 +210,11 @@ function progressingCondition(facts: Facts, decisions: readonly Decision[]): Con
     return no("Paused", "The operator changes nothing, because spec.paused is true.");
   const busy = decisions.find(({ kind }) => kind === "act" || kind === "claim" || kind === "remember");
   if (busy?.kind === "act") return yes(busy.action.reason, busy.action.message);
-  if (busy?.kind === "claim") return yes(busy.reason, busy.message);
+  if (busy?.kind === "claim") {
+    // The disruption lock refuses a claim with its message, followed by the obstacle.
+    const refusal = decisions.find((each) => each.kind === "wait" && each.message.startsWith(busy.message));
+    return yes(busy.reason, refusal?.kind === "wait" ? refusal.message : busy.message);
+  }
   const waiting = firstWait(
     decisions,
     "DisruptionLock",

@@ -32,6 +32,8 @@ export interface EmbeddedClusterOptions {
   readonly direct?: boolean;
   /** Programs that replace those of the sources, by container name. */
   readonly programs?: Readonly<Record<string, string>>;
+  /** Variables that every pod's process gets. */
+  readonly env?: Readonly<Record<string, string>>;
   /** Auditor of swarms that name none: a public RSA key in PEM. */
   readonly auditorKey?: string;
   /** Called with a message for each problem that no object's status shows. */
@@ -92,7 +94,7 @@ async function lockDirectory(directory: string) {
 }
 
 export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Promise<OpenClusterResult> {
-  const { direct = false, onProblem, onAction, auditorKey, operated = true } = options;
+  const { direct = false, onProblem, onAction, auditorKey, operated = true, env = {} } = options;
   const programs = { ...sources, ...options.programs };
   const directory = resolve(options.directory);
   const lock = await lockDirectory(directory);
@@ -129,8 +131,8 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
   let kubelet: Kubelet;
   try {
     const api = server.client("kubelet");
-    const namespaces = [namespace];
-    kubelet = await startKubelet({ api, clock, random, directory, namespaces, programs, addresses, links, onProblem });
+    const pods = { namespaces: [namespace], programs, env };
+    kubelet = await startKubelet({ api, clock, random, directory, ...pods, addresses, links, onProblem });
   } catch (error) {
     return abandon(`Pods cannot be run in ${directory}: ${error instanceof Error ? error.message : error}.`);
   }

@@ -101,13 +101,13 @@ function userName(): string {
 }
 
 /** Deletes the lease left by a killed operator; no other process can hold it. */
-async function dropLease(api: ApiClient, namespace: string): Promise<void> {
+export async function dropLease(api: ApiClient, namespace: string): Promise<void> {
   const path = pathOf(leases, namespace, operatorName);
   await api.request({ method: "DELETE", path, signal: new AbortController().signal, deadlineMs: 5_000 });
 }
 
 /** Gives everything the loopback address and ports of its own; members dial their links. */
-function createDevnetPlatform(addresses: Addresses, direct: boolean): Platform {
+export function createDevnetPlatform(addresses: Addresses, direct: boolean): Platform {
   const portOf = (from: string, to: string) => (direct ? addresses.pod(to).p2p : addresses.link(from, to));
   return {
     image: sourcesImage,

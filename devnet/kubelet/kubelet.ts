@@ -49,6 +49,8 @@ export interface KubeletOptions {
   readonly namespaces: readonly string[];
   /** Programs of the running sources, by container name; see `images.ts`. */
   readonly programs: Readonly<Record<string, string>>;
+  /** Variables that every pod's process gets. */
+  readonly env?: Readonly<Record<string, string>>;
   readonly addresses: Addresses;
   readonly links: Links;
   /** Called with a message for each problem that is reported nowhere else. */
@@ -94,7 +96,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const stop = new AbortController();
   const { signal } = stop;
   const writes = createKubeletWriter(api, signal, onProblem);
-  const runtime = createProcessRuntime(layout.run, hostEnvironment(layout.compiled));
+  const runtime = createProcessRuntime(layout.run, { ...hostEnvironment(layout.compiled), ...options.env });
   const podsIn = (namespace: string | undefined) => inNamespace(objects, podKind, namespace);
   const usersOf = (kind: "claims" | "configMaps" | "secrets", key: ObjectKey, namespace: string | undefined) =>
     podsIn(namespace)

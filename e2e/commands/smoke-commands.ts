@@ -70,6 +70,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm audit --zone": "cli/audit/verify-trail-anchors.slow.test.ts",
   "swarm anchor --genesis --fingerprint --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
   "swarm anchor --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
+  "swarm archive": "e2e/age/age.e2e.ts",
   "swarm pause": "cli/swarms/rollout.test.ts",
   "swarm promote": "cli/swarms/rollout.test.ts",
   "swarm restart": "cli/swarms/replace-restart-hibernate-wake.test.ts",

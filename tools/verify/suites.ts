@@ -43,6 +43,7 @@ export const allSuites: readonly Suite[] = [
   { name: "idempotency", npm: script("e2e:idempotency"), minutes: 6 },
   { name: "attacks", npm: script("e2e:attacks"), minutes: 5 },
   { name: "stores", npm: script("e2e:stores"), minutes: 5, needsPrograms: true },
+  { name: "age", npm: script("e2e:age"), minutes: 8, needsPrograms: true },
   { name: "rollouts", npm: script("e2e:rollouts"), minutes: 14, needsPrograms: true },
   { name: "kubernetes", npm: script("e2e"), minutes: 15, needsPrograms: true },
   { name: "first-payment", npm: script("e2e:first-payment"), minutes: 4, needsPrograms: true },
@@ -52,6 +53,7 @@ export const allSuites: readonly Suite[] = [
   { name: "install-newest", npm: script("e2e:install"), env: newest, minutes: 3, needsPrograms: true },
   { name: "monitoring", npm: script("e2e:monitoring"), minutes: 4, needsPrograms: true },
   { name: "schemas", npm: script("e2e:schemas"), minutes: 2, computes: true },
+  { name: "verifier", npm: script("e2e:verifier"), minutes: 0.5, computes: true },
   { name: "programs", npm: ["exec", "--", "node", "e2e/programs/main.ts"], minutes: 8, computes: true },
   { name: "simulate", npm: script("simulate", "--seeds", "200"), minutes: 2, computes: true },
   {

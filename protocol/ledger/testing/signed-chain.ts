@@ -27,7 +27,8 @@ import { acceptingCrypto, batchOf, delegating, governor, testGenesis } from "./c
 
 const signers = new Map<string, BlsSigner>();
 
-function memberNamed(id: string, i: number) {
+/** Returns a member whose keys follow from its name. */
+export function memberNamed(id: string, i: number) {
   const signer = blsSigner(sha256(utf8ToBytes(id)));
   const peerKey = sha256(signer.publicKey);
   const blsKey = toHex(signer.publicKey);
@@ -35,6 +36,8 @@ function memberNamed(id: string, i: number) {
   const proofOfPossession = toHex(signer.provePossession(peerKey));
   return { id, power: 1, region: `region-${i}`, zones: ["EU"], blsKey, peerKey: toHex(peerKey), proofOfPossession };
 }
+
+export const signerOf = (blsKey: string): BlsSigner => signers.get(blsKey)!;
 
 const membersNamed = (name: string) => [0, 1, 2, 3].map((i) => memberNamed(`${name}-${i}`, i));
 
@@ -65,7 +68,7 @@ function proveHeight(ledger: SettlementLedger, at: number, time: number): RangeP
   const votes = config.members.map(({ blsKey }, seat) => ({
     ...ballot,
     signer: seatIndex(seat),
-    signature: signers.get(blsKey)!.signBallot(config, ballot),
+    signature: signerOf(blsKey).signBallot(config, ballot),
   }));
   const made = assembleCertificate(memberKeys(config), ballot, votes);
   if (made.kind === "bad") throw new Error("the votes do not verify");

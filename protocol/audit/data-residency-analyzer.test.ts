@@ -24,7 +24,8 @@ test.each([50, maxHeaders])("of %i blocks proven at once, each payment of a zone
   let proven: FinalBlock[] = [];
   let maxHeld = 0;
   for (let at = 1; at <= blocks; at++) {
-    const time = at * blockMs;
+    // The swarm hibernates for a week in the middle.
+    const time = at * blockMs + (at > blocks / 2 ? 7 * 86_400_000 : 0);
     const receive = (message: Gossip) =>
       residency.addRecord({ kind: "message", direction: "received", time, party: "", content: encodeGossip(message) });
     const batch = digestOf(`batch ${at}`);

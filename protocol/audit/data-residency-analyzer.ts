@@ -51,6 +51,9 @@ const maxLookaheadBlocks = 256;
 /** Age after which a batch's block can no longer be reported: three times `maxHeaders`, at one idle block a minute. */
 const maxBatchAgeMs = 5 * 86_400_000;
 
+/** A longer time without records, as during hibernation, ages a batch by only this much: it has no blocks. */
+const maxPauseMs = 3_600_000;
+
 interface BlockWithBatches extends FinalBlock {
   readonly batches: readonly BatchReference[];
 }
@@ -60,16 +63,19 @@ export function createResidencyAnalyzer(
 ): ResidencyAnalyzer {
   const bodies = createCache<string, readonly BatchReference[]>(4 * maxHeaders);
   /** Records of batches by digest, the oldest first, until their blocks are shown. */
-  const batchRecords = new Map<string, AuditRecord>();
+  const batchRecords = new Map<string, AuditRecord & { readonly readAt: number }>();
+  /** The newest record's time, and the time until then without pauses, ms. */
+  let [newest, elapsed] = [0, 0];
   /** The blocks that are not shown yet. */
   const waiting: BlockWithBatches[] = [];
 
   function addBatch(record: AuditRecord): void {
     const { batches: [batch] = [] } = extractSearchFields(record);
     // Copied, since a slice would keep the whole file in memory.
-    if (batch !== undefined) batchRecords.set(batch, { ...record, content: Uint8Array.from(record.content) });
-    for (const [other, { time }] of batchRecords) {
-      if (time >= record.time - maxBatchAgeMs) break;
+    if (batch !== undefined)
+      batchRecords.set(batch, { ...record, readAt: elapsed, content: Uint8Array.from(record.content) });
+    for (const [other, { readAt }] of batchRecords) {
+      if (readAt >= elapsed - maxBatchAgeMs) break;
       batchRecords.delete(other);
     }
   }
@@ -95,6 +101,8 @@ export function createResidencyAnalyzer(
 
   return {
     addRecord(record) {
+      elapsed += Math.min(Math.max(0, record.time - newest), maxPauseMs);
+      newest = Math.max(newest, record.time);
       if (record.kind === "batch") return addBatch(record);
       const decoded = record.kind === "message" ? decodeGossip(record.content) : undefined;
       if (decoded?.kind !== "ok" || decoded.value.kind !== "proposal") return;

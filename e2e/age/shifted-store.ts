@@ -33,6 +33,8 @@ export async function startShiftedStore(port: number) {
   const proxy = createServer((incoming, outgoing) => {
     const { method, url: path } = incoming;
     const upstream = request(store.endpoint, { method, path, headers: signAgain(incoming, store) }, (response) => {
+      // The client may have gone meanwhile.
+      if (outgoing.destroyed) return void response.destroy();
       outgoing.writeHead(response.statusCode ?? 502, { ...response.headers, date: new Date().toUTCString() });
       pipeline(response, outgoing, () => {});
     });

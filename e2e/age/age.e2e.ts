@@ -65,6 +65,8 @@ beforeAll(async () => {
   swarm = await startProductionSwarm(defer);
   banks = openBanks(swarm, defer);
   await moveToDay(0);
+  // After a restart, archivers answer later than gateways.
+  if (progress.passed.length > 0) for (const gateway of gateways) await eventually(() => questions.status(gateway));
   // A resumed run may have been interrupted during a payment.
   if (progress.passed.length > 0 && Date.now() < progress.payments.at(-1)!.time + 3_600_000)
     await banks.settle(progress.payments.at(-1)!, 0);

@@ -1416,18 +1416,18 @@ spec:
                               anyOf:
                                 - type: integer
                                 - type: string
-                              x-kubernetes-validations:
-                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                              pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                              minimum: 0
+                              maximum: 999999999999999
                             memory:
                               description: Memory in bytes, such as 2Gi.
                               x-kubernetes-int-or-string: true
                               anyOf:
                                 - type: integer
                                 - type: string
-                              x-kubernetes-validations:
-                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                              pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                              minimum: 0
+                              maximum: 999999999999999
                         limits:
                           description: "Resources that the container may not exceed. Default: no limit."
                           type: object
@@ -1439,18 +1439,18 @@ spec:
                               anyOf:
                                 - type: integer
                                 - type: string
-                              x-kubernetes-validations:
-                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                              pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                              minimum: 0
+                              maximum: 999999999999999
                             memory:
                               description: Memory in bytes, such as 2Gi.
                               x-kubernetes-int-or-string: true
                               anyOf:
                                 - type: integer
                                 - type: string
-                              x-kubernetes-validations:
-                                - rule: string(self).matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$')
-                                  message: Must be a quantity such as 500m, 2 or 4Gi.
+                              pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                              minimum: 0
+                              maximum: 999999999999999
                     nodeSelector:
                       description: Labels of the nodes on which these pods may run. If empty, any node.
                       type: object

@@ -39,3 +39,9 @@ test("no pattern costs more than a server allows to one rule, however full the l
 test("no rule reads text without a bound in every entry of a list", () => {
   expect(kinds.flatMap(({ kind, schema }) => unbounded(schema, kind))).toEqual([]);
 });
+
+// Kubernetes 1.34.3 refused the definition with twelve: "exceeds budget by factor of 1.111923x".
+test("at most eight rules match an int-or-string, or the schema's total cost exceeds a server's budget", () => {
+  for (const { schema } of kinds)
+    expect(JSON.stringify(schema).split("string(self).matches").length - 1).toBeLessThanOrEqual(8);
+});

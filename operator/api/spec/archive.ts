@@ -53,6 +53,6 @@ export const archive = z.strictObject({
     })
     .prefault({})
     .meta({ description: "Retention and erasure of private payloads." }),
-  resources: resources().meta({ description: "Resource requests and limits of each archiver." }),
+  resources: resources(true).meta({ description: "Resource requests and limits of each archiver." }),
   ...scheduling(),
 });

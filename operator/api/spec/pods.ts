@@ -11,20 +11,22 @@ export const image = () =>
     "must be an image reference such as registry.example.org/validator@sha256:… with a digest of 64 hexadecimal digits",
   );
 
-const amounts = (listed: boolean) =>
+const amounts = (byPattern: boolean) =>
   z
     .strictObject({
-      cpu: quantityOrNumber(listed).optional().meta({ description: "CPU cores, such as 500m or 2." }),
-      memory: quantityOrNumber(listed).optional().meta({ description: "Memory in bytes, such as 2Gi." }),
+      cpu: quantityOrNumber(byPattern).optional().meta({ description: "CPU cores, such as 500m or 2." }),
+      memory: quantityOrNumber(byPattern).optional().meta({ description: "Memory in bytes, such as 2Gi." }),
     })
     .prefault({});
 
-/** Requests and limits of a container; `listed` marks a container inside a list. */
-export const resources = (listed = false) =>
+/** Requests and limits of a container; see `quantityOrNumber` for `byPattern`. */
+export const resources = (byPattern = false) =>
   z
     .strictObject({
-      requests: amounts(listed).meta({ description: "Resources that the scheduler reserves." }),
-      limits: amounts(listed).meta({ description: "Resources that the container may not exceed. Default: no limit." }),
+      requests: amounts(byPattern).meta({ description: "Resources that the scheduler reserves." }),
+      limits: amounts(byPattern).meta({
+        description: "Resources that the container may not exceed. Default: no limit.",
+      }),
     })
     .prefault({});
 

@@ -138,14 +138,15 @@ export function embedded(type: string) {
 const celQuantity = celText(quantityPattern.source);
 
 /**
- * A Kubernetes quantity as text or whole number, such as `500m`. `listed` marks entries of lists: there the API server
- * assumes the longest text for each entry, and a rule with a sentence would exceed the cost limit.
+ * A Kubernetes quantity as text or whole number, such as `500m`. `byPattern`: validate without a rule and its sentence.
+ * The API server assumes the longest request for such a field, so the CRD's cost budget allows few of these rules, and
+ * none in a list.
  */
-export function quantityOrNumber(listed = false) {
+export function quantityOrNumber(byPattern = false) {
   const what = "must be a quantity such as 500m, 2 or 4Gi";
   const meta: CrdMeta = {
     "x-kubernetes-int-or-string": true,
-    ...(listed
+    ...(byPattern
       ? { pattern: quantityPattern.source, minimum: 0, maximum: 10 ** 15 - 1 }
       : { "x-kubernetes-validations": [{ rule: `string(self).matches(${celQuantity})`, message: toSentence(what) }] }),
   };

@@ -28,7 +28,7 @@ export function testSwarms(session: () => Session): void {
     const { send } = session();
     const body = withEdits(quickstart, { "spec.security.fsGroup": null });
     const made = bodyOf(await send("POST", validatorSwarms, undefined, { body, query: strictDryRun }));
-    expect(recordAt(made, "spec", "security")).toEqual({ fsGroup: null, networkPolicy: true });
+    expect(recordAt(made, "spec", "security")).toEqual({ fsGroup: null, networkPolicy: true, readers: [] });
   });
 
   test("a checkpoint's swarm is immutable", async () => {

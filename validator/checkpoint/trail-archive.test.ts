@@ -184,7 +184,9 @@ test("a file that a validator rewrote is reported and overwrites nothing", async
     ...honest,
     async *readTrail(known, signal) {
       for await (const each of honest.readTrail({ ...known, from: 0 }, signal))
-        yield each.path === "tile/entries/000" ? { ...each, content: each.content.with(500, 7) } : each;
+        yield each.path === "tile/entries/000"
+          ? { ...each, content: each.content.with(500, each.content[500]! ^ 1) }
+          : each;
     },
   };
   for (let run = 0; run < 2; run++)

@@ -46,6 +46,7 @@ test("a member's settled blocks are still recorded after it restarted itself for
   const isOld = () => swarm.nodes.every(({ store }) => !store || store.lowestHeight > 15);
   expect(await world.until(isOld, 60_000)).toBe(true);
 
+  world.cancelPendingCrashes();
   await world.start(newcomer);
   const first = swarm.nodes[newcomer]?.driver;
   const hasSettled = () => recorder.facts.some((fact) => fact.kind === "settled" && fact.node === newcomer);

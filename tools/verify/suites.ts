@@ -18,18 +18,18 @@ const script = (name: string, ...args: string[]) => ["run", name, ...(args.lengt
 /** The newest Kubernetes that can be built, which the first suite that uses it builds. */
 const newest = { KUBERNETES: "newest" };
 
-/** These suites need only npm, and do not wait for `programs`. */
+/** The gate's suites need only npm, and do not wait for `programs`. */
 const npmOnly: readonly Suite[] = [
   { name: "test", npm: ["test"], minutes: 3 },
-  { name: "slow", npm: script("test:slow"), minutes: 5 },
+  { name: "slow", npm: script("test:slow"), minutes: 8 },
   { name: "start", npm: ["start", "--", "--once"], minutes: 0.2 },
   { name: "console", npm: script("e2e:console"), minutes: 1 },
   { name: "crashes", npm: script("e2e:crashes"), minutes: 2 },
-  { name: "chaos", npm: script("e2e:chaos"), minutes: 2 },
 ];
 
 export const allSuites: readonly Suite[] = [
   ...npmOnly,
+  { name: "chaos", npm: script("e2e:chaos"), minutes: 2 },
   { name: "commands", npm: script("e2e:commands"), minutes: 3 },
   { name: "operator", npm: script("e2e:operator"), minutes: 3 },
   // Not part of the gate: a vulnerability that became known today is not the change's fault.

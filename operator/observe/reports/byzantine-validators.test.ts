@@ -111,8 +111,10 @@ test("an honest validator is reported at once, whatever nine others do", async (
     enormous: await serve({ ...good, getChainReport: () => ({ header: enormous }) }),
     wide: await serve({
       ...good,
-      async *watchStatus() {
+      async *watchStatus(_, { signal }) {
         yield { role: "validator", liveMembers: Array.from({ length: 1 << 20 }, (_, i) => `seat-${i}`) };
+        // The end of the stream would be an error too, whatever the size.
+        await waitForAbort(signal);
       },
     }),
     forged: await serve({

@@ -246,6 +246,19 @@ test("an erasure deletes the blocks that a new validator has backfilled", async 
   expect(store.history.bytes).toBe(0);
 });
 
+test.each([1, -1] as const)("after an erasure, a flush loses no unsynced block of direction %i", async (step) => {
+  const disk = createSimDisk(createRandom(1));
+  const { history, reportArchive } = await openArchived(disk, 1 << 30);
+  await reportArchive({ ...report, zones: [], height: 1, dropUpTo: 5 });
+  const bytes = Uint8Array.of(1);
+  await history.add({ height: 3, block: bytes, finalization: bytes, outcome: bytes }, (async function* () {})(), step);
+  await history.flush(step === 1 ? -1 : 1);
+  await history.flush(step);
+  expect(history.has(3)).toBe(true);
+  await reportArchive({ ...report, zones: [], height: 30, dropUpTo: 5 });
+  expect([...disk.files().keys()].filter((path) => path.endsWith(".blocks"))).toEqual([]);
+});
+
 test("erased payloads leave a log whose segment never fills within three checkpoints", async () => {
   const store = unwrapStore(await openStore(createSimDisk(createRandom(1)), "/v", { ...small, segmentBytes: 1 << 26 }));
   for (let at = 1; at <= 40; at++) {

@@ -193,8 +193,11 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
     runWrite(step, async () => {
       await writers.get(step)?.sync();
       // A finished backfill leaves its last run open, and never flushes again.
-      for (const [each, { run }] of writers)
-        if (isErased(run) && (each === step || busy[each] === 0)) await closeWriter(each);
+      for (const [each, { run, next }] of writers) {
+        // Closing the other direction's writer between two of its blocks would lose those that are not synced.
+        const isIdle = each === step || (busy[each] === 0 && covers(run, next - each));
+        if (isIdle && isErased(run)) await closeWriter(each);
+      }
       while (await dropOldest((run) => isArchived(run) && (isErased(run) || bytes() > maxBytes())));
     });
 

@@ -1,5 +1,6 @@
 /** Deletes what has expired or is to be erased. Every step can be repeated, so a crash only delays it. */
 
+import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
 import type { ObjectStore } from "../checkpoint/object-store.ts";
 import { type BlobReader, numberPath } from "./blobs.ts";
 import { type CatalogEntry, clipSpans } from "./catalog.ts";
@@ -7,8 +8,6 @@ import type { ArchiverConfig } from "./config.ts";
 import { type ArchiveHead, archiveFolder, headKey } from "./head.ts";
 import type { DataKeys } from "./personal-data.ts";
 import { segmentAt } from "./snapshot.ts";
-
-const dayMs = 86_400_000;
 
 /** Returns the entry of the first kept segment that reaches a time, ms. It reads no segment. */
 export async function findHeightsAt(

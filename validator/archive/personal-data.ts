@@ -23,7 +23,7 @@ export type DataKeys = ReturnType<typeof openDataKeys>;
 
 export function openDataKeys(store: ObjectStore) {
   const keyOf = (owner: string) => `data-keys/${owner}`;
-  /** A marker tells an erased key from a lost one, and keeps the erasure in force when the request is gone. */
+  /** A tombstone distinguishes an erased key from a lost one, and outlasts the erasure's entry in the spec. */
   const markerOf = (owner: string) => `erased/${owner}`;
 
   /** Returns undefined if the owner's data is erased. Rejects with `ArchiveDamageError` if the key is lost. */

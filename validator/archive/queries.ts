@@ -20,7 +20,7 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import { receiptsOf } from "../../protocol/ledger/block-range.ts";
 import { encodeRange, type RangeBlock } from "../../protocol/ledger/block-range-codec.ts";
 import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { receiptLeaves, receiptsRoot } from "../../protocol/ledger/receipt-tree.ts";
 import { checkPaths, encodeProof } from "../../protocol/ledger/settlement-proof.ts";
 import {
@@ -172,7 +172,7 @@ export async function readArchivedRange(
     range: encodeRange({
       first,
       last: range.last,
-      genesis: Buffer.from(first === start ? canonicalJson(genesis) : ""),
+      genesis: first === start ? encodeGenesis(genesis) : new Uint8Array(0),
       blocks: (await snapshot.blocksOf(range)).filter(({ height }) => height >= first),
       firstPath: (await snapshot.proofAt(first)).history.era,
       proof: await snapshot.proofAt(range.last),

@@ -1,11 +1,10 @@
 /** Serves settled blocks as verifiable ranges, and their private payloads to archivers. */
 
-import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { encodedLength, encodeRange, type RangeBlock } from "../../../protocol/ledger/block-range-codec.ts";
-import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
+import { encodeGenesis } from "../../../protocol/ledger/genesis.ts";
 import { eraEndOf } from "../../../protocol/ledger/receipt-history-tree.ts";
 import { encodeHandover } from "../../../protocol/ledger/settlement-proof-codec.ts";
 import { baseHeight } from "../execution/open-ledger.ts";
@@ -57,7 +56,7 @@ export function createRangeQueries(
     const firstPath = ledger().history.path(first - 1, rootHeight, era)?.era;
     const directory = ledger().directoryProof(rootHeight, knownDirectory);
     if (!state || !firstPath || !directory) throw new BlockPrunedError(eraEndOf(first) + 1);
-    const genesis = utf8ToBytes(first === baseHeight(chain) + 1 ? canonicalJson(chain.genesis) : "");
+    const genesis = first === baseHeight(chain) + 1 ? encodeGenesis(chain.genesis) : new Uint8Array(0);
     const range = encodeRange({ first, last, genesis, blocks, firstPath, proof: { ...state, ...signed } });
     return { range, handovers: signed.handovers.map(encodeHandover), ...directory };
   }

@@ -2,9 +2,8 @@
  * A checkpoint to be kept outside this volume, with its proof and with final blocks above it, which show that the chain
  * can go on from it.
  */
-import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
-import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
+import { encodeGenesis } from "../../../protocol/ledger/genesis.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
 import type { DriverContext } from "../options.ts";
 import type { BackupOptions, BackupPart, BackupResult } from "../service-interfaces.ts";
@@ -122,7 +121,7 @@ async function* streamParts(
     const { checkpoint, state, keys } = held;
     const { height, root, proof } = checkpoint;
     const { blocks, finalization, replayTo } = tail;
-    const genesis = utf8ToBytes(canonicalJson(chain.genesis));
+    const genesis = encodeGenesis(chain.genesis);
     yield { kind: "head", height, root, genesis, proof, handovers, finalization, replayTo };
     for (const block of blocks) {
       yield { kind: "block", block };

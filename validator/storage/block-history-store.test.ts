@@ -205,7 +205,7 @@ async function openArchived(disk: SimDisk, historyBytes: number, blocks = 0): Pr
 
 const report = { zone: "", zones: ["EU"], time: 0, height: 0, dropUpTo: 0, expiredBefore: "", erased: [], problem: "" };
 
-test("blocks that an archiver lacks stay beyond the bound, until the log needs their space", async () => {
+test("blocks that an archiver lacks stay beyond the bound, even on a full volume", async () => {
   const disk = createSimDisk(createRandom(1));
   const store = await openArchived(disk, 16_384, 60);
   await store.reportArchive({ ...report, height: 60 });
@@ -215,7 +215,9 @@ test("blocks that an archiver lacks stay beyond the bound, until the log needs t
   expect(store.history.unarchivedBytes).toBeGreaterThan(16_384);
   const full = store.history.bytes;
   vi.spyOn(disk, "free").mockImplementation(async () => full - store.history.bytes);
-  await store.history.reclaimSpace(2_000);
+  expect([await store.history.reclaimSpace(2_000), store.space.left, await readBlock(store, 21)]).toEqual([0, 0, 21]);
+  await store.reportArchive({ ...report, zone: "EU", height: 29 });
+  expect(await store.history.reclaimSpace(2_000)).toBeGreaterThanOrEqual(2_000);
   expect([await readBlock(store, 21), await readBlock(store, 30)]).toEqual([undefined, 30]);
 });
 

@@ -48,12 +48,9 @@ export interface History {
   trim(): Promise<void>;
   /** Size of the files with blocks that an archiver still needs. */
   readonly unarchivedBytes: number;
-  /**
-   * Drops the oldest blocks until `free` bytes of the disk are free, even unarchived ones, because voting must
-   * continue; `archiveHeadroom` stops new payments well before that. Returns the free bytes.
-   */
+  /** Drops the oldest archived blocks until `free` bytes of the disk are free. Returns the free bytes. */
   reclaimSpace(free: number): Promise<number>;
-  /** Free bytes of the disk plus those of the history, all of which the log can use, as of the last `reclaimSpace`. */
+  /** Free bytes of the disk plus those of the history, as of the last `reclaimSpace`. */
   readonly capacityBytes: number;
   /** Returns the leaves that connect the era ending at this height with later state roots; opaque here. */
   leaves(end: number): Promise<Uint8Array | undefined>;
@@ -141,7 +138,7 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   async function dropOldest(mayDrop = (_: Run) => true): Promise<boolean> {
     const written = [...writers.values()].map(({ run }) => run);
     const [oldest] = runs.filter((run) => !written.includes(run)).sort((a, b) => lowestOf(a) - lowestOf(b));
-    if (!oldest || !mayDrop(oldest)) return false;
+    if (!oldest || !isArchived(oldest) || !mayDrop(oldest)) return false;
     runs.splice(runs.indexOf(oldest), 1);
     version += 1;
     await removeRun(disk, oldest);
@@ -198,7 +195,7 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
         const isIdle = each === step || (busy[each] === 0 && covers(run, next - each));
         if (isIdle && isErased(run)) await closeWriter(each);
       }
-      while (await dropOldest((run) => isArchived(run) && (isErased(run) || bytes() > maxBytes())));
+      while (await dropOldest((run) => isErased(run) || bytes() > maxBytes()));
     });
 
   /** Reads from the first undamaged copy. If there is none, the block counts as missing from now on. */

@@ -263,7 +263,7 @@ function createStore(parts: Parts): Store {
       return contents.lowestHeight || pendingWrites.lowest;
     },
     get space() {
-      return { log: log.bytes, left: history.capacityBytes };
+      return { log: log.bytes, left: history.capacityBytes - history.unarchivedBytes };
     },
     history,
     archive: parts.archive,

@@ -116,7 +116,7 @@ export interface Store {
   backfill(past: BackfilledBlock): Promise<void>;
   /**
    * Size of the log, and the space that it could still use as of the last `history.reclaimSpace`: free space plus the
-   * history's.
+   * archived history's.
    */
   readonly space: { readonly log: number; readonly left: number };
   /** Older settled blocks. `finalBlock` and `outcome` also search here. */

@@ -62,12 +62,13 @@ export async function* mergeSegments(
 
 /** Returns the index rows of kept entries with hashes in [low, high), renumbered for the merged file. */
 async function readRange(kept: readonly Kept[], low: number, high: number): Promise<Uint32Array> {
-  const read: Uint32Array[] = [];
-  for (const { input } of kept) {
+  // Concurrent, because each read waits for a turn of a busy event loop, and execution waits for the merge.
+  const reads = kept.map(({ input }) => {
     const section = indexSection(input.count);
     const end = Math.min(input.count, (lowerPage(input.fences, high) + 1) * section.pageRows);
-    read.push(await readRows(input.file, section, lowerPage(input.fences, low) * section.pageRows, end));
-  }
+    return readRows(input.file, section, lowerPage(input.fences, low) * section.pageRows, end);
+  });
+  const read = await Promise.all(reads).finally(() => Promise.allSettled(reads));
   const all = new Uint32Array(read.reduce((sum, rows) => sum + rows.length, 0));
   const length = kept.reduce((at, each, i) => at + copyKept(read[i]!, each, low, high, all.subarray(at)), 0);
   return all.subarray(0, length);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { describe } from "vitest";
 import { scenario, useLogDirectory } from "../vitest-helpers.ts";
 import { testArchiveOutage } from "./archive-outage.ts";
+import { testFastBlocks } from "./fast-blocks.ts";
 import { defineTamperScenarios, expectVerdict } from "./tamper-detection.ts";
 import { testStandaloneVerification } from "./verify-signed-day-standalone.ts";
 
@@ -19,3 +20,5 @@ scenario("ten minutes without an archive, a validator killed and a disk full mea
   const { archive, genesis, summary } = await testArchiveOutage(directory);
   return `${summary}\n        ${await expectVerdict([archive], genesis, "INTACT")}`;
 });
+
+scenario("the archived trails have no gap at the highest block rate", () => testFastBlocks(directory));

@@ -36,7 +36,7 @@ export const allSuites: readonly Suite[] = [
   { name: "audit", npm: script("audit"), minutes: 0.1 },
   { name: "xml-fuzz", npm: script("e2e:xml-fuzz"), minutes: 3 },
   { name: "keys", npm: script("e2e:keys"), minutes: 0.7 },
-  { name: "audit-trail", npm: script("e2e:audit-trail"), minutes: 6 },
+  { name: "audit-trail", npm: script("e2e:audit-trail"), minutes: 9 },
   { name: "gateways", npm: script("e2e:gateways"), minutes: 0.6 },
   { name: "gateway-soak", npm: script("e2e:gateway-soak"), minutes: 8 },
   { name: "webhooks", npm: script("e2e:webhooks"), minutes: 1 },

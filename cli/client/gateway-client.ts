@@ -1,10 +1,12 @@
 /** Sends files to a gateway and follows their status until it is final. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
 import { parseCreditTransfer } from "../../gateway/iso20022/pacs008-parser.ts";
 import { substituteUetr } from "../../gateway/iso20022/payment-keys.ts";
 import { UNROUTABLE } from "../../gateway/iso20022/private-fields.ts";
+import { utcDayOf } from "../../lib/utc-day.ts";
 import { type GatewayAddress, type GatewayResponse, requestGateway } from "./gateway-http.ts";
 
 /** One payment of a file, as written by its sender. */
@@ -58,7 +60,7 @@ export function readCreditTransfer(content: Uint8Array): ParsedFile {
 
 /** Returns the file with today's settlement date, since stored files are from another day. */
 export function withTodaysDate(content: Uint8Array): Uint8Array {
-  const today = new Date().toISOString().slice(0, 10);
+  const today = utcDayOf(Date.now());
   // Latin-1 has a character for every byte, so that names stay as they are in any encoding.
   const text = Buffer.from(content).toString("latin1");
   return Buffer.from(text.replace(/(<(?:[\w.-]+:)?IntrBkSttlmDt>)[^<]*/g, `$1${today}`), "latin1");

@@ -14,7 +14,7 @@ export interface ConsoleSwarm {
   readonly regions: readonly { readonly name: string; readonly power: number }[];
   /** URL to which files are sent. */
   readonly gateway: string;
-  /** Whether the swarm has a checkpoint destination, to which audit trails are archived. */
+  /** Whether the swarm has an archive or a checkpoint destination, to which audit trails are copied. */
   readonly hasArchive: boolean;
 }
 

@@ -151,7 +151,7 @@ function describeSwarm(swarmView: SwarmView, live: LiveStats): ConsoleSwarm {
     quorum,
     regions: spec.regions.map(({ name, weight }) => ({ name, power: weight })),
     gateway: swarmView.endpoints.gateway,
-    hasArchive: spec.checkpoints !== undefined,
+    hasArchive: spec.archive !== undefined || spec.checkpoints !== undefined,
   };
 }
 

@@ -13,6 +13,7 @@ import { fetchProof } from "../../cli/client/fetch-payment-proof.ts";
 import { ALL_INSTITUTIONS } from "../../gateway/chain/block-follower.ts";
 import { deriveSalts } from "../../gateway/chain/institution-keys.ts";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
+import { utcDayOf } from "../../lib/utc-day.ts";
 import { configMaps, persistentVolumeClaims, secrets } from "../../operator/kube/kinds.ts";
 import { replaceAnnotation } from "../../operator/objects/names.ts";
 import { decodeSignedDay } from "../../protocol/audit/signed-day.ts";
@@ -20,7 +21,6 @@ import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
 import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
 import { decodeProof } from "../../protocol/ledger/settlement-proof.ts";
-import { utcDayOf } from "../../validator/storage/archive-progress.ts";
 import { buildVerifier, runVerifier } from "../verifier/run-verifier.ts";
 import { scenario, useCleanup } from "../vitest-helpers.ts";
 import {

@@ -7,7 +7,7 @@ import { connectValidators } from "../../cli/cluster/validator-client.ts";
 import type { Output } from "../../cli/output/output.ts";
 import { updateAnchor } from "../../cli/payments/trust-anchor-commands.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
-import { utcDayOf } from "../../validator/storage/archive-progress.ts";
+import { utcDayOf } from "../../lib/utc-day.ts";
 import { type Bank, openBank } from "../gateways/bank-client.ts";
 import { eventually, pathTo } from "./environment.ts";
 import type { ProductionSwarm } from "./production-swarm.ts";

@@ -26,8 +26,16 @@ export async function sendWithLocalCursors(file: string, send: Send, signal: Abo
   // Without its cursor a webhook would skip its backlog.
   const unlessAbsent = (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? undefined : Promise.reject(error));
   const cursors = decode(await readFile(file, "utf8").catch(unlessAbsent));
-  // An unsaved cursor only repeats entries.
-  const save = () => replaceFile(file, encode(cursors)).catch(() => {});
+  let saved = encode(cursors);
+  async function save(): Promise<void> {
+    const text = encode(cursors);
+    try {
+      if (text !== saved) await replaceFile(file, text);
+      saved = text;
+    } catch {
+      // An unsaved cursor only repeats entries.
+    }
+  }
   async function saveRepeatedly(): Promise<void> {
     for (; !signal.aborted; await sleep(LEASE_TIMES.interval, signal)) await save();
   }

@@ -1,5 +1,7 @@
 /** Checks of single values: dates, texts, bank identifiers. */
+
 import { countrySpecs } from "ibantools";
+import { utcDayOf } from "../../lib/utc-day.ts";
 
 const BIC = /^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$/;
 const MAX_CACHED_BICS = 4096;
@@ -42,7 +44,7 @@ const HOUR_MS = 3_600_000;
 
 /** Returns the first and the last day, yyyymmdd, that is today somewhere on Earth: a bank's day is its local one. */
 export function daysOf(now: number): readonly [first: number, last: number] {
-  const dayAt = (time: number): number => Number(new Date(time).toISOString().slice(0, 10).replaceAll("-", ""));
+  const dayAt = (time: number): number => Number(utcDayOf(time).replaceAll("-", ""));
   return [dayAt(now - 12 * HOUR_MS), dayAt(now + 14 * HOUR_MS)];
 }
 

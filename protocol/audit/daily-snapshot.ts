@@ -1,6 +1,7 @@
 /**
  * The daily snapshot that an auditor signs: ledger totals under a certified root, the validators, and the root's proof.
  */
+import { utcDayOf } from "../../lib/utc-day.ts";
 import { decodeHeader } from "../codec/block.ts";
 import type { SettlementLedger } from "../ledger/block-execution.ts";
 import { currencyByNumber } from "../ledger/currencies.ts";
@@ -47,7 +48,7 @@ export function buildDailySnapshot(
   }
   return {
     chainId: state.chainId,
-    day: new Date(time).toISOString().slice(0, 10),
+    day: utcDayOf(time),
     height,
     time,
     stateRoot,

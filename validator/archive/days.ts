@@ -1,9 +1,10 @@
 /** Reads the archive by UTC days. The catalog's times are only hints: the bounds of a day come from verified blocks. */
+
+import { utcDayOf } from "../../lib/utc-day.ts";
 import { createDailyTotals } from "../../protocol/audit/daily-totals.ts";
 import type { Day } from "../../protocol/audit/signed-day.ts";
 import type { RangeBlock } from "../../protocol/ledger/block-range-codec.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
-import { utcDayOf } from "../storage/archive-progress.ts";
 import { type ArchiveSnapshot, findSegment, segmentAt } from "./snapshot.ts";
 
 const startOfDay = (time: number) => time - (time % dayMs);

@@ -1,5 +1,6 @@
 /** Extends the archive by one commit: a segment of new blocks, their index entries, and what has expired. */
 
+import { utcDayOf } from "../../lib/utc-day.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { rootFromPath } from "../../protocol/codec/merkle.ts";
@@ -10,7 +11,6 @@ import { encodeHandover, type Handover } from "../../protocol/ledger/settlement-
 import { fingerprintOf } from "../../protocol/ledger/trust-anchor.ts";
 import { genesisAnchor, parseHandoverSet, trustedSetOf } from "../../protocol/ledger/validator-set-handover.ts";
 import type { ObjectStore } from "../checkpoint/object-store.ts";
-import { utcDayOf } from "../storage/archive-progress.ts";
 import { ArchiveDamageError, type BlobReader, createPack, uniqueKey } from "./blobs.ts";
 import { indexEntriesOf, institutionMask } from "./block-contents.ts";
 import { appendToCatalog, clipSpans, joinSpans, type Segment } from "./catalog.ts";

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { tryParseJson } from "../../lib/json.ts";
+import { utcDayOf } from "../../lib/utc-day.ts";
 import type { Disk } from "./disk-interface.ts";
 import { readFile, replaceFile } from "./file-helpers.ts";
 
@@ -38,9 +39,6 @@ export interface ArchiveProgress {
   /** Takes effect at once, and is durable when it resolves. Rejects with the disk's error. */
   record(report: ArchiveReport): Promise<void>;
 }
-
-/** Returns the UTC day of a time in ms as `YYYY-MM-DD`. */
-export const utcDayOf = (time: number): string => new Date(time).toISOString().slice(0, 10);
 
 /** `isExpected`: keep all blocks even before the first report. A damaged file counts as none. */
 export async function openArchiveProgress(disk: Disk, path: string, isExpected: boolean): Promise<ArchiveProgress> {

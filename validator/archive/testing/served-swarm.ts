@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { onTestFinished } from "vitest";
+import { utcDayOf } from "../../../lib/utc-day.ts";
 import { encodeGenesis } from "../../../protocol/ledger/genesis.ts";
 import { archiveCheckpoint } from "../../checkpoint/testing/recorded-checkpoint.ts";
 import type { Swarm } from "../../driver/testing/swarm.ts";
@@ -42,6 +43,6 @@ export async function storeSwarm(folder: string) {
   await archiver.sync();
   return {
     genesis: encodeGenesis(genesis),
-    day: new Date(swarm.nodes[0]!.clock.now().wall).toISOString().slice(0, 10),
+    day: utcDayOf(swarm.nodes[0]!.clock.now().wall),
   };
 }

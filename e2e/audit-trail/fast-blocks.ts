@@ -1,7 +1,8 @@
-/** Runs the quickstart's processes at their highest block rate, until validators delete what the archiver has filed. */
+/** Runs four validators at their highest block rate, until they delete what the quickstart's archiver has filed. */
 import { cpSync, globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, vi } from "vitest";
+import { benchmarkSwarm } from "../../bench/benchmark-swarm-spec.ts";
 import { underLoad } from "../../bench/figures/figure.ts";
 import { assertAllSettled } from "../../bench/figures/saturation.ts";
 import { type BenchFleet, startBenchFleet } from "../../bench/fleet.ts";
@@ -18,9 +19,11 @@ const maxRounds = 20;
 export async function testFastBlocks(directory: string): Promise<string> {
   const parsed = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
   if (parsed.kind === "invalid") throw new Error("the quickstart's manifest is invalid");
+  const bare = benchmarkSwarm("fast-blocks");
+  const swarm = { ...bare, spec: { ...bare.spec, archive: parsed.swarm.spec.archive } };
   const program = join(import.meta.dirname, "small-trail-validator.ts");
   const { signal } = new AbortController();
-  const started = await startBenchFleet({ directory, portBase: 27_700, signal, swarm: parsed.swarm, program });
+  const started = await startBenchFleet({ directory, portBase: 27_700, signal, swarm, program });
   return underLoad(started, { signal }, async (chain, load) => {
     const height = async () => Number((await chain.fleet.view.links[0]!.admin.getStatus({})).executedHeight);
     const hasWrapped = (volume: string) => globSync(`${volume}/audit/*/tile/entries/000`).length === 0;

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { buildSync } from "esbuild";
+import { buildSync, stop } from "esbuild";
 
 export interface Asset {
   readonly type: string;
@@ -34,6 +34,8 @@ function bundleScript(): Uint8Array {
     write: false,
     logLevel: "silent",
   });
+  // Otherwise esbuild's thread and process keep their memory.
+  void stop();
   const [output] = outputFiles;
   if (output === undefined) throw new Error("the page's bundle is empty");
   return output.contents;

@@ -138,7 +138,7 @@ test("readers that do not read hold a bounded part of a feed", async () => {
   await Promise.all(entries.slice(0, 3));
   expect(fetches).toHaveBeenCalledTimes(3);
   await readers[0]?.return(undefined);
-  expect(await entries[3]).toMatchObject({ value: { kind: "pacs.008" } });
+  expect(await entries[3]).toMatchObject({ value: { kind: "entries" } });
 });
 
 test("messages that exceed their reservation are fetched one at a time, as the reader takes them", async () => {

@@ -35,9 +35,12 @@ export interface FeedSources {
   readonly metrics: Metrics;
 }
 
-/** `progress`: all entries up to the cursor were yielded. `isCurrent`: it is at the newest block. */
+/**
+ * `entries`: one or more consecutive entries. `progress`: all entries up to the cursor were yielded. `isCurrent`: it is
+ * at the newest block.
+ */
 export type FeedEvent =
-  | FeedEntry
+  | { readonly kind: "entries"; readonly entries: readonly FeedEntry[] }
   | Gone
   | { readonly kind: "progress"; readonly cursor: bigint; readonly isCurrent: boolean };
 
@@ -89,10 +92,11 @@ export function createFeedReader(sources: FeedSources): ReadFeed {
       failures = page.last < from ? failures + 1 : 0;
       if (failures > 0) await sleep(RETRY_MS, signal);
       const reader = { ...sources, institution, name, signal };
-      for await (const entry of runSteps(await planPage(reader, page, from, cursor), held, signal)) {
-        cursor = cursorOf(entry);
-        sources.metrics.deliveries.inc({ kind: entry.kind });
-        yield entry;
+      for await (const entries of runSteps(await planPage(reader, page, from, cursor), held, signal)) {
+        cursor = cursorOf(entries.at(-1)!);
+        for (const [kind, { length }] of Map.groupBy(entries, (entry) => entry.kind))
+          sources.metrics.deliveries.inc({ kind }, length);
+        yield { kind: "entries", entries };
       }
       from = page.last + 1;
       if (!signal.aborted) searched.set(memo(), from);
@@ -154,7 +158,7 @@ async function* runSteps(
   held: Held,
   signal: AbortSignal,
   share: keyof Held = "groups",
-): AsyncGenerator<FeedEntry> {
+): AsyncGenerator<readonly FeedEntry[]> {
   const running: ReturnType<Step["run"]>[] = [];
   let [next, bytes] = [0, 0];
   const hold = (more: number) => {
@@ -173,7 +177,8 @@ async function* runSteps(
       }
       const result = await running.shift()!;
       if (signal.aborted) return;
-      yield* "steps" in result ? runSteps(result.steps, held, signal, "messages") : result;
+      if ("steps" in result) yield* runSteps(result.steps, held, signal, "messages");
+      else if (result.length > 0) yield result;
       hold(-step.bytes);
     }
   } finally {

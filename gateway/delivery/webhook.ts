@@ -3,7 +3,7 @@ import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { FeedName, FeedSources, ReadFeed } from "./feed.ts";
+import type { FeedEvent, FeedName, FeedSources, ReadFeed } from "./feed.ts";
 import { chainPrefix, cursorOf, formatCursor, heightAfter, lastCursorOfBlock, parseCursor } from "./feed-cursor.ts";
 import type { FeedEntry } from "./feed-entry-builder.ts";
 import type { Cursors } from "./webhook-cursors.ts";
@@ -39,7 +39,7 @@ export async function pushFeed(options: PushOptions): Promise<void> {
   let gap = { cursor: 0n, since: 0 };
 
   async function pushInOrder(institution: number): Promise<void> {
-    for await (const event of options.readFeed(institution, name, cursor(), signal)) {
+    for await (const event of oneByOne(options.readFeed(institution, name, cursor(), signal))) {
       if (event.kind === "gone") {
         if (gap.cursor !== cursor()) gap = { cursor: cursor(), since: performance.now() };
         const isBeforeRestore = event.cursor <= lastCursorOfBlock(chain.restored?.height ?? 0);
@@ -83,7 +83,7 @@ async function pushDelayed(options: PushOptions, institution: number): Promise<v
     // A restore may have undone the entry.
     const isUndone = !key.endsWith(`/${before + 1n}`);
     const events = isUndone ? [] : options.readFeed(institution, name, before, AbortSignal.any([signal, done.signal]));
-    for await (const event of events) {
+    for await (const event of oneByOne(events)) {
       if (event.kind === "progress") continue;
       done.abort();
       if (event.kind === "gone") reportSkipped(options, event.detail);
@@ -91,6 +91,13 @@ async function pushDelayed(options: PushOptions, institution: number): Promise<v
       break;
     }
     if (!signal.aborted) cursors.delete(key);
+  }
+}
+
+async function* oneByOne(events: AsyncIterable<FeedEvent> | Iterable<FeedEvent>) {
+  for await (const event of events) {
+    if (event.kind === "entries") yield* event.entries;
+    else yield event;
   }
 }
 

@@ -58,9 +58,11 @@ export async function serveFeed(
       if (isCurrent && (!mayWait || (sent > 0 && !follow))) break;
       if (event.kind === "progress" || event.kind === "gone") continue;
       begin();
-      await writeChunks(response, await runCooperatively(encodeChunks(serializeEntry(chain, event))));
+      const entries = follow ? event.entries : event.entries.slice(0, query.limit - sent);
+      await writeChunks(response, await runCooperatively(encodeChunks(serializeEntries(chain, entries))));
       stalled.refresh();
-      if (++sent === query.limit && !follow) break;
+      sent += entries.length;
+      if (sent === query.limit && !follow) break;
     }
   } finally {
     for (const each of [timer, stalled]) clearTimeout(each);
@@ -79,8 +81,10 @@ function goneResponse(chain: Directory, { cursor, restoredHeight, detail: why }:
   return { ...problem(410, detail), body: `${JSON.stringify({ status: 410, detail, from, restoredHeight })}\n` };
 }
 
-function* serializeEntry(chain: Directory, { xml, ...head }: FeedEntry): Generator<string> {
-  yield `${JSON.stringify({ cursor: formatCursor(chain, cursorOf(head)), ...head }).slice(0, -1)},"xml":"`;
-  for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
-  yield '"}\n';
+function* serializeEntries(chain: Directory, entries: readonly FeedEntry[]): Generator<string> {
+  for (const { xml, ...head } of entries) {
+    yield `${JSON.stringify({ cursor: formatCursor(chain, cursorOf(head)), ...head }).slice(0, -1)},"xml":"`;
+    for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
+    yield '"}\n';
+  }
 }

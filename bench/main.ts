@@ -5,12 +5,12 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { compareAges } from "./age/compare-ages.ts";
+import { measureDocuments } from "./documents/figure.ts";
 import { trailCost } from "./figures/audit-trail-cost.ts";
 import { fixedRate } from "./figures/cpu-per-payment.ts";
 import type { Figure, RunContext, Saturation } from "./figures/figure.ts";
 import { gatewayXml } from "./figures/gateway-xml-throughput.ts";
 import { idleLatency } from "./figures/idle-latency.ts";
-import { instantPayments } from "./figures/instant-payment-throughput.ts";
 import { latency } from "./figures/latency.ts";
 import { leaderKill } from "./figures/leader-kill.ts";
 import { overload } from "./figures/overload.ts";
@@ -34,7 +34,6 @@ const figures: readonly Figure[] = [
   resources,
   leaderKill,
   fixedRate,
-  instantPayments,
   trailCost,
   overload,
   singlePaymentResources,
@@ -69,6 +68,8 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
   try {
     if (options.age)
       return await compareAges({ ...options, ...options.age, signal: stop.signal, progress }).then(() => 0);
+    if (options.figures.join() === "documents")
+      return await measureDocuments({ ...options, signal: stop.signal, progress }, cache).then(() => 0);
     systems = prepareSystems(options.peer, progress);
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);

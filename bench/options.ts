@@ -1,5 +1,6 @@
 /** Parses the command line. */
 import { parseArgs } from "node:util";
+import { defaultScenarios, type ScenarioName, scenarios } from "./documents/scenarios.ts";
 import { buildFigureNames, figureNames } from "./figures/figure.ts";
 
 /** A chain that has run for so long at `rate` payments per second. */
@@ -12,6 +13,9 @@ export interface BenchOptions {
   /** Present to compare a new chain with an aged one, instead of measuring the figures. */
   readonly age: Age | undefined;
   readonly figures: readonly string[];
+  /** Scenarios of the figure `documents`, and a number of documents in flight that replaces theirs. */
+  readonly scenarios: readonly ScenarioName[];
+  readonly window: number | undefined;
   readonly runs: number;
   readonly warmupMs: number;
   readonly measureMs: number;
@@ -67,6 +71,7 @@ const withCometBft: Defaults = { ...withoutPeer, figures: ["files", "singles", "
 /** Many short runs, because the ratio of each pair counts; all together take 15 minutes. */
 const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, warmup: 4 };
 
+const withDocuments: Defaults = { figures: [], runs: 3, seconds: 6, warmup: 18 };
 const withAge: Defaults = { figures: [], runs: 3, seconds: 5, warmup: 2 };
 const unitSeconds: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400 };
 
@@ -100,7 +105,14 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   const age = parseAge(values);
   if (typeof age === "string") return { kind: "wrong", reason: age };
   const alone = age ? withAge : withoutPeer;
-  const defaults = peer === undefined ? alone : peer === "cometbft" ? withCometBft : withCommit;
+  const defaults =
+    values.figure === "documents"
+      ? withDocuments
+      : peer === undefined
+        ? alone
+        : peer === "cometbft"
+          ? withCometBft
+          : withCommit;
   const figures = values.figure?.split(",").map((name) => name.trim()) ?? defaults.figures;
   const possible: readonly string[] = defaults === withCommit ? buildFigureNames : figureNames;
   const unknown = figures.find((name) => !possible.includes(name));
@@ -114,9 +126,29 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (!(seconds > 0) || !(warmup >= 0) || !(soak > 0))
     return { kind: "wrong", reason: "--seconds, --warmup and --soak are positive numbers" };
   if (!Number.isInteger(portBase)) return { kind: "wrong", reason: "--port-base is a port" };
+  const selected = (values.scenario?.split(",") ?? defaultScenarios) as readonly ScenarioName[];
+  if (!selected.every((name) => Object.hasOwn(scenarios, name)))
+    return { kind: "wrong", reason: `--scenario takes ${Object.keys(scenarios).join(", ")}` };
+  const window = values.window === undefined ? undefined : Number(values.window);
   const { json, write, directory, profile } = values;
   const times = { warmupMs: warmup * 1000, measureMs: seconds * 1000, soakMs: soak * 60_000 };
-  return { kind: "run", options: { age, figures, runs, ...times, peer, json, write, directory, portBase, profile } };
+  return {
+    kind: "run",
+    options: {
+      age,
+      figures,
+      scenarios: selected,
+      window,
+      runs,
+      ...times,
+      peer,
+      json,
+      write,
+      directory,
+      portBase,
+      profile,
+    },
+  };
 }
 
 function readArguments(args: readonly string[]) {
@@ -124,6 +156,8 @@ function readArguments(args: readonly string[]) {
     args: [...args],
     options: {
       figure: { type: "string" },
+      scenario: { type: "string" },
+      window: { type: "string" },
       age: { type: "string" },
       rate: { type: "string" },
       peer: { type: "string" },

@@ -3,13 +3,12 @@ import { randomUUID } from "node:crypto";
 import { appendFileSync } from "node:fs";
 import { createDevelopmentKeys } from "../../devnet/development-keys.ts";
 import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
-import { createDevnetPlatform, dropLease } from "../../devnet/operator.ts";
+import { createMtlsPlatform } from "../../devnet/mtls-platform.ts";
+import { dropLease } from "../../devnet/operator.ts";
 import { createCertificates } from "../../operator/certificates/swarm-certificates.ts";
-import { clusterPlatform } from "../../operator/cluster/platform.ts";
 import { startOperator } from "../../operator/controller.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { operatorName } from "../../operator/objects/names.ts";
-import type { Platform } from "../../operator/objects/platform-interface.ts";
 import { createValidatorClients } from "../../operator/observe/validator-clients.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
 import { pathTo } from "./environment.ts";
@@ -17,21 +16,6 @@ import { pathTo } from "./environment.ts";
 export const authoritySecret = "authority";
 /** A jump of the date must not end the term. */
 const times = { leaseDurationMs: 600 * dayMs, renewDeadlineMs: 500 * dayMs, retryMs: 5_000, stopMs: 60_000 };
-
-function platformOf({ addresses, namespace }: EmbeddedCluster): Platform {
-  const local = createDevnetPlatform(addresses, true);
-  const real = clusterPlatform(local.image, namespace);
-  return {
-    ...local,
-    tlsSecret: real.tlsSecret,
-    trustsCallers: real.trustsCallers,
-    rpcUrl: (target) => real.rpcUrl(target).replace(/\d+$/, String(addresses.pod(target.identity).rpc)),
-    archiverAddress(target) {
-      const ports = local.archiverAddress(target);
-      return { ...ports, url: real.archiverAddress(target).url.replace(/\d+$/, String(ports.port)) };
-    },
-  };
-}
 
 const log = (...event: unknown[]) =>
   appendFileSync(pathTo("operator.log"), `${JSON.stringify([new Date(), ...event])}\n`);
@@ -63,7 +47,7 @@ export async function startMtlsOperator(cluster: EmbeddedCluster) {
   const stop = new AbortController();
   const common = { api: cluster.api(operatorName), clock: systemClock, random: Math.random, signal: stop.signal };
   await dropLease(common.api, namespace);
-  const platform = platformOf(cluster);
+  const platform = createMtlsPlatform(cluster);
   const certificates = createCertificates({ ...common, secret: { namespace, name: authoritySecret } });
   const { clock, skipMinute } = createSkippingClock();
   const validators = createValidatorClients({

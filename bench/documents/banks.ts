@@ -1,0 +1,100 @@
+/** Banks that send documents of one payment, and check the answer, the final report and the delivery of each. */
+import { randomUUID } from "node:crypto";
+import { BANKS, benchmarkFile } from "../../gateway/file-processing.bench.ts";
+import type { Bank } from "./manifests.ts";
+import type { Endpoint, Feed, Listener, Transport } from "./transport.ts";
+
+/** A bank at its gateway. `cursors` advance, so that the next connection continues where this one ends. */
+export type BankState = Bank & Endpoint & { readonly cursors: Record<Feed, string> };
+
+export interface Banks {
+  /** Calls `done` once the document is accepted, its sender has read ACSC, and its creditor has read the pacs.008. */
+  readonly send: (done: () => void) => void;
+  readonly inFlight: () => number;
+  /** Number of times that a document was refused for lack of room, and sent again. */
+  readonly throttled: () => number;
+  /** Aborted by the first wrong, repeated or misdirected answer. */
+  readonly failure: AbortSignal;
+  readonly close: () => void;
+}
+
+interface Payment {
+  readonly xml: string;
+  readonly done: () => void;
+  /** For each of the three events, the bank that still waits for it. */
+  readonly awaited: Record<Feed | "answer", string | undefined>;
+}
+
+const retryAfterMs = 1_000;
+
+/** Returns a function that writes documents of 1.8 kB, each with references and remittance information of its own. */
+function createTemplate() {
+  const pieces = Buffer.from(benchmarkFile(1, "|id|"))
+    .toString()
+    .replace(/<(InstrId|EndToEndId|TxId)>[^<]*/g, "<$1>|id|")
+    .replace(/<UETR>[^<]*/, "<UETR>|uetr|")
+    .replace(/<Ustrd>[^<]*/, "<Ustrd>Invoice |uetr|")
+    .replaceAll(BANKS[0], "|from|")
+    .replaceAll(BANKS[2], "|to|")
+    .replaceAll('"EUR">123.45', '"|currency|">1.23')
+    .split("|");
+  return (values: Readonly<Record<string, string>>) =>
+    pieces.reduce((text, piece, at) => text + (at % 2 === 1 ? values[piece] : piece), "");
+}
+
+export function connectBanks(banks: readonly BankState[], transport: Transport): Banks {
+  const documentOf = createTemplate();
+  const payments = new Map<string, Payment>();
+  const failure = new AbortController();
+  const failed = (reason: string) => failure.abort(new Error(reason.slice(0, 2_000)));
+  let [sent, throttled] = [0, 0];
+
+  function record(bic: string, event: Feed | "answer", uetr: string): void {
+    const payment = payments.get(uetr);
+    if (payment?.awaited[event] !== bic) return void failed(`${bic} did not expect ${uetr} in its ${event}`);
+    const { awaited, done } = payment;
+    awaited[event] = undefined;
+    if (awaited.answer ?? awaited.reports ?? awaited.deliveries) return;
+    payments.delete(uetr);
+    done();
+  }
+
+  const listenerOf = ({ bic, cursors }: BankState, at: number): Listener => ({
+    failed,
+    accepted: (uetr) => record(bic, "answer", uetr),
+    throttled(uetr) {
+      throttled += 1;
+      const resend = () => failure.signal.aborted || connections[at]?.submit(uetr, payments.get(uetr)?.xml ?? "");
+      setTimeout(resend, retryAfterMs);
+    },
+    entry(feed, cursor, uetrs, text) {
+      cursors[feed] = cursor;
+      for (const uetr of uetrs) {
+        const expected = feed === "reports" ? `${uetr}</OrgnlUETR><TxSts>ACSC` : `Invoice ${uetr}`;
+        if (text.includes(expected)) record(bic, feed, uetr);
+        else failed(`an entry of ${bic} lacks ${expected}: ${text}`);
+      }
+    },
+  });
+  const connections = banks.map((bank, at) => transport(bank, bank.cursors, listenerOf(bank, at)));
+  const creditors = banks.map((from) => banks.filter((to) => to !== from && to.currency === from.currency));
+
+  return {
+    send(done) {
+      const at = sent++ % banks.length;
+      const { bic: from, currency } = banks[at]!;
+      const to = creditors[at]![Math.floor(sent / banks.length) % creditors[at]!.length]!.bic;
+      const uetr = randomUUID();
+      const xml = documentOf({ id: uetr.slice(4), uetr, from, to, currency });
+      payments.set(uetr, { xml, done, awaited: { answer: from, reports: from, deliveries: to } });
+      connections[at]!.submit(uetr, xml);
+    },
+    inFlight: () => payments.size,
+    throttled: () => throttled,
+    failure: failure.signal,
+    close() {
+      failed("closed");
+      for (const connection of connections) connection.close();
+    },
+  };
+}

@@ -1,0 +1,44 @@
+/** The measured swarms, derived from a build's own sample manifests. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse } from "yaml";
+
+/** `replicated` is the quickstart with a second gateway. */
+export type Setup = "quickstart" | "replicated" | "production";
+
+export interface Bank {
+  readonly bic: string;
+  readonly certificateSubject: string;
+  /** The currency that it pays in. */
+  readonly currency: string;
+}
+
+/** Shorter than a round, so that a round pays for archiving its own payments. */
+export const archiveIntervalSeconds = 2;
+
+/** Returns the sample with the departures that docs/internals/benchmarks.md lists, and no others. */
+export function readManifest(root: string, setup: Setup) {
+  const read = (name: string) => parse(readFileSync(join(root, `manifests/${name}.yaml`), "utf8"));
+  const production = read("production");
+  const sample = setup === "production" ? production : read("quickstart");
+  const { image: _, monitoring: __, autoscaling: ___, checkpoints: ____, ...spec } = sample.spec;
+  const { resources, tls } = production.spec.gateway;
+  spec.gateway = { ...spec.gateway, resources, tls, ...(setup === "replicated" && { replicas: 2 }) };
+  for (const region of spec.regions) region.nodeSelector = undefined;
+  if (spec.archive) {
+    const volumes = { destination: { pvc: {} }, keys: undefined, zones: undefined };
+    spec.archive = { ...spec.archive, ...volumes, intervalSeconds: archiveIntervalSeconds };
+  }
+  // The devnet generates the keys that the manifest does not name.
+  const { institutions, delegate } = spec.genesis;
+  if (delegate) delegate.key = undefined;
+  const accounts: { institution: string; currency: string }[] = spec.genesis.accounts;
+  const banks: Bank[] = [];
+  for (const institution of institutions) {
+    const { bic } = institution;
+    const certificateSubject = `CN=${bic}`;
+    Object.assign(institution, { key: undefined, certificateSubject });
+    banks.push({ bic, certificateSubject, currency: accounts.find((each) => each.institution === bic)!.currency });
+  }
+  return { manifest: JSON.parse(JSON.stringify({ ...sample, spec })), banks };
+}

@@ -2130,6 +2130,12 @@ spec:
                       format: int32
                       minimum: 1024
                       maximum: 65535
+                    grpcPort:
+                      description: "Port of a gateway's gRPC service. Default: 8444; on the devnet, the third port of the swarm's range."
+                      type: integer
+                      format: int32
+                      minimum: 1024
+                      maximum: 65535
                     service:
                       description: How clients reach the gateways.
                       type: object

@@ -35,6 +35,8 @@ export interface SwarmView {
 export interface Endpoints {
   /** Chain id, hexadecimal; empty before genesis. */
   readonly chainId: string;
+  /** Host and port of the gateway's gRPC service; undefined until it has a pod. */
+  readonly grpc?: string | undefined;
   /** URLs. */
   readonly gateway: string;
   readonly console: string;
@@ -196,6 +198,7 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
     return {
       chainId: status?.chainId ?? "",
       gateway: `http://${address ?? "127.0.0.1:0"}`,
+      grpc: found && portAddress(found, "grpc"),
       console: options.console,
       seats: seats.flatMap(({ name: seat, identity, region }) => {
         const pod = podNamed(identity);

@@ -116,7 +116,8 @@ export function createDevnetPlatform(addresses: Addresses, direct: boolean): Pla
     trustsCallers: true,
     portsOf: addresses.pod,
     gatewayPorts: (gateway, requested) => ({
-      clients: requested ?? addresses.other(gateway, "clients"),
+      clients: requested.port ?? addresses.other(gateway, "clients"),
+      grpc: requested.grpcPort ?? addresses.other(gateway, "grpc"),
       metrics: addresses.other(gateway, "metrics"),
     }),
     peerAddress: (from, to) => `/ip4/127.0.0.1/tcp/${portOf(from, to.identity)}`,

@@ -92,7 +92,7 @@ async function main(options: StartOptions): Promise<number> {
     return usageError(`--port-base ${options.portBase} is too high. Use at most ${65_535 - portRange}.`);
 
   console.log(`\n  ${bold("Validator Swarm")}  ${dim(relative(process.cwd(), options.file))}\n`);
-  const clients = `${gatewayName(swarm.metadata.name)} clients`;
+  const gateway = gatewayName(swarm.metadata.name);
   const auditor = developmentAuditorDirectory();
   const problem = await prepareDirectory(auditor).catch((error: Error) => error.message);
   if (problem !== "") return reportFailure("The operator did not start.", problem);
@@ -100,7 +100,11 @@ async function main(options: StartOptions): Promise<number> {
     directory: swarmDirectory(),
     auditorKey: readFileSync(join(auditor, "trail.pub"), "utf8"),
     portBase: options.portBase,
-    fixedPorts: { [clients]: swarm.spec.gateway.port ?? options.portBase, page: options.portBase + 1 },
+    fixedPorts: {
+      [`${gateway} clients`]: swarm.spec.gateway.port ?? options.portBase,
+      page: options.portBase + 1,
+      [`${gateway} grpc`]: swarm.spec.gateway.grpcPort ?? options.portBase + 2,
+    },
     onProblem: (message) => progress(red(message)),
   });
   if (opened.kind === "failed") return reportFailure("The operator did not start.", opened.reason);

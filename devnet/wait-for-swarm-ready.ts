@@ -91,7 +91,10 @@ export async function waitUntilReady(
     reportMilestone("quorum", `a quorum formed: every validator is ready, in epoch ${now.epoch}`);
     if (condition("Ready")?.status !== "True" || !gatewayReady()) return;
     if (view.swarm.spec.gateway.replicas > 0)
-      reportMilestone("gateway", `the gateway accepts ISO 20022 files at ${view.endpoints.gateway}/iso20022`);
+      reportMilestone(
+        "gateway",
+        `the gateway accepts ISO 20022 files at ${view.endpoints.gateway}/iso20022 and by gRPC at ${view.endpoints.grpc}`,
+      );
     resolve({ kind: "ready" });
   };
   const stops = [

@@ -6,6 +6,7 @@ import { sleep } from "../lib/async/sleep.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
+import type { GatewayContext } from "./api/handler-context.ts";
 import { ALL_INSTITUTIONS, followSettlements } from "./chain/block-follower.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
 import { type Keys, watchKeyFile } from "./chain/institution-keys.ts";
@@ -16,7 +17,6 @@ import { type Connections, connectValidators } from "./chain/validator-client.ts
 import { createFeedReader, type FeedName } from "./delivery/feed.ts";
 import { pushFeed } from "./delivery/webhook.ts";
 import { type Cursors, sendWhileLeader, sendWithLocalCursors } from "./delivery/webhook-cursors.ts";
-import type { GatewayContext } from "./http/handler-context.ts";
 import { type GatewayConfig, outsideZoneError } from "./runtime/config.ts";
 import { runAsInstitution } from "./runtime/fair-cpu-scheduler.ts";
 import { createLeaseClient } from "./runtime/lease-client.ts";

@@ -1,13 +1,13 @@
 /** The gateway's process: `node gateway/main.ts --config FILE`. */
-import type { Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Server } from "node:net";
 import { parseArgs } from "node:util";
 import { pino } from "pino";
 import { awaitPendingOutcomes } from "./drain-pending-outcomes.ts";
 import { openGateway } from "./gateway.ts";
-import { createGatewayServer, createMetricsServer } from "./http/server.ts";
+import { createMetricsServer } from "./http/server.ts";
 import { overridePorts, readConfig } from "./runtime/config.ts";
 import { startTelemetry } from "./runtime/telemetry.ts";
+import { createGatewayServers } from "./servers.ts";
 
 const { values } = parseArgs({ options: { config: { type: "string" } } });
 const log = pino({ name: "gateway", level: process.env["LOG_LEVEL"] ?? "info" });
@@ -43,12 +43,14 @@ async function serve(file: string): Promise<"stopped" | "outdated"> {
   if (opened.kind === "invalid") return fail(opened.message);
   const { gateway } = opened;
 
-  const { server, drain } = await createGatewayServer(gateway, log);
+  const { server, grpc, drain } = await createGatewayServers(gateway, log);
+  if (grpc) await listen(grpc.server, { host: config.listen.host, port: config.listen.grpcPort! });
   await listen(server, config.listen);
   const metrics = createMetricsServer(gateway);
   if (config.metrics) await listen(metrics, config.metrics);
   const { port } = server.address() as AddressInfo;
-  log.info({ host: config.listen.host, port, tls: config.listen.tls !== undefined }, "listening");
+  const grpcPort = (grpc?.server.address() as AddressInfo | undefined)?.port;
+  log.info({ host: config.listen.host, port, grpcPort, tls: config.listen.tls !== undefined }, "listening");
 
   // Validators change at run time. An unreadable file, such as a half-written one, is ignored.
   const reloadTimer = setInterval(async () => {
@@ -59,7 +61,7 @@ async function serve(file: string): Promise<"stopped" | "outdated"> {
   const reason = await Promise.race([untilStopped(), gateway.outdated.then(() => "outdated" as const), gateway.failed]);
   clearInterval(reloadTimer);
   const grace = AbortSignal.timeout(graceMs);
-  await drain.end(grace, awaitPendingOutcomes(gateway, grace));
+  await drain(grace, () => awaitPendingOutcomes(gateway, grace));
   // In-flight files have been accepted meanwhile.
   await awaitPendingOutcomes(gateway, grace);
   if (reason === "stopped" && gateway.files.hasOpen())

@@ -19,9 +19,16 @@ const layers: Layers = [
   ["bench"],
   ["e2e"],
 ];
-const gatewayLayers: Layers = ["iso20022", "runtime", "store", "chain", "submission", "delivery", "http"].map(
-  (stage) => [`gateway/${stage}`],
-);
+const gatewayLayers: Layers = [
+  "iso20022",
+  "runtime",
+  "store",
+  "chain",
+  "submission",
+  "delivery",
+  "api",
+  "http grpc",
+].map((stages) => stages.split(" ").map((stage) => `gateway/${stage}`));
 
 interface Source {
   /** Path from the repository's root. */

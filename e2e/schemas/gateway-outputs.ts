@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { openGateway } from "../../gateway/gateway.ts";
-import { createGatewayServer } from "../../gateway/http/server.ts";
 import { parseConfig } from "../../gateway/runtime/config.ts";
+import { createGatewayServers } from "../../gateway/servers.ts";
 import { BANKS, startSwarm } from "../../gateway/testing/fake-swarm.ts";
 import { fetchChecked } from "../../gateway/testing/openapi-client.ts";
 import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
@@ -45,7 +45,7 @@ export async function collectGatewayOutputs(
   const opened = await openGateway(config.config, log, () => NOW);
   if (opened.kind === "invalid") throw new Error(opened.message);
   const { gateway } = opened;
-  const { server } = await createGatewayServer(gateway, log);
+  const { server } = await createGatewayServers(gateway, log);
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -1,9 +1,9 @@
 /** An institution's balances and limits, by quorum read. */
 import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import type { GatewayContext } from "../api/handler-context.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { type HttpResponse, retryLater } from "../runtime/http-responses.ts";
-import type { GatewayContext } from "./handler-context.ts";
 
 export async function getAccountsResponse(gateway: GatewayContext, institution: number): Promise<HttpResponse> {
   const states = await readAccounts(gateway.validators, gateway.directory, institution);

@@ -28,7 +28,7 @@ export function createDrain(server: Server): Drain {
   server.prependListener("request", (_, response) => {
     inFlight.add(response);
     if (isEnding) setConnectionClose(response);
-    response.once("close", () => {
+    response.on("close", () => {
       inFlight.delete(response);
       // A response whose headers were sent before the stop lacks `connection: close`, so close its idle connection.
       if (isEnding) server.closeIdleConnections();

@@ -1,8 +1,9 @@
 /** Health and metrics by path. Both the client port and the metrics port serve them, without authentication. */
+
+import type { GatewayContext } from "../api/handler-context.ts";
 import { missingZoneError } from "../chain/participant-directory.ts";
 import { outsideZoneError } from "../runtime/config.ts";
 import type { HttpResponse } from "../runtime/http-responses.ts";
-import type { GatewayContext } from "./handler-context.ts";
 
 export const PROBES = {
   "/healthz": async () => ({ status: 200, type: "text/plain", body: "ok\n" }),

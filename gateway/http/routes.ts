@@ -14,45 +14,41 @@ import {
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from "fastify-type-provider-zod";
 import type { Logger } from "pino";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
+import { authenticateCaller, type Caller, certificateOf, EXPIRED } from "../api/authentication.ts";
+import { answerFailure } from "../api/documents.ts";
+import { Exchange } from "../api/exchange.ts";
+import type { ApiContext } from "../api/handler-context.ts";
+import { getFileStatus, getPaymentStatus, runStatusQuery } from "../api/status-query-handlers.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
   NOT_FOUND,
   onResponseClosed,
   problem,
-  type ReserveCapacity,
-  retryLater,
   sendResponse,
+  wantsJson,
   wantsXml,
 } from "../runtime/http-responses.ts";
-import { StorageError } from "../store/database.ts";
 import { getAccountsResponse } from "./account-balances-handler.ts";
-import { authenticateCaller, certificateSubject } from "./authentication.ts";
 import { serveFeed } from "./feed-handler.ts";
-import type { GatewayContext } from "./handler-context.ts";
 import { OPENAPI_OPTIONS } from "./openapi.ts";
 import { getInstitutionsResponse } from "./participant-directory-handler.ts";
 import { PROBES } from "./probes.ts";
-import { createQuotas, type Quotas } from "./quotas.ts";
 import * as schemas from "./schemas.ts";
-import { getFileStatus, getPaymentStatus, runStatusQuery } from "./status-query-handlers.ts";
-import { type Exchange, handleFileUpload, withConnectionClose } from "./upload.ts";
+import { handleFileUpload, withConnectionClose } from "./upload.ts";
 
 const INVALID_PATH = problem(400, "the path is not valid");
 
 /** Returns the request listener of the client port. `stopping` returns the signal that ends long polls and streams. */
-export async function createRouter(
-  gateway: GatewayContext,
-  log: Logger,
-  stopping: () => AbortSignal,
-): Promise<RequestListener> {
+export async function createRouter(context: ApiContext, stopping: () => AbortSignal): Promise<RequestListener> {
+  const { gateway, log } = context;
   const app = fastify({
     exposeHeadRoutes: false,
     // A timeout would only fail the start on a busy host: no plugin here waits for I/O.
     pluginTimeout: 0,
     // The server's header limit bounds the path.
     routerOptions: { maxParamLength: Number.MAX_SAFE_INTEGER },
-    frameworkErrors: (_error, _request, reply) => void send(reply, INVALID_PATH),
+    frameworkErrors: (_error, _request, reply) => send(reply, INVALID_PATH),
     schemaErrorFormatter: (errors) => new Error(errors.map(describeInvalidParameter).join("; ")),
   });
   app.setValidatorCompiler(validatorCompiler).setSerializerCompiler(serializerCompiler);
@@ -70,9 +66,10 @@ export async function createRouter(
     return send(reply, URL.canParse(url, "http://gateway") ? NOT_FOUND : INVALID_PATH);
   });
   if (gateway.config.allowInsecureInstitutionHeader)
-    app.addHook("onRequest", async ({ raw }, reply) => {
-      const refusal = certificateSubject(raw) === undefined && checkHostAndOrigin(raw);
-      if (refusal) await send(reply, problem(403, refusal));
+    app.addHook("onRequest", ({ raw }, reply, done) => {
+      const refusal = certificateOf(raw.socket) === undefined && checkHostAndOrigin(raw);
+      if (refusal) send(reply, problem(403, refusal));
+      else done();
     });
 
   await app.register(swagger, OPENAPI_OPTIONS);
@@ -85,7 +82,7 @@ export async function createRouter(
     document ??= [Buffer.from(JSON.stringify(app.swagger()))];
     return send(reply, { status: 200, type: "application/json", body: document });
   });
-  await app.register(async (scope) => addInstitutionRoutes(scope, gateway, log, stopping));
+  await app.register(async (scope) => addInstitutionRoutes(scope, context, stopping));
   await app.ready();
   return app.routing;
 }
@@ -94,29 +91,35 @@ export async function createRouter(
 type Handler = (exchange: Exchange) => Promise<HttpResponse | undefined>;
 
 /** Every route of this scope authenticates its caller before its parameters are validated. */
-function addInstitutionRoutes(
-  scope: FastifyInstance,
-  gateway: GatewayContext,
-  log: Logger,
-  stopping: () => AbortSignal,
-): void {
+function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopping: () => AbortSignal): void {
   const app = scope.withTypeProvider<ZodTypeProvider>();
-  const quotas = createQuotas(gateway.config.limits);
-  const serve = (reply: FastifyReply, handle: Handler) =>
-    runHandler(gateway, quotas, reply, handle).catch((error: unknown) => reportFailure(log, reply, error));
+  const { gateway } = context;
+  const serve = (reply: FastifyReply, handle: Handler) => void runHandler(context, reply, handle);
   scope.decorateRequest("caller", null);
-  scope.addHook<{ Params: { bic?: string } }>("onRequest", async (request, reply) => {
+  scope.addHook<{ Params: { bic?: string } }>("onRequest", (request, reply, done) => {
     const { bic } = request.params;
-    const caller = authenticateCaller(gateway, request.raw, bic);
+    const certificate = certificateOf(request.raw.socket);
+    // The institution whose feed is requested selects the caller as the header does.
+    const caller = authenticateCaller(
+      gateway,
+      certificate,
+      request.raw.headers["x-institution"] ?? (certificate && bic),
+    );
+    if (caller === EXPIRED) reply.raw.setHeader("connection", "close");
     if (caller.kind === "refused") return send(reply, problem(caller.status, caller.reason));
     if (bic !== undefined && bic !== caller.institution.bic)
       return send(reply, problem(403, "this feed is another institution's"));
     request.setDecorator("caller", caller);
+    done();
   });
 
-  app.post("/iso20022", { schema: schemas.submitFile }, ({ query, headers }, reply) => {
-    const options = { isDryRun: query["dry-run"] !== undefined, atomic: headers["x-atomicity"] === "message" };
-    return serve(reply, (exchange) => handleFileUpload(exchange, options));
+  app.post("/iso20022", { schema: schemas.submitFile }, ({ query, raw }, reply) => {
+    const options = {
+      isDryRun: query["dry-run"] !== undefined,
+      atomic: raw.headers["x-atomicity"] === "message",
+      xml: !wantsJson(raw),
+    };
+    return serve(reply, (exchange) => handleFileUpload(exchange, raw, options));
   });
   app.get("/messages/:messageId", { schema: schemas.getFile }, ({ params, raw }, reply) =>
     serve(reply, (exchange) =>
@@ -134,47 +137,26 @@ function addInstitutionRoutes(
   );
   for (const name of ["feed", "reports"] as const)
     app.get(`/institutions/:bic/${name}`, { schema: schemas.feeds[name] }, ({ query }, reply) =>
-      serve(reply, (exchange) => handleFeedRequest(exchange, name, query, stopping())),
+      serve(reply, (exchange) =>
+        // A share of its own, so that a bank's feeds do not delay its new files.
+        runAsInstitution(`${exchange.caller.institution.bic} feeds`, () =>
+          serveFeed(exchange, { ...query, name }, reply.raw, stopping()),
+        ),
+      ),
     );
 }
 
 /** Runs a handler on the caller's share of CPU time, and holds its reserved capacity until the response is read. */
-async function runHandler(gateway: GatewayContext, quotas: Quotas, reply: FastifyReply, handle: Handler) {
+async function runHandler({ gateway, quotas, log }: ApiContext, reply: FastifyReply, handle: Handler) {
   const { request, raw: response } = reply.hijack();
-  const caller = request.getDecorator<Exchange["caller"]>("caller");
-  const { bic } = caller.institution;
-  let payments = 0;
-  const reserveCapacity: ReserveCapacity = (more) => {
-    const isTaken = quotas.responsePayments.tryAcquire(bic, more);
-    if (isTaken) payments += more;
-    return isTaken;
-  };
+  const exchange = new Exchange(gateway, quotas, request.getDecorator<Caller>("caller"));
   try {
-    const exchange = { gateway, quotas, caller, request: request.raw, response, reserveCapacity };
-    const answer = await runAsInstitution(bic, () => handle(exchange));
-    if (answer) await sendResponse(response, answer);
-  } finally {
-    onResponseClosed(response, () => quotas.responsePayments.release(bic, payments));
+    const answer = await runAsInstitution(exchange.caller.institution.bic, () => handle(exchange));
+    if (answer) sendResponse(response, answer);
+  } catch (error) {
+    reportFailure(log, reply, error);
   }
-}
-
-async function handleFeedRequest(
-  { gateway, quotas, caller: { institution, index }, response }: Exchange,
-  name: keyof typeof schemas.feeds,
-  query: schemas.FeedQuery,
-  stopping: AbortSignal,
-): ReturnType<Handler> {
-  if (!quotas.waiting.tryAcquire(institution.bic, 1)) return retryLater(429, 1000, "too many readers wait");
-  try {
-    const { directory: chain, timeoutMs } = gateway.scopeOf(index);
-    const read = (after: bigint, signal: AbortSignal) => gateway.readFeed(index, name, after, signal);
-    // A share of its own, so that a bank's feeds do not delay its new files.
-    return await runAsInstitution(`${institution.bic} feeds`, () =>
-      serveFeed({ chain, read, timeoutMs, stopping }, query, response),
-    );
-  } finally {
-    quotas.waiting.release(institution.bic, 1);
-  }
+  onResponseClosed(response, () => exchange.release());
 }
 
 function describeInvalidParameter({ instancePath, message = "invalid" }: FastifySchemaValidationError): string {
@@ -182,16 +164,14 @@ function describeInvalidParameter({ instancePath, message = "invalid" }: Fastify
   return name === "" ? message : `\`${name}\`: ${message}`;
 }
 
-function send(reply: FastifyReply, response: HttpResponse): Promise<void> {
-  return sendResponse(reply.hijack().raw, response);
+function send(reply: FastifyReply, response: HttpResponse): void {
+  sendResponse(reply.hijack().raw, response);
 }
 
-async function reportFailure(log: Logger, reply: FastifyReply, error: unknown): Promise<void> {
-  const { destroyed, complete, method } = reply.request.raw;
+function reportFailure(log: Logger, reply: FastifyReply, error: unknown): void {
+  const { destroyed, complete } = reply.request.raw;
   if (destroyed && !complete) return;
-  if (error instanceof StorageError && !reply.raw.headersSent)
-    return send(reply, retryLater(503, 5_000, `${error.message}; send the same request to another gateway, or later`));
-  log.error({ err: error, method }, "request failed");
+  const answer = answerFailure(log, error);
   if (reply.raw.headersSent) reply.raw.destroy();
-  else await send(reply, problem(500, "the gateway failed; it is safe to send the same request again"));
+  else send(reply, answer);
 }

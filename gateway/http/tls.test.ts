@@ -3,11 +3,13 @@
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
+import { connect as connectHttp2 } from "node:http2";
 import { type RequestOptions, request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type TLSSocket } from "node:tls";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { Code } from "@connectrpc/connect";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import {
   type Authority,
   createCrl,
@@ -15,8 +17,10 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../lib/testing/certificates.ts";
+import { Feed, Outcome } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import type { Gateway } from "../gateway.ts";
 import { startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
+import { openFeed, openSubmission } from "../testing/grpc-client.ts";
 import { type Contract, readCheckedStatus } from "../testing/openapi-client.ts";
 import { writeFile } from "../testing/pacs008-fixtures.ts";
 import { startTlsGateway, type TlsGateway } from "../testing/tls-gateway.ts";
@@ -89,6 +93,51 @@ test("a certificate of several institutions authenticates the one that the heade
   Object.assign(gateway, { directory });
 });
 
+function openGrpc(issued: Partial<Issued>) {
+  const session = connectHttp2(`https://127.0.0.1:${served.grpcPort}`, { ca: root.cert, ...issued });
+  onTestFinished(() => session.destroy());
+  return session.on("error", () => {});
+}
+
+/** Opens a stream of each kind. `ended` resolves with the gRPC statuses when the HTTP stream has ended too. */
+async function openStreams(issued: Issued) {
+  const session = openGrpc(issued);
+  const [documents, feed] = [openSubmission(session), openFeed(session, Feed.REPORTS)];
+  expect(await documents.ask({ xml: writeFile() })).toMatchObject({ outcome: Outcome.ACCEPTED });
+  await feed.next();
+  const followed = await send({ path: "/institutions/QSWADEFFXXX/feed?follow=true", ...issued });
+  expect(followed.statusCode).toBe(200);
+  const closed = new Promise((resolve) => followed.resume().on("close", resolve));
+  return { session, documents, ended: closed.then(() => Promise.all([documents.status, feed.status])) };
+}
+
+test("gRPC refuses the callers that HTTP refuses", async () => {
+  const statusOf = (issued: Partial<Issued>) =>
+    openSubmission(openGrpc(issued), { "x-institution": "QSWADEFFXXX" }).status;
+  expect(await statusOf({})).toBe("cut");
+  expect(await statusOf(await issueCertificate(await makeAuthority(), "CN=QSWADEFFXXX"))).toBe("cut");
+  expect(await statusOf(await issueCertificate(root, "CN=QSWDSESSXXX"))).toBe(Code.PermissionDenied);
+});
+
+test("open streams end when their subject is registered for another institution", async () => {
+  const { documents, ended } = await openStreams(await issueCertificate(root, "CN=QSWADEFFXXX"));
+  const institutions = new Map(gateway.directory()!.institutions);
+  for (const [index, one] of institutions)
+    institutions.set(index, { ...one, certificateSubject: index === 1 ? "CN=QSWADEFFXXX" : "" });
+  const changed = { ...gateway.directory()!, institutions };
+  using _ = vi.spyOn(gateway, "directory").mockReturnValue(changed);
+  await expect(documents.ask({ xml: writeFile() })).rejects.toThrow();
+  expect(await ended).toEqual([Code.PermissionDenied, Code.PermissionDenied]);
+});
+
+test("open streams and their connections end when the certificate expires", async () => {
+  const { session, ended } = await openStreams(await issueCertificate(root, "CN=QSWADEFFXXX"));
+  const [goaway, later] = [once(session, "goaway"), Date.now() + 367 * 86_400_000];
+  using _ = vi.spyOn(Date, "now").mockReturnValue(later);
+  expect(await ended).toEqual([Code.Unauthenticated, Code.Unauthenticated]);
+  await goaway;
+});
+
 test("an unregistered subject is refused", async () => {
   expect(await post(await issueCertificate(root, "CN=unknown"))).toBe(403);
 });
@@ -144,10 +193,12 @@ test("a revoked certificate is refused, and its open connections are closed", as
   const connections = [lost, kept].map((issued) => connect({ host: "127.0.0.1", port, ca: root.cert, ...issued }));
   await Promise.all(connections.map((socket) => once(socket, "secureConnect")));
   const [cutOff, open] = connections as [TLSSocket, TLSSocket];
+  const { ended } = await openStreams(lost);
   await writeToDisk(join(folder, "ca.pem"), `${root.cert}\n${await createCrl(root, lost)}`);
   await expect.poll(() => post(lost)).toBe("refused");
   expect(await post(kept)).toBe(422);
   expect(cutOff.destroyed).toBe(true);
   expect(open.destroyed).toBe(false);
   open.destroy();
+  expect([...(await ended), await openSubmission(openGrpc(lost)).status]).toEqual(["cut", "cut", "cut"]);
 });

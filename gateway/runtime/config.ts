@@ -30,6 +30,8 @@ const schema = z.strictObject({
   listen: z.strictObject({
     host: z.string().min(1).default("127.0.0.1"),
     port,
+    /** Port of the gRPC service, with the same host and TLS. Without it only HTTP is served. */
+    grpcPort: port.optional(),
     tls: z.strictObject({ ...tlsFiles, requireClientCertificate: z.boolean().default(true) }).optional(),
   }),
   /** Validators to submit to and to watch, in order of preference. */
@@ -90,7 +92,7 @@ const schema = z.strictObject({
       maxTransactions: z.int().min(1).max(1_000_000).default(200_000),
       /** Files in flight, until their response has been read; one of up to 64 KiB counts 1/32. Further ones get 429. */
       maxConcurrentFiles: z.int().min(1).max(1024).default(32),
-      /** Concurrent long polls and streams of feeds. */
+      /** Concurrent long polls, streams of feeds and gRPC calls. */
       maxWaiting: z.int().min(1).max(10_000).default(256),
       /** Maximum size of the store. It also takes at most half of its volume. */
       storeBytes: z.int().min(MIB).default(GIB),
@@ -128,14 +130,20 @@ export function parseConfig(value: unknown): ConfigResult {
 }
 
 /**
- * Replaces the configured ports by `PORT_CLIENTS` and `PORT_METRICS`, where set. Replicas on one host, as in the
- * devnet, share a configuration file but cannot share ports.
+ * Replaces the configured ports by `PORT_CLIENTS`, `PORT_GRPC` and `PORT_METRICS`, where set. Replicas on one host, as
+ * in the devnet, share a configuration file but cannot share ports.
  */
-export function overridePorts(config: GatewayConfig, { PORT_CLIENTS, PORT_METRICS }: NodeJS.ProcessEnv): ConfigResult {
+export function overridePorts(config: GatewayConfig, env: NodeJS.ProcessEnv): ConfigResult {
   const variable = z.string().regex(/^\d+$/, "not a port").transform(Number).pipe(port).optional();
-  const parsed = z.object({ PORT_CLIENTS: variable, PORT_METRICS: variable }).safeParse({ PORT_CLIENTS, PORT_METRICS });
+  const parsed = z
+    .object({ PORT_CLIENTS: variable, PORT_GRPC: variable, PORT_METRICS: variable })
+    .safeParse({ ...env });
   if (!parsed.success) return { kind: "invalid", message: z.prettifyError(parsed.error) };
-  const listen = { ...config.listen, port: parsed.data.PORT_CLIENTS ?? config.listen.port };
+  const listen = {
+    ...config.listen,
+    port: parsed.data.PORT_CLIENTS ?? config.listen.port,
+    grpcPort: parsed.data.PORT_GRPC ?? config.listen.grpcPort,
+  };
   const metrics = config.metrics && { ...config.metrics, port: parsed.data.PORT_METRICS ?? config.metrics.port };
   return { kind: "ok", config: { ...config, listen, metrics } };
 }

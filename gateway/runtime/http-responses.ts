@@ -1,5 +1,7 @@
-/** HTTP responses: problems in JSON, status reports as XML or JSON. */
+/** HTTP responses: problems in JSON, status reports as XML or JSON. gRPC results are made from them too. */
+
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Writable } from "node:stream";
 import { type MessageReject, writeMessageReject } from "../iso20022/admi002-reject-writer.ts";
 import { type StatusReport, writeStatusReport } from "../iso20022/pacs002-status-writer.ts";
 import { encodeChunks, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
@@ -12,6 +14,11 @@ export interface HttpResponse {
   readonly headers?: Readonly<Record<string, string>>;
   /** The text of a problem. */
   readonly detail?: string;
+  readonly retryAfterMs?: number;
+  /** MsgId of an accepted file. */
+  readonly messageId?: string | undefined;
+  /** Marks an idempotent replay, so that the sender knows that nothing was executed again. */
+  readonly repeated?: true | undefined;
 }
 
 /**
@@ -20,41 +27,51 @@ export interface HttpResponse {
  */
 export type ReserveCapacity = (payments: number) => boolean;
 
-/** Sends a complete response; resolves when a slow reader has received most of it. */
-export async function sendResponse(
-  response: ServerResponse,
-  { status, type, body, headers }: HttpResponse,
-): Promise<void> {
-  const pieces = typeof body === "string" ? [Buffer.from(body)] : body;
-  const length = String(pieces.reduce((sum, piece) => sum + piece.length, 0));
-  response.writeHead(status, {
-    "content-type": type,
-    "content-length": length,
-    "cache-control": "no-store",
-    ...headers,
-  });
-  await writeChunks(response, pieces.slice(0, -1));
-  response.end(pieces.at(-1));
+/** Sends a complete response. A long one is written as the client reads it. */
+export function sendResponse(response: ServerResponse, answer: HttpResponse): void {
+  const { status, type, body, retryAfterMs, messageId } = answer;
+  const length =
+    typeof body === "string" ? Buffer.byteLength(body) : body.reduce((sum, piece) => sum + piece.length, 0);
+  const headers = ["content-type", type, "content-length", String(length), "cache-control", "no-store"];
+  if (messageId !== undefined) {
+    const id = encodeURIComponent(messageId);
+    headers.push("location", `/messages/${id}`, "x-message-id", id);
+  }
+  if (answer.repeated) headers.push("x-repeated", "true");
+  if (retryAfterMs !== undefined) headers.push("retry-after", String(Math.max(1, Math.ceil(retryAfterMs / 1000))));
+  if (answer.headers) headers.push(...Object.entries(answer.headers).flat());
+  response.writeHead(status, headers);
+  if (typeof body === "string") response.end(body);
+  else void writeChunks(response, body.slice(0, -1)).then(() => response.end(body.at(-1)));
 }
 
 /** Calls back once the response has been read, or the client has disconnected. */
 export function onResponseClosed(response: ServerResponse, callback: () => void): void {
   if (response.destroyed) callback();
-  else response.once("close", callback);
+  else response.on("close", callback);
 }
 
 /** Maximum bytes that are written, and encrypted by TLS, at once. */
-const WRITE_CHUNK_BYTES = 64 * 1024;
+const WRITE_CHUNK_BYTES = 256 * 1024;
 
 /** Writes chunks with backpressure: nothing more is built for a client that does not read. */
 export async function writeChunks(response: ServerResponse, chunks: readonly Buffer[]): Promise<void> {
+  let queued = 0;
   for (const piece of chunks) {
-    for (let at = 0; at < piece.length && !response.destroyed; at += WRITE_CHUNK_BYTES)
-      if (!response.write(piece.subarray(at, at + WRITE_CHUNK_BYTES))) await awaitDrain(response);
+    for (let at = 0; at < piece.length && !response.destroyed; at += WRITE_CHUNK_BYTES) {
+      // Node joins the writes of one tick.
+      const part = piece.subarray(at, at + WRITE_CHUNK_BYTES);
+      queued += part.length;
+      if (response.write(part) || queued < WRITE_CHUNK_BYTES) continue;
+      await awaitDrain(response);
+      queued = 0;
+    }
   }
+  if (response.writableNeedDrain) await awaitDrain(response);
 }
 
-function awaitDrain(response: ServerResponse): Promise<void> {
+/** Resolves when a full stream takes writes again, or has closed. */
+export function awaitDrain(response: Writable): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       response.off("drain", done);
@@ -75,7 +92,7 @@ export const NOT_FOUND = problem(404, "there is nothing here");
 
 /** Returns a temporary problem, with a `retry-after` header. */
 export function retryLater(status: 429 | 503, delayMs: number, detail: string): HttpResponse {
-  return { ...problem(status, detail), headers: { "retry-after": String(Math.max(1, Math.ceil(delayMs / 1000))) } };
+  return { ...problem(status, detail), retryAfterMs: delayMs };
 }
 
 /** True when the client asks for XML by name. */
@@ -89,18 +106,15 @@ export function wantsJson(request: IncomingMessage): boolean {
 }
 
 /** Responds to a file that is not a payment order: with admi.002, or with a problem if the client wants only JSON. */
-export function rejectResponse(status: number, reject: MessageReject, request: IncomingMessage): HttpResponse {
-  if (wantsJson(request)) return problem(status, reject.description);
+export function rejectResponse(status: number, reject: MessageReject, xml: boolean): HttpResponse {
+  if (!xml) return problem(status, reject.description);
   return { status, type: "application/xml; charset=utf-8", body: writeMessageReject(reject) };
 }
 
-/** Answers a file with a report: XML, unless the client wants only JSON. */
-export function reportResponse(status: number, report: StatusReport, request: IncomingMessage): Promise<HttpResponse> {
-  return wantsJson(request) ? jsonReport(status, report) : xmlReport(status, report);
-}
-
 export async function xmlReport(status: number, report: StatusReport): Promise<HttpResponse> {
-  const body = await runCooperatively(encodeChunks(writeStatusReport(report)));
+  const pieces = writeStatusReport(report);
+  // Writing the report on one payment costs less than scheduling it.
+  const body = report.transactions.length <= 1 ? [...pieces].join("") : await runCooperatively(encodeChunks(pieces));
   return { status, type: "application/xml; charset=utf-8", body };
 }
 

@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { pino } from "pino";
 import { afterEach, beforeEach } from "vitest";
 import { type Gateway, openGateway } from "../gateway.ts";
-import { createGatewayServer } from "../http/server.ts";
 import { parseConfig } from "../runtime/config.ts";
+import { createGatewayServers } from "../servers.ts";
 import { BANKS, startSwarm, type TestSwarm } from "./fake-swarm.ts";
 import { fetchChecked } from "./openapi-client.ts";
 
@@ -36,6 +36,7 @@ export interface Harness {
   readonly gateway: Gateway;
   readonly folder: string;
   readonly base: string;
+  readonly served: Awaited<ReturnType<typeof serveGateway>>;
   start(more?: Record<string, unknown>, webhook?: string, now?: () => number): Promise<void>;
   stop(): Promise<void>;
   restart: Harness["start"];
@@ -71,7 +72,7 @@ async function awaitReady(gateway: Gateway): Promise<boolean> {
   return !isOutdated;
 }
 
-/** Opens a gateway and serves it on a free port; throws if it cannot start. `renewMs`: see `createGatewayServer`. */
+/** Opens a gateway and serves it on a free port; throws if it cannot start. `renewMs`: see `createGatewayServers`. */
 export async function serveGateway(settings: object, now?: () => number, renewMs?: number) {
   const log = pino({ level: "silent" });
   const config = parseConfig(settings);
@@ -79,14 +80,18 @@ export async function serveGateway(settings: object, now?: () => number, renewMs
   const opened = await openGateway(config.config, log, now);
   if (opened.kind === "invalid") throw new Error(opened.message);
   const { gateway } = opened;
-  const { server } = await createGatewayServer(gateway, log, renewMs);
+  const { server, grpc, quotas, drain } = await createGatewayServers(gateway, log, renewMs);
   await once(server.listen(0, "127.0.0.1"), "listening");
+  if (grpc) await once(grpc.server.listen(0, "127.0.0.1"), "listening");
+  const grpcPort = (grpc?.server.address() as AddressInfo | undefined)?.port;
   async function close(): Promise<void> {
+    grpc?.server.close();
+    grpc?.closeAllConnections();
     server.close();
     server.closeAllConnections();
     await gateway.close();
   }
-  return { gateway, server, port: (server.address() as AddressInfo).port, close };
+  return { gateway, server, port: (server.address() as AddressInfo).port, grpcPort, quotas, drain, close };
 }
 
 /** Registers the setup before each test of the calling file; Stockholm has the webhook. */
@@ -105,12 +110,15 @@ export function harness(): Harness {
     get folder() {
       return folder;
     },
+    get served() {
+      return served;
+    },
     get base() {
       return `http://127.0.0.1:${served.port}`;
     },
     async start(more = {}, webhook, now) {
       const settings = {
-        listen: { port: 0 },
+        listen: { port: 0, grpcPort: 0 },
         validators: swarm.validators,
         institutions: BANKS.map((bic) => ({
           bic,

@@ -18,7 +18,7 @@ export async function startTlsGateway(folder: string, { validators }: TestSwarm,
   const at = (name: string) => join(folder, name);
   const files = { cert: own.cert, key: own.key, "ca.pem": root.cert, seed: hash("sha256", "seed") };
   for (const [name, content] of Object.entries(files)) await writeFile(at(name), content);
-  const listen = { port: 0, tls: { cert: at("cert"), key: at("key"), ca: at("ca.pem") } };
+  const listen = { port: 0, grpcPort: 0, tls: { cert: at("cert"), key: at("key"), ca: at("ca.pem") } };
   const institutions = BANKS.map((bic) => ({ bic, keyFile: at("seed") }));
   const served = await serveGateway({ listen, validators, institutions, dataDir: at("data") }, undefined, renewMs);
   await until(() => served.gateway.notReady() === undefined);

@@ -94,9 +94,9 @@ export function limitConnections(server: HttpServer | Http2Server, bounds: Conne
     // Settings are the first thing that an HTTP/2 client sends.
     if (admits(session)) session.once("remoteSettings", () => session.once("close", begin(session.socket)));
   });
-  server.on("request", (request, response) => {
-    if (request.httpVersionMajor < 2) response.once("close", begin(request.socket));
-  });
+  // On an HTTP/2 server this listener would turn on Node's compatibility layer.
+  if (!("updateSettings" in server))
+    server.on("request", (request, response) => response.on("close", begin(request.socket)));
 }
 
 /**

@@ -18,7 +18,7 @@ export function limitPipelining(handle: RequestListener): RequestListener {
     if (queue.length === maxPipelined) socket.destroy();
     if (socket.destroyed) return;
     queue.push(() => handle(request, response));
-    response.once("close", () => {
+    response.on("close", () => {
       queue.shift();
       if (!socket.destroyed) queue[0]?.();
     });

@@ -4,6 +4,7 @@ import type { PeerTarget, Platform } from "../objects/platform-interface.ts";
 
 const ports = { rpc: 7101, metrics: 7102 };
 const gatewayPort = 8443;
+const gatewayGrpcPort = 8444;
 
 const hostOf = ({ identity, swarm, namespace }: PeerTarget) => `${identity}.${peersService(swarm)}.${namespace}.svc`;
 
@@ -19,7 +20,11 @@ export function clusterPlatform(image: string, operatorNamespace: string): Platf
     tlsSecret,
     trustsCallers: false,
     portsOf: (_, p2p) => ({ p2p, ...ports }),
-    gatewayPorts: (_, asked = gatewayPort) => ({ clients: asked, metrics: ports.metrics }),
+    gatewayPorts: (_, { port = gatewayPort, grpcPort = gatewayGrpcPort }) => ({
+      clients: port,
+      grpc: grpcPort,
+      metrics: ports.metrics,
+    }),
     peerAddress: (_, to, p2p) => `/dns4/${hostOf(to)}/tcp/${p2p}`,
     archiverAddress: ({ identity, swarm, namespace }) => ({
       port: ports.rpc,

@@ -64,13 +64,13 @@ interface Role {
 
 function servingRole({ swarm, spec }: GatewayInput, platform: Platform): Role {
   const name = gatewayName(swarm.metadata.name);
-  return { component: "gateway", name, file: "config.json", ports: platform.gatewayPorts(name, spec.gateway.port) };
+  return { component: "gateway", name, file: "config.json", ports: platform.gatewayPorts(name, spec.gateway) };
 }
 
 /** The green gateway gets a default port: no client calls it, and on the devnet the spec's port is in use. */
 function greenRole({ swarm }: GatewayInput, platform: Platform): Role {
   const name = greenGatewayName(swarm.metadata.name);
-  return { component: "green-gateway", name, file: "green.json", ports: platform.gatewayPorts(name, undefined) };
+  return { component: "green-gateway", name, file: "green.json", ports: platform.gatewayPorts(name, {}) };
 }
 
 /** Builds every object of the gateways, in the order of writing. */
@@ -133,7 +133,12 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
   const institutions = servedInstitutions(spec);
   const sends = sendsWebhooks(spec, component);
   return {
-    listen: { host: platform.bindAddress, port: ports.clients, ...(secured ? { tls: clientTls(spec) } : {}) },
+    listen: {
+      host: platform.bindAddress,
+      port: ports.clients,
+      grpcPort: ports.grpc,
+      ...(secured ? { tls: clientTls(spec) } : {}),
+    },
     validators: weightedValidators(input).map(({ name: identity, ...seat }) => ({
       ...seat,
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
@@ -189,7 +194,11 @@ function buildService(input: GatewayInput, platform: Platform): KubeObject {
     spec: {
       type: spec.gateway.service.type,
       selector: swarmLabels(name, "gateway"),
-      ports: [{ name: "clients", port: ports.clients, targetPort: "clients" }],
+      ports: [
+        { name: "clients", port: ports.clients, targetPort: "clients" },
+        // The gateway terminates TLS itself: a mesh must not infer plaintext gRPC from the name.
+        { name: "grpc", port: ports.grpc, targetPort: "grpc", appProtocol: "tcp" },
+      ],
     },
   });
 }
@@ -312,6 +321,7 @@ function podTemplate(
           ports: [
             { name: "clients", containerPort: ports.clients },
             { name: "metrics", containerPort: ports.metrics },
+            { name: "grpc", containerPort: ports.grpc },
           ],
           resources: podResources(spec).gateway,
           readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1 },

@@ -33,11 +33,11 @@ export interface Platform {
     readonly healthPort: number;
     readonly url: string;
   };
-  /** Ports of a gateway by the name of its Deployment; `asked` is the port in the spec, if there is one. */
+  /** Ports of a gateway by the name of its Deployment; `asked` has the ports in the spec, if any. */
   readonly gatewayPorts: (
     gateway: string,
-    asked: number | undefined,
-  ) => { readonly clients: number; readonly metrics: number };
+    asked: { readonly port?: number | undefined; readonly grpcPort?: number | undefined },
+  ) => { readonly clients: number; readonly grpc: number; readonly metrics: number };
   /**
    * Secret of type kubernetes.io/tls, with `ca.crt`, that a swarm's pods use as servers and to verify callers;
    * undefined for unencrypted connections, which only the loopback address allows.

@@ -309,7 +309,10 @@ export function isOnLostNode({ status }: StoredObject): boolean {
 }
 
 /** Address of a pod's named port, `host:port`; undefined while the pod has no IP address. */
-export function portAddress(object: StoredObject, port: "p2p" | "rpc" | "metrics" | "clients"): string | undefined {
+export function portAddress(
+  object: StoredObject,
+  port: "p2p" | "rpc" | "metrics" | "clients" | "grpc",
+): string | undefined {
   const ip = textAt(object["status"], "podIP");
   const container = ownOf(arrayAt(object["spec"], "containers"));
   const found = arrayAt(container, "ports").find((each) => textAt(each, "name") === port);

@@ -17,7 +17,7 @@ const platform: Platform = {
   peerAddress: () => "/ip4/127.0.0.1/tcp/1",
   archiverAddress: () => ({ port: 0, healthPort: 0, url: "" }),
   rpcUrl: () => "",
-  gatewayPorts: () => ({ clients: 4, metrics: 5 }),
+  gatewayPorts: () => ({ clients: 4, grpc: 6, metrics: 5 }),
   tlsSecret: () => undefined,
   trustsCallers: true,
 };

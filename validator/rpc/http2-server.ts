@@ -22,6 +22,7 @@ import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from "@connectrpc/connect-node";
 import { createRevocationCheck, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
 import { limitConnections } from "../../lib/net/connection-limits.ts";
+import { enforceKeepalive } from "../../lib/net/http2-keepalive.ts";
 import { isLoopback, type ValidatorConfig } from "../config.ts";
 import { type Caller, callerKey, callerOf, certificateOf } from "./authorization.ts";
 import { streamKey } from "./concurrency-limit.ts";
@@ -69,9 +70,6 @@ export interface RpcServer {
  */
 const callDeadlineMs = 30_000;
 const drainMs = 500;
-/** Time between two pings of a client, ms, and how many it may leave without an answer. */
-const pingIntervalMs = 20_000;
-const maxUnansweredPings = 2;
 /** Retry advice when the budget is spent, ms: about the time that an acceptance takes. */
 const busyRetryMs = 50;
 
@@ -215,25 +213,6 @@ function limitTime(request: Http2ServerRequest, isUnary: boolean): void {
   const timer = setTimeout(() => request.stream.close(constants.NGHTTP2_CANCEL), callDeadlineMs);
   request.stream.once("close", () => clearTimeout(timer));
   if (!isUnary) request.once("end", () => clearTimeout(timer));
-}
-
-/**
- * Closes the connection of a client that answers no ping, because it is gone or reads nothing. Its calls would hold
- * their slots and responses for as long as the system waits for it: a quarter of an hour, or forever.
- */
-function enforceKeepalive(session: ServerHttp2Session, sockets: ReadonlySet<Socket>): void {
-  const { remoteAddress, remotePort } = session.socket;
-  let unanswered = 0;
-  const onPong = (error: Error | null) => {
-    if (!error) unanswered = 0;
-  };
-  const timer = setInterval(() => {
-    if (!session.destroyed && unanswered++ < maxUnansweredPings) return void session.ping(onPong);
-    // A session that cannot write never ends by itself.
-    for (const socket of sockets)
-      if (socket.remotePort === remotePort && socket.remoteAddress === remoteAddress) socket.destroy();
-  }, pingIntervalMs).unref();
-  session.once("close", () => clearInterval(timer));
 }
 
 const secureContext = ({ cert, key, clientCa }: TlsPems) =>

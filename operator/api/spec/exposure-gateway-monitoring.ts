@@ -76,6 +76,10 @@ export const gateway = z
       description:
         "Port on which a gateway listens. Default: 8443; on the devnet, the first port of the swarm's range.",
     }),
+    grpcPort: integer(1_024, 65_535).optional().meta({
+      description:
+        "Port of a gateway's gRPC service. Default: 8444; on the devnet, the third port of the swarm's range.",
+    }),
     service: z
       .strictObject({
         type: serviceType().default("ClusterIP").meta({ description: "Type of the gateways' Service." }),

@@ -162,7 +162,7 @@ export const clientMutants: readonly Mutant[] = [
     breaks: "a bank gets only a share of a gateway's readers",
     edits: [
       {
-        file: "gateway/http/quotas.ts",
+        file: "gateway/api/quotas.ts",
         search: "shared(maxWaiting)",
         replace: "createGroupedQuota(maxWaiting, maxWaiting)",
       },
@@ -172,7 +172,9 @@ export const clientMutants: readonly Mutant[] = [
   {
     name: "files of any size",
     breaks: "a file above the limit is refused",
-    edits: [{ file: "gateway/http/upload.ts", search: "maxBytes: limits.maxFileBytes", replace: "maxBytes: Infinity" }],
+    edits: [
+      { file: "gateway/api/documents.ts", search: "maxBytes: limits.maxFileBytes", replace: "maxBytes: Infinity" },
+    ],
     test: { file: "gateway/gateway.test.ts", title: "a file above the limit" },
   },
   {
@@ -180,9 +182,9 @@ export const clientMutants: readonly Mutant[] = [
     breaks: "only its certificate authenticates a bank",
     edits: [
       {
-        file: "gateway/http/authentication.ts",
-        search: ': registered !== "" &&',
-        replace: ': one === bic || registered !== "" &&',
+        file: "gateway/api/authentication.ts",
+        search: "const candidates = certificate",
+        replace: "const candidates = certificate && !bic",
       },
     ],
     test: { file: "gateway/http/tls.test.ts", title: "whatever the header says" },
@@ -190,7 +192,9 @@ export const clientMutants: readonly Mutant[] = [
   {
     name: "revoked connections stay",
     breaks: "a revocation closes open connections",
-    edits: [{ file: "gateway/http/server.ts", search: "isRevoked(socket.getPeerX509Certificate())", replace: "false" }],
+    edits: [
+      { file: "gateway/api/client-tls.ts", search: "isRevoked?.(socket.getPeerX509Certificate())", replace: "false" },
+    ],
     test: { file: "gateway/http/tls.test.ts", title: "a revoked certificate is refused" },
   },
   {

@@ -106,7 +106,7 @@ export const zoneMutants: readonly Mutant[] = [
     name: "zone fills a gateway",
     breaks: "a gateway counts open files by zone",
     edits: [
-      { file: "gateway/http/upload.ts", search: "tryAcquire(bic, parts, zone)", replace: "tryAcquire(bic, parts)" },
+      { file: "gateway/api/exchange.ts", search: "tryAcquire(bic, parts, zone)", replace: "tryAcquire(bic, parts)" },
     ],
     test: { file: "gateway/gateway.test.ts", title: "the banks of one residency zone" },
   },

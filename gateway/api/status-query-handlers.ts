@@ -30,8 +30,7 @@ import {
 import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
 import { reconcileUnpaid } from "../submission/reconciliation.ts";
 import { buildStatusReport, groupStatus } from "../submission/status-report-builder.ts";
-import type { Caller } from "./authentication.ts";
-import type { GatewayContext } from "./handler-context.ts";
+import type { Exchange } from "./exchange.ts";
 
 /** Maximum messages of a file that are looked up at validators per query. */
 const MAX_LOOKUPS = 8;
@@ -46,14 +45,8 @@ export interface StatusQuery extends IdempotencyScope {
   readonly reserveCapacity: ReserveCapacity;
 }
 
-interface StatusRequest {
-  readonly gateway: GatewayContext;
-  readonly caller: Caller & { readonly kind: "institution" };
-  readonly reserveCapacity: ReserveCapacity;
-}
-
 export async function runStatusQuery(
-  { gateway, caller: { index: institution, institution: bank }, reserveCapacity }: StatusRequest,
+  { gateway, caller: { index: institution, institution: bank }, reserveCapacity }: Exchange,
   xml: boolean,
   handle: (query: StatusQuery) => Promise<HttpResponse>,
 ): Promise<HttpResponse> {

@@ -1,5 +1,5 @@
-/** Per-institution quotas on the gateway's memory and open requests. */
-import type { IncomingMessage } from "node:http";
+/** Per-institution quotas on the gateway's memory and open requests. HTTP and gRPC share them. */
+import { type Condition, createCondition } from "../../lib/async/condition.ts";
 import { createGroupedQuota, createQuota, type GroupedQuota, type Quota } from "../../lib/async/quota.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 
@@ -7,9 +7,9 @@ import type { GatewayConfig } from "../runtime/config.ts";
  * Quota units per file slot. A file declared as small, like an instant payment, takes one unit; any other takes all.
  */
 export const UNITS_PER_FILE = 32;
-const SMALL_BYTES = 64 * 1024;
-export const quotaUnitsOf = ({ headers }: IncomingMessage): number =>
-  Number(headers["content-length"] ?? Number.POSITIVE_INFINITY) <= SMALL_BYTES ? 1 : UNITS_PER_FILE;
+export const SMALL_BYTES = 64 * 1024;
+/** Size of the largest gRPC request: the default of gRPC servers. */
+export const MAX_MESSAGE_BYTES = 4 * 2 ** 20;
 
 /**
  * Capacity shared by institutions. Each has a quota, so that its slow senders and idle readers cannot exhaust it. Files
@@ -20,10 +20,14 @@ export interface Quotas {
   readonly files: GroupedQuota;
   /** Bytes of files in memory, being read or awaiting their response. Small files are exempt: they all fit. */
   readonly bytes: GroupedQuota;
-  /** Readers of feeds. */
+  /** Bytes of gRPC messages whose documents do not have their slots yet. Small messages are exempt. */
+  readonly messages: GroupedQuota;
+  /** Readers of feeds, and streams of documents. */
   readonly waiting: Quota;
   /** Payments in other responses, from before these are built until they have been read. */
   readonly responsePayments: Quota;
+  /** Wakes the streams that wait for capacity. */
+  readonly released: Condition;
 }
 
 /** Files of the largest size that may be in memory at once, in all and of one institution. */
@@ -38,6 +42,8 @@ export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
   return {
     files: shared(UNITS_PER_FILE * maxConcurrentFiles),
     bytes: createGroupedQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
+    messages: createGroupedQuota(12 * MAX_MESSAGE_BYTES, 2 * MAX_MESSAGE_BYTES),
+    released: createCondition(),
     waiting: shared(maxWaiting),
     responsePayments: createQuota(2 * maxTransactions, maxTransactions),
   };

@@ -1,10 +1,21 @@
-/** The parts of a gateway that its HTTP handlers use. */
+/** The parts of a gateway that its handlers use. */
+import type { Logger } from "pino";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import type { FeedSources, ReadFeed } from "../delivery/feed.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { ClientInstitution } from "../submission/pre-signing-checks.ts";
 import type { FileSubmitter } from "../submission/submit.ts";
+import type { Quotas } from "./quotas.ts";
+
+/** What the HTTP and gRPC servers share. */
+export interface ApiContext {
+  readonly gateway: GatewayContext;
+  readonly quotas: Quotas;
+  readonly log: Logger;
+  /** Interval between checks of the certificates' files, ms. */
+  readonly renewMs: number | undefined;
+}
 
 export interface GatewayContext extends FeedSources {
   readonly config: GatewayConfig;

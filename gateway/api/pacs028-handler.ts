@@ -1,5 +1,4 @@
 /** Answers status requests (pacs.028) with the current pacs.002. */
-import type { IncomingMessage } from "node:http";
 import { readHistory } from "../chain/block-history.ts";
 import { isDeliveryId } from "../delivery/feed-entry-builder.ts";
 import { fetchSettled, groupMessages } from "../delivery/message-fetcher.ts";
@@ -35,7 +34,6 @@ const REJECT_REASONS: Readonly<Record<number, string>> = {
 export async function handleStatusRequest(
   query: StatusQuery,
   { references, sender }: ParseResult & { readonly kind: "other" },
-  request: IncomingMessage,
 ): Promise<HttpResponse> {
   // Banks' references overlap, so another bank's request could get the status of an unrelated payment.
   const wrongSender = checkHeaderSender(query.directory, query.institution, sender);
@@ -43,7 +41,7 @@ export async function handleStatusRequest(
   const reason = wrongSender?.code ?? REJECT_REASONS[answer.status];
   if (reason === undefined) return answer;
   const reject = { reference: references.get("MsgId"), reason, description: answer.detail ?? "", time: Date.now() };
-  return rejectResponse(answer.status, reject, request);
+  return rejectResponse(answer.status, reject, query.xml);
 }
 
 /** A receiver never sees the sender's MsgId, only that of the delivery. */

@@ -1,0 +1,50 @@
+/** TLS of the ports for institutions: one configuration, renewal and revocation for all of them. */
+import { dirname, join } from "node:path";
+import type { Server, TLSSocket, TlsOptions } from "node:tls";
+import { createRevocationCheck, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
+import {
+  activeCaFile,
+  readTls,
+  renewalDeadlines,
+  type TlsMaterial,
+  tlsOptionsOf,
+  watchTlsFiles,
+} from "../runtime/tls-certificate-reload.ts";
+import type { ApiContext } from "./handler-context.ts";
+
+/** Creates a server whose certificates follow their files until it closes; undefined if the gateway has no TLS. */
+export function createClientTlsServer<Secure extends Server>(
+  { gateway, log, renewMs }: ApiContext,
+  create: (options: TlsOptions) => Secure,
+): Secure | undefined {
+  const { listen, institutions } = gateway.config;
+  if (listen.tls === undefined) return undefined;
+  // The provider of the banks' keys may also choose the CA for their client certificates.
+  const keys = institutions[0] && dirname(institutions[0].keyFile);
+  const tls = { ...listen.tls, ownCa: keys && join(keys, "clients-ca.crt") };
+  const needed = tls.requireClientCertificate || activeCaFile(tls) === tls.ownCa;
+  const fixed = { requestCert: true, rejectUnauthorized: needed, minVersion: "TLSv1.3" } as const;
+  const server = create({ ...fixed, ...tlsOptionsOf(readTls(tls)) });
+  const updateOverdueMetrics = (texts: TlsMaterial) => {
+    for (const [file, time] of Object.entries(renewalDeadlines(texts))) gateway.metrics.overdue.set({ file }, time);
+  };
+  updateOverdueMetrics(readTls(tls));
+  const connections = new Set<TLSSocket>();
+  let isRevoked: ReturnType<typeof createRevocationCheck> | undefined;
+  const dropIfRevoked = (socket: TLSSocket) => isRevoked?.(socket.getPeerX509Certificate()) && socket.destroy();
+  server.on("secureConnection", (socket) => {
+    connections.add(socket);
+    socket.once("close", () => connections.delete(socket));
+    // Its handshake may have begun under the old revocation list.
+    dropIfRevoked(socket);
+  });
+  const renew = (texts: TlsMaterial) => {
+    server.setSecureContext({ ...fixed, ...tlsOptionsOf(texts) });
+    updateOverdueMetrics(texts);
+    // Open connections were admitted by the old revocation list.
+    isRevoked = createRevocationCheck(parseTrustStore(texts.ca));
+    for (const socket of connections) dropIfRevoked(socket);
+  };
+  server.once("close", watchTlsFiles(tls, renew, log, renewMs));
+  return server;
+}

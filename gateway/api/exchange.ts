@@ -1,0 +1,74 @@
+/** One authenticated request, document or stream, on either transport, with what it holds of its institution's quotas. */
+import type { ReserveCapacity } from "../runtime/http-responses.ts";
+import type { Caller } from "./authentication.ts";
+import type { GatewayContext } from "./handler-context.ts";
+import { type Quotas, SMALL_BYTES, UNITS_PER_FILE } from "./quotas.ts";
+
+/** Each `take` method returns false, and takes nothing, if the quota is used up. A class, as each document has one. */
+export class Exchange {
+  readonly gateway: GatewayContext;
+  readonly quotas: Quotas;
+  readonly caller: Caller;
+  private units = 0;
+  private bytes = 0;
+  private payments = 0;
+  private streams = 0;
+
+  constructor(gateway: GatewayContext, quotas: Quotas, caller: Caller) {
+    this.gateway = gateway;
+    this.quotas = quotas;
+    this.caller = caller;
+  }
+
+  /** Takes the slot of a file, unless it has one. `size` in bytes; `Infinity` if it is not known. */
+  takeFile(size: number): boolean {
+    if (this.units > 0) return true;
+    const { bic, zone } = this.caller.institution;
+    const parts = size <= SMALL_BYTES ? 1 : UNITS_PER_FILE;
+    if (!this.quotas.files.tryAcquire(bic, parts, zone)) return false;
+    this.units = parts;
+    this.gateway.metrics.open.set(this.quotas.files.used / UNITS_PER_FILE);
+    return true;
+  }
+
+  /** Takes memory for more of the file. A small file's slot includes it. */
+  takeBytes(more: number): boolean {
+    if (this.units < UNITS_PER_FILE) return true;
+    const { bic, zone } = this.caller.institution;
+    const isTaken = this.quotas.bytes.tryAcquire(bic, more, zone);
+    if (isTaken) this.bytes += more;
+    return isTaken;
+  }
+
+  /** Takes the place of a long poll or a stream. */
+  takeStream(): boolean {
+    const isTaken = this.quotas.waiting.tryAcquire(this.caller.institution.bic, 1);
+    if (isTaken) this.streams += 1;
+    return isTaken;
+  }
+
+  readonly reserveCapacity: ReserveCapacity = (more) => {
+    const isTaken = this.quotas.responsePayments.tryAcquire(this.caller.institution.bic, more);
+    if (isTaken) this.payments += more;
+    return isTaken;
+  };
+
+  releaseBytes(): void {
+    const { bic, zone } = this.caller.institution;
+    if (this.bytes > 0) this.quotas.bytes.release(bic, this.bytes, zone);
+    this.bytes = 0;
+  }
+
+  /** Releases everything. Call it when the work has ended, and its answer has been read or its client has left. */
+  release(): void {
+    const { files, waiting, responsePayments, released } = this.quotas;
+    const { bic, zone } = this.caller.institution;
+    this.releaseBytes();
+    if (this.units > 0) files.release(bic, this.units, zone);
+    if (this.streams > 0) waiting.release(bic, this.streams);
+    if (this.payments > 0) responsePayments.release(bic, this.payments);
+    this.units = this.streams = this.payments = 0;
+    this.gateway.metrics.open.set(files.used / UNITS_PER_FILE);
+    released.notify();
+  }
+}

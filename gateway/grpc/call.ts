@@ -1,0 +1,66 @@
+/** What the parts of the gRPC transport share about one call. */
+import { Code, ConnectError } from "@connectrpc/connect";
+import type { Logger } from "pino";
+import type { Refusal } from "../api/authentication.ts";
+import type { Exchange } from "../api/exchange.ts";
+import { yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
+
+export interface Call {
+  readonly exchange: Exchange;
+  readonly log: Logger;
+  /** Aborted, with a `ConnectError`, when no more requests are taken. Taken documents are still answered. */
+  readonly intake: AbortController;
+  /** Aborted when the stream has closed. */
+  readonly closed: AbortSignal;
+  readonly pacer: Pacer;
+}
+
+const CODES = {
+  400: Code.InvalidArgument,
+  401: Code.Unauthenticated,
+  403: Code.PermissionDenied,
+  429: Code.ResourceExhausted,
+  503: Code.Unavailable,
+} as const;
+
+export const errorOf = ({ status, reason }: Refusal): ConnectError => new ConnectError(reason, CODES[status]);
+
+export const STOPPING = new ConnectError("this gateway is stopping: continue at another", Code.Unavailable);
+
+/** A response is cut after the result or entry that reaches this size. */
+export const RESPONSE_BYTES = 512 * 1024;
+
+/** Time in which a client has to send the rest of a message, or read some of a response, ms. As over HTTP. */
+export const STALLED_MS = 120_000;
+
+/**
+ * Limits what one institution's calls start in an iteration of the event loop. One packet can hold thousands of
+ * messages, and Connect decodes them outside the cooperative scheduler.
+ */
+export interface Pacer {
+  /** Takes a cost, in documents; false if this iteration's budget is spent. */
+  tryTake(cost: number): boolean;
+  take(cost: number): Promise<void>;
+}
+
+const DOCUMENTS_PER_ITERATION = 64;
+
+export function createPacer(): Pacer {
+  let spent = 0;
+  let renewed = Promise.resolve();
+  function tryTake(cost: number): boolean {
+    if (spent >= DOCUMENTS_PER_ITERATION) return false;
+    if (spent === 0)
+      renewed = yieldToEventLoop().then(() => {
+        spent = 0;
+      });
+    spent += cost;
+    return true;
+  }
+  return {
+    tryTake,
+    async take(cost) {
+      while (!tryTake(cost)) await renewed;
+    },
+  };
+}

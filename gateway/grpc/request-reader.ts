@@ -1,0 +1,120 @@
+/** Reads a call's messages for Connect, which would allocate any announced length and decode any number of fields. */
+import { constants, type ServerHttp2Stream } from "node:http2";
+import { type DescMessage, ScalarType } from "@bufbuild/protobuf";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { createCondition } from "../../lib/async/condition.ts";
+import { MAX_MESSAGE_BYTES, SMALL_BYTES } from "../api/quotas.ts";
+import { type Call, STALLED_MS } from "./call.ts";
+
+/** A compression flag and a length. */
+const PREFIX_BYTES = 5;
+/** An empty document takes two bytes on the wire and a hundred times that in memory. */
+const MAX_DOCUMENTS = 1_000;
+const MAX_DOCUMENT_FIELDS = 16;
+
+const malformed = () => new ConnectError("the message is truncated or malformed", Code.InvalidArgument);
+
+/** Yields whole messages with their prefix. Each counts against the institution's quota until the next is requested. */
+export async function* readMessages(
+  stream: ServerHttp2Stream,
+  schema: DescMessage,
+  call: Call,
+): AsyncGenerator<Uint8Array> {
+  const { quotas, caller } = call.exchange;
+  const { bic, zone } = caller.institution;
+  const { signal } = call.intake;
+  const fill = createFiller(stream, signal);
+  const prefix = Buffer.alloc(PREFIX_BYTES);
+  let held = 0;
+  const release = () => {
+    if (held === 0) return;
+    quotas.messages.release(bic, held, zone);
+    held = 0;
+    quotas.released.notify();
+  };
+  // A consumer that fails does not resume this generator.
+  signal.addEventListener("abort", release);
+  while (await fill(prefix, 0)) {
+    const length = prefix.readUInt32BE(1);
+    if (prefix[0] !== 0) throw new ConnectError("messages must not be compressed", Code.Unimplemented);
+    if (length > MAX_MESSAGE_BYTES)
+      throw new ConnectError(
+        `a message has at most ${MAX_MESSAGE_BYTES} bytes: send larger files over HTTP`,
+        Code.ResourceExhausted,
+      );
+    while (length > SMALL_BYTES && held === 0) {
+      signal.throwIfAborted();
+      if (quotas.messages.tryAcquire(bic, length, zone)) held = length;
+      else await quotas.released.wait();
+    }
+    const message = Buffer.allocUnsafe(PREFIX_BYTES + length);
+    await fill(message, prefix.copy(message));
+    await call.pacer.take(2 + (length >> 13));
+    const fields = countFields(schema, message.subarray(PREFIX_BYTES));
+    if (fields >= 16) await call.pacer.take(fields >> 4);
+    yield message;
+    release();
+  }
+}
+
+/** Returns a function that fills a buffer from an offset; it resolves with false if the stream ends at offset 0. */
+function createFiller(stream: ServerHttp2Stream, signal: AbortSignal) {
+  const changed = createCondition();
+  stream.on("readable", changed.notify).on("end", changed.notify);
+  signal.addEventListener("abort", changed.notify);
+  let rest: Buffer | null = null;
+  return async (target: Buffer, offset: number): Promise<boolean> => {
+    let deadline: NodeJS.Timeout | undefined;
+    try {
+      for (let at = offset; at < target.length; ) {
+        signal.throwIfAborted();
+        rest ??= stream.read();
+        if (rest !== null) {
+          const copied = rest.copy(target, at);
+          at += copied;
+          rest = copied < rest.length ? rest.subarray(copied) : null;
+        } else if (stream.readableEnded) {
+          if (at === 0) return false;
+          throw malformed();
+        } else {
+          if (at > 0) deadline ??= setTimeout(() => stream.close(constants.NGHTTP2_CANCEL), STALLED_MS);
+          await changed.wait();
+        }
+      }
+      return true;
+    } finally {
+      clearTimeout(deadline);
+    }
+  };
+}
+
+/** Counts the fields of a request and of its documents without decoding them; throws a `ConnectError` at the limits. */
+function countFields(schema: DescMessage, message: Uint8Array): number {
+  const reader = new BinaryReader(message);
+  let total = 0;
+  function scan({ fields }: DescMessage, end: number, maxFields: number): void {
+    for (let count = 0; reader.pos < end; count++, total++) {
+      if (count === maxFields)
+        throw new ConnectError(
+          `a message has at most ${MAX_DOCUMENTS} documents of ${MAX_DOCUMENT_FIELDS} fields`,
+          Code.ResourceExhausted,
+        );
+      const [number, type] = reader.tag();
+      const field = fields.find((one) => one.number === number);
+      const isVarint = field?.enum !== undefined || field?.scalar === ScalarType.BOOL;
+      // The decoder may go by a field's declared type, and would then see other fields than this scan.
+      if (field ? type !== (isVarint ? WireType.Varint : WireType.LengthDelimited) : type === WireType.StartGroup)
+        throw malformed();
+      if (field?.message) scan(field.message, reader.uint32() + reader.pos, MAX_DOCUMENT_FIELDS);
+      else reader.skip(type);
+    }
+    if (reader.pos !== end) throw malformed();
+  }
+  try {
+    scan(schema, message.length, MAX_DOCUMENTS);
+    return total;
+  } catch (error) {
+    throw error instanceof ConnectError ? error : malformed();
+  }
+}

@@ -1,0 +1,185 @@
+import { once } from "node:events";
+import { connect, constants } from "node:http2";
+import { Code } from "@connectrpc/connect";
+import { encodeEnvelope } from "@connectrpc/connect/protocol";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { EntryKind, Feed, Outcome } from "../../protocol/proto/gateway/v1/gateway_pb.js";
+import { frameDocuments, openFeed, openSubmission } from "../testing/grpc-client.ts";
+import { asSender, harness, until } from "../testing/harness.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+
+const it = harness();
+const asReceiver = { "x-institution": "QSWDSESSXXX" };
+
+function open(initialWindowSize = 65_535) {
+  const session = connect(`http://127.0.0.1:${it.served.grpcPort}`, { settings: { initialWindowSize } });
+  onTestFinished(() => session.destroy());
+  return session.on("error", () => {});
+}
+
+const payment = (n: number) => ({
+  id: String(n),
+  xml: writeFile({ messageId: `M-${n}`, payments: [{ uetr: uetrAt(n), transactionId: `T-${n}` }] }),
+});
+const payments = (length: number) => Array.from({ length }, (_, n) => payment(n));
+const statusRequest = (n: number) => ({
+  xml: `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03"><FIToFIPmtStsReq><GrpHdr><MsgId>ASK</MsgId></GrpHdr><TxInf><OrgnlUETR>${uetrAt(n)}</OrgnlUETR></TxInf></FIToFIPmtStsReq></Document>`,
+});
+
+/** Holds all files back before their submission. */
+function holdFiles() {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const { receive } = it.gateway.files;
+  const spy = vi
+    .spyOn(it.gateway.files, "receive")
+    .mockImplementation((...args) => promise.then(() => receive(...args)));
+  return { release: resolve, taken: () => spy.mock.calls.length };
+}
+
+function usedQuotas() {
+  const { files, bytes, messages, waiting } = it.served.quotas;
+  return [files.used, bytes.used, messages.used, waiting.used];
+}
+
+test("a bad document gets its own result, and the stream goes on", async () => {
+  const { ask, opened, stream, status } = openSubmission(open(), asSender);
+  await opened;
+  expect(await ask({ id: "a", xml: "<" })).toMatchObject({ id: "a", outcome: Outcome.REJECTED });
+  expect(await ask({ xml: "" })).toMatchObject({ outcome: Outcome.REJECTED });
+  expect(await ask({ ...payment(1), id: "x".repeat(129) })).toMatchObject({ outcome: Outcome.INVALID });
+  vi.spyOn(it.gateway.files, "receive").mockRejectedValueOnce(new Error("a bug"));
+  expect(await ask(payment(1))).toMatchObject({ outcome: Outcome.UNAVAILABLE, retryAfterMs: 1_000, xml: "" });
+  const halfValid = writeFile({ payments: [{}, { creditorAgent: "NONEDEFFXXX" }] });
+  expect(await ask({ xml: halfValid, atomic: true })).toMatchObject({ outcome: Outcome.REJECTED });
+  expect((await ask({ ...payment(1), dryRun: true })).outcome).not.toBe(Outcome.ACCEPTED);
+  expect(it.swarm.submissions).toEqual([]);
+  expect(await ask(payment(1))).toMatchObject({ outcome: Outcome.ACCEPTED, repeated: false });
+  await it.settle();
+  expect(await ask(statusRequest(1))).toMatchObject({
+    outcome: Outcome.REPORTED,
+    xml: expect.stringContaining("ACSC"),
+  });
+  expect(await ask(statusRequest(7))).toMatchObject({ outcome: Outcome.NOT_FOUND });
+  stream.end();
+  expect(await status).toBe(0);
+});
+
+test("a resend is a replay on the other transport too, and cursors are the same", async () => {
+  const session = open();
+  const [{ ask }, feed] = [openSubmission(session, asSender), openFeed(session, Feed.DELIVERIES, "", asReceiver)];
+  expect(await feed.next()).toMatchObject({ caughtUp: true });
+  const { xml } = await ask(payment(1));
+  const replay = await it.post(payment(1).xml);
+  expect([replay.headers.get("x-repeated"), await replay.text()]).toEqual(["true", xml]);
+  await it.post(payment(2).xml);
+  expect(await ask(payment(2))).toMatchObject({ repeated: true });
+  await it.settle();
+  const { entries } = await feed.next();
+  const overHttp = await it.feedOf("QSWDSESSXXX");
+  expect(overHttp).toMatchObject(entries.map(({ cursor, xml }) => ({ cursor, xml: Buffer.from(xml).toString() })));
+  const rest = await openFeed(session, Feed.DELIVERIES, overHttp[0]!.cursor, asReceiver).next();
+  expect(rest.entries).toMatchObject([{ uetrs: [uetrAt(2)], kind: EntryKind.DOCUMENT }]);
+
+  const foreign = openFeed(session, Feed.REPORTS, "0badc0de-5", asSender);
+  expect([(await foreign.next()).gone?.cursor, await foreign.status]).toEqual(["0", Code.OutOfRange]);
+  expect(await openFeed(session, Feed.REPORTS, "nonsense", asSender).status).toBe(Code.InvalidArgument);
+  expect(await openFeed(session, Feed.UNSPECIFIED, "", asSender).status).toBe(Code.InvalidArgument);
+  expect(await openFeed(session, Feed.REPORTS).status).toBe(Code.Unauthenticated);
+});
+
+test("a stream waits for the quota that it shares with HTTP, and other banks do not", async () => {
+  await it.restart({ limits: { maxConcurrentFiles: 1, maxWaiting: 2 } });
+  const files = holdFiles();
+  const call = openSubmission(open(), asSender);
+  call.send(payments(30));
+  await until(() => files.taken() === 24);
+  expect((await it.post(payment(99).xml)).status).toBe(429);
+  expect((await it.get("/institutions/QSWADEFFXXX/feed")).status).toBe(429);
+  expect(await openSubmission(open(), asSender).status).toBe(Code.ResourceExhausted);
+  expect(await openSubmission(open(), asReceiver).ask(statusRequest(1))).toMatchObject({ outcome: Outcome.NOT_FOUND });
+  expect(files.taken()).toBe(24);
+  files.release();
+  expect((await call.read(30)).map(({ outcome }) => outcome)).toEqual(Array(30).fill(Outcome.ACCEPTED));
+});
+
+test("a document that waits too long for quota is answered with BUSY", async () => {
+  const call = openSubmission(open(), asSender);
+  it.served.quotas.files.tryAcquire("others", 32 * it.gateway.config.limits.maxConcurrentFiles);
+  const waits = vi.spyOn(it.served.quotas.released, "wait");
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  const result = call.ask(payment(1));
+  await until(() => waits.mock.calls.length > 0);
+  vi.advanceTimersByTime(5_000).useRealTimers();
+  expect(await result).toMatchObject({ outcome: Outcome.BUSY, retryAfterMs: 1_000 });
+});
+
+test("a client that reads no results is not read either, and holds nothing once it has left", async () => {
+  await it.restart({ limits: { maxConcurrentFiles: 1 } });
+  const received = vi.spyOn(it.gateway.files, "receive");
+  const session = open(0);
+  const call = openSubmission(session, asSender);
+  for (let n = 0; n < 5; n++) call.send(Array(1_000).fill({ xml: "x".repeat(200) }));
+  openFeed(session, Feed.REPORTS, "", asSender);
+  await until(() => received.mock.calls.length > 0);
+  for (let before = 0; before !== received.mock.calls.length; ) {
+    before = received.mock.calls.length;
+    for (let n = 0; n < 5; n++) await it.get("/healthz");
+  }
+  expect(received.mock.calls.length).toBeLessThan(300);
+  expect(usedQuotas()).toEqual([24, 0, 206_000, 2]);
+  session.destroy();
+  await expect.poll(usedQuotas).toEqual([0, 0, 0, 0]);
+});
+
+test("cancelling a call does not free the quota of documents that are still being submitted", async () => {
+  const files = holdFiles();
+  const call = openSubmission(open(), asSender);
+  call.send([payment(1), { xml: payment(2).xml.padEnd(70_000) }]);
+  await until(() => files.taken() === 2);
+  await new Promise<void>((resolve) => call.stream.resume().close(constants.NGHTTP2_CANCEL, resolve));
+  await it.get("/healthz");
+  expect(usedQuotas().slice(0, 2)).toEqual([33, Buffer.byteLength(payment(2).xml.padEnd(70_000))]);
+  files.release();
+  await expect.poll(usedQuotas).toEqual([0, 0, 0, 0]);
+});
+
+test("a message that is too large or malformed ends its call, after the results of earlier ones", async () => {
+  const session = open();
+  const message = (hex: string) => encodeEnvelope(0, Buffer.from(hex, "hex"));
+  for (const [bytes, code] of [
+    [frameDocuments([{ xml: " ".repeat(2 ** 22) }]), Code.ResourceExhausted],
+    [message("0a00".repeat(100_000)), Code.ResourceExhausted],
+    [message(`0a22${"1800".repeat(17)}`), Code.ResourceExhausted],
+    [message("0800"), Code.InvalidArgument],
+    [message("0a05"), Code.InvalidArgument],
+    [message("0a030a01ff"), Code.Internal],
+    [encodeEnvelope(1, Buffer.alloc(1)), Code.Unimplemented],
+  ] as const) {
+    const call = openSubmission(session, asSender);
+    call.send([payment(1)]);
+    call.stream.write(bytes);
+    expect([(await call.read(1))[0]?.outcome, await call.status]).toEqual([Outcome.ACCEPTED, code]);
+  }
+  const truncated = openSubmission(session, asSender);
+  truncated.stream.end(frameDocuments(payments(100)).subarray(0, -1));
+  expect(await truncated.status).toBe(Code.InvalidArgument);
+  await expect.poll(usedQuotas).toEqual([0, 0, 0, 0]);
+});
+
+test("a draining gateway answers what it took, delivers the outcomes, and ends with UNAVAILABLE", async () => {
+  const [files, session, flushed] = [holdFiles(), open(), Promise.withResolvers<void>()];
+  const [call, reports] = [openSubmission(session, asSender), openFeed(session, Feed.REPORTS, "", asSender)];
+  call.send(payments(2));
+  await Promise.all([reports.next(), until(() => files.taken() === 2)]);
+  const drained = it.served.drain(new AbortController().signal, () => flushed.promise);
+  await once(session, "goaway");
+  call.send([payment(3)]);
+  files.release();
+  expect(await call.read(2)).toMatchObject(Array(2).fill({ outcome: Outcome.ACCEPTED }));
+  expect([await call.status, files.taken()]).toEqual([Code.Unavailable, 2]);
+  await it.settle();
+  flushed.resolve();
+  expect([(await reports.next()).entries.length, await reports.status]).toEqual([2, Code.Unavailable]);
+  await Promise.allSettled([call.next(), reports.next()]);
+  await drained;
+});

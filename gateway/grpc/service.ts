@@ -1,0 +1,165 @@
+/**
+ * Runs Connect's gRPC handlers on HTTP/2 streams. Connect's own adapter for Node sends the response's headers only with
+ * its first message, which blocks a client that waits for them before it sends.
+ */
+import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
+import {
+  Code,
+  ConnectError,
+  createConnectRouter,
+  createContextKey,
+  createContextValues,
+  type HandlerContext,
+} from "@connectrpc/connect";
+import type { UniversalHandler } from "@connectrpc/connect/protocol";
+import { codeToString } from "@connectrpc/connect/protocol-connect";
+import { setTrailerStatus } from "@connectrpc/connect/protocol-grpc";
+import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
+import { DocumentService } from "../../protocol/proto/gateway/v1/gateway_pb.js";
+import { authenticateCaller, certificateOf } from "../api/authentication.ts";
+import { answerFailure } from "../api/documents.ts";
+import { Exchange } from "../api/exchange.ts";
+import { TOO_MANY_STREAMS } from "../api/feeds.ts";
+import type { ApiContext } from "../api/handler-context.ts";
+import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
+import { awaitDrain } from "../runtime/http-responses.ts";
+import { type Call, createPacer, errorOf, type Pacer, RESPONSE_BYTES, STALLED_MS, STOPPING } from "./call.ts";
+import { readMessages } from "./request-reader.ts";
+import { DocumentStream } from "./submit-documents.ts";
+import { watchFeed } from "./watch-feed.ts";
+
+const callKey = createContextKey<Call | undefined>(undefined);
+const HEADERS = { ":status": 200, "content-type": "application/grpc", "grpc-accept-encoding": "identity" };
+const CLOSED = new ConnectError("the stream has closed", Code.Canceled);
+const UNKNOWN_METHOD = new ConnectError(
+  `this port serves only ${DocumentService.typeName}, without reflection`,
+  Code.Unimplemented,
+);
+/** What starting a call costs, in documents. */
+const CALL_COST = 16;
+
+/** `stopWaiting` ends feeds once they are up to date. */
+export function createService({ gateway, quotas, log }: ApiContext, stopWaiting: AbortSignal) {
+  const handlers = createHandlers(stopWaiting);
+  const { grpcCalls, grpcStreams } = gateway.metrics;
+  for (const { name } of DocumentService.methods) grpcStreams.set({ method: name }, 0);
+  const pacers = new Map<string, Pacer>();
+  /** Open `SubmitDocuments` calls, and their ends. */
+  const submitting = new Map<Call, Promise<void>>();
+  let isStopping = false;
+  const count = (code: Code | 0) => grpcCalls.inc({ code: code === 0 ? "ok" : codeToString(code) });
+
+  function refuse(stream: ServerHttp2Stream, error: ConnectError): void {
+    count(error.code);
+    stream.respond({ ...HEADERS, ...Object.fromEntries(setTrailerStatus(new Headers(), error)) }, { endStream: true });
+  }
+
+  function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+    // Errors of a client that went away or broke its stream need no report.
+    stream.on("error", () => {});
+    if (stream.closed || stream.session?.socket === undefined) return;
+    if (headers[":method"] !== "POST" || !/^application\/grpc(\+proto)?$/.test(headers["content-type"] ?? ""))
+      return stream.respond({ ":status": 415 }, { endStream: true });
+    const handler = handlers.get(headers[":path"] ?? "");
+    if (handler === undefined) return refuse(stream, UNKNOWN_METHOD);
+    if (isStopping) return refuse(stream, STOPPING);
+    const caller = authenticateCaller(gateway, certificateOf(stream.session.socket), headers["x-institution"]);
+    if (caller.kind === "refused") return refuse(stream, errorOf(caller));
+    const exchange = new Exchange(gateway, quotas, caller);
+    if (!exchange.takeStream()) return refuse(stream, errorOf(TOO_MANY_STREAMS));
+
+    const { bic } = caller.institution;
+    if (!pacers.has(bic)) pacers.set(bic, createPacer());
+    const [intake, closed] = [new AbortController(), new AbortController()];
+    const call = { exchange, log, intake, closed: closed.signal, pacer: pacers.get(bic)! };
+    intake.signal.addEventListener("abort", quotas.released.notify);
+    stream.once("close", () => {
+      intake.abort(CLOSED);
+      closed.abort(CLOSED);
+    });
+    const labels = { method: handler.method.name };
+    grpcStreams.inc(labels);
+    // A share of its own, so that a bank's feeds do not delay its new files. Each document sets its share itself.
+    const ended = runAsInstitution(`${bic} feeds`, () => runCall(handler, stream, call))
+      .then(count, (error: unknown) => void log.error({ err: error }, "call failed"))
+      .finally(() => {
+        stream.destroy();
+        submitting.delete(call);
+        grpcStreams.dec(labels);
+        exchange.release();
+      });
+    if (handler.method === DocumentService.method.submitDocuments) submitting.set(call, ended);
+  }
+
+  return {
+    serve,
+    /** Takes no more calls or documents, and resolves when the taken documents are answered. */
+    async stop(): Promise<void> {
+      isStopping = true;
+      for (const { intake } of submitting.keys()) intake.abort(STOPPING);
+      await Promise.all(submitting.values());
+    },
+  };
+}
+
+function createHandlers(stopWaiting: AbortSignal): ReadonlyMap<string, UniversalHandler> {
+  const turns = createKeyedMutex();
+  async function* run<Response>({ values }: HandlerContext, respond: (call: Call) => AsyncIterable<Response>) {
+    const call = values.get(callKey)!;
+    try {
+      yield* respond(call);
+    } catch (error) {
+      throw error instanceof ConnectError
+        ? error
+        : new ConnectError(answerFailure(call.log, error).detail ?? "", Code.Unavailable);
+    }
+  }
+  // Compressing a response costs several times as much as making it.
+  const options = {
+    connect: false,
+    grpcWeb: false,
+    acceptCompression: [],
+    binaryOptions: { readUnknownFields: false },
+  };
+  const { handlers } = createConnectRouter(options).service(DocumentService, {
+    submitDocuments: (requests, context) => run(context, (call) => new DocumentStream(call, turns).respond(requests)),
+    watchFeed: (request, context) => run(context, (call) => watchFeed(call, request, stopWaiting)),
+  });
+  return new Map(handlers.map((handler) => [handler.requestPath, handler]));
+}
+
+/** Resolves with the call's status code when its stream has closed. */
+async function runCall(handler: UniversalHandler, stream: ServerHttp2Stream, call: Call) {
+  const closed = new Promise((resolve) => stream.once("close", resolve));
+  stream.respond(HEADERS, { waitForTrailers: true });
+  await call.pacer.take(CALL_COST);
+  if (stream.destroyed) return Code.Canceled;
+  const { body, trailer = new Headers() } = await handler({
+    httpVersion: "2.0",
+    method: "POST",
+    url: `https://gateway${handler.requestPath}`,
+    // Without `grpc-timeout`: a client cancels its call at the deadline, and a timer of over 25 days would fire at once.
+    header: new Headers({ "content-type": HEADERS["content-type"] }),
+    body: readMessages(stream, handler.method.input, call),
+    signal: call.closed,
+    contextValues: createContextValues().set(callKey, call),
+  });
+  const unlessStalled = async (progress: Promise<unknown>) => {
+    const timer = setTimeout(() => stream.destroy(CLOSED), STALLED_MS);
+    await progress;
+    clearTimeout(timer);
+  };
+  // The body is read to its end even if the client has left, so that the handler releases what it holds.
+  for await (const message of body ?? [])
+    for (let at = 0; at < message.length && stream.writable; at += RESPONSE_BYTES)
+      if (!stream.write(message.subarray(at, at + RESPONSE_BYTES))) await unlessStalled(awaitDrain(stream));
+  if (!stream.writable) return Code.Canceled;
+  stream.once("wantTrailers", () => {
+    stream.sendTrailers(Object.fromEntries(trailer));
+    // Stops a client that still sends. Node submits trailers one iteration later, and closes only a stream that was read.
+    setImmediate(() => stream.removeAllListeners("readable").resume().close(constants.NGHTTP2_NO_ERROR));
+  });
+  stream.end();
+  await unlessStalled(closed);
+  return Number(trailer.get("grpc-status"));
+}

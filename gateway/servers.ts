@@ -1,0 +1,25 @@
+/** The gateway's two ports for institutions. They share quotas, and drain together. */
+import type { Logger } from "pino";
+import type { GatewayContext } from "./api/handler-context.ts";
+import { createQuotas } from "./api/quotas.ts";
+import { createGrpcServer } from "./grpc/server.ts";
+import { createHttpServer } from "./http/server.ts";
+
+/** Creates the servers, not listening yet. `renewMs` is the interval between checks of the certificates. */
+export async function createGatewayServers(gateway: GatewayContext, log: Logger, renewMs?: number) {
+  const context = { gateway, log, renewMs, quotas: createQuotas(gateway.config.limits) };
+  const http = await createHttpServer(context);
+  const grpc =
+    gateway.config.listen.grpcPort === undefined ? undefined : createGrpcServer(context, http.drain.stopping);
+  return {
+    server: http.server,
+    grpc,
+    quotas: context.quotas,
+    /** See `Drain.end`. `flush` resolves when all accepted payments have an outcome. */
+    async drain(grace: AbortSignal, flush: () => Promise<void>): Promise<void> {
+      const closed = grpc?.end(grace);
+      // Feeds stay open for the outcomes of the documents that streams have taken.
+      await Promise.all([closed, http.drain.end(grace, Promise.resolve(grpc?.stopIntake()).then(flush))]);
+    },
+  };
+}

@@ -42,5 +42,9 @@ export interface System {
   readonly description: string;
   /** Names of the figures that can measure this system. */
   readonly figures: readonly string[];
+  /** Whether it is compiled ahead of time, and so needs no long warm-up. */
+  readonly isCompiled?: boolean;
+  /** The best number of single payments in flight, if known. `--screen` searches for it anyway. */
+  readonly singlesWindow?: number;
   readonly start: (options: StartOptions) => Promise<Chain>;
 }

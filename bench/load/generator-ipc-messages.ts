@@ -4,26 +4,38 @@
  */
 import type { Percentiles } from "../statistics.ts";
 
-export type LoadTarget = SwarmTarget | CometTarget;
+export type LoadTarget = SwarmTarget | CometTarget | PostgresTarget;
 
 /** CometBFT nodes: WebSocket addresses of their RPC. */
-export interface CometTarget {
+export interface CometTarget extends Workload {
   readonly system: "cometbft";
   readonly urls: readonly string[];
 }
 
-export interface SwarmTarget {
+export interface PostgresTarget extends Workload {
+  readonly system: "postgresql";
+  readonly urls: readonly [primary: string, standby: string];
+  readonly connections: number;
+  /** Whether single payments share a transaction, as they share a bundle. */
+  readonly batched: boolean;
+}
+
+export interface SwarmTarget extends Workload {
   readonly system: "validator-swarm";
   /** URLs of the validators' services, in the order of the seats. */
   readonly urls: readonly string[];
-  /** Hexadecimal. */
-  readonly chainId: string;
   /** Height of the chain's first block; absent: 1. */
   readonly firstHeight?: number;
-  /** Expiry of every message, ms since the Unix epoch. */
-  readonly expiry: number;
   /** Number of validators that have to report a message before it counts as settled: F + 1. */
   readonly settledBy: number;
+}
+
+/** The keys and accounts from which messages are made. */
+export interface Workload {
+  /** Hexadecimal. */
+  readonly chainId: string;
+  /** Expiry of every message, ms since the Unix epoch. */
+  readonly expiry: number;
   /** Senders, each with its ed25519 seed, hexadecimal. */
   readonly institutions: readonly { readonly index: number; readonly seed: string }[];
   /**

@@ -64,7 +64,7 @@ export async function startGenerator(target: LoadTarget, options: GeneratorOptio
       child.send(command);
     });
 
-  const { watch = target.system === "cometbft" ? 0 : target.settledBy, finality = false } = options;
+  const { watch = target.system === "validator-swarm" ? target.settledBy : 0, finality = false } = options;
   await sendCommand({ kind: "connect", target, watch, finality }, "ready");
   return {
     async prepare(messages, payments) {

@@ -1,6 +1,8 @@
 /** The load generator: a separate process that its parent controls over a channel (`generator-ipc-messages.ts`). */
 import { setTimeout as delay, setImmediate as turn } from "node:timers/promises";
-import { createCometEngine, createCometMessageMaker } from "../peers/cometbft/load.ts";
+import { connectCometBft } from "../peers/cometbft/client.ts";
+import { createPeerEngine } from "../peers/peer-engine.ts";
+import { connectPostgres } from "../peers/postgresql/client.ts";
 import { percentiles } from "../statistics.ts";
 import { createSample } from "./bounded-downsampler.ts";
 import type { LoadCommand, LoadEvent, LoadResult } from "./generator-ipc-messages.ts";
@@ -72,12 +74,13 @@ async function prepareMessages(command: Extract<LoadCommand, { kind: "prepare" }
 
 async function connect({ target, watch, finality }: Extract<LoadCommand, { kind: "connect" }>): Promise<void> {
   const onRefused = (reason: string) => fail(`a message was refused: ${reason}`);
-  if (target.system === "cometbft") {
-    make = createCometMessageMaker();
-    engine = await createCometEngine(target, onRefused);
-  } else {
+  if (target.system === "validator-swarm") {
     make = createMessageMaker(target);
     engine = createEngine({ target, watch, finality, onRefused });
+  } else {
+    make = createMessageMaker(target, (message) => message);
+    const client = await (target.system === "cometbft" ? connectCometBft(target) : connectPostgres(target));
+    engine = await createPeerEngine(target, client, onRefused);
   }
 }
 

@@ -30,7 +30,7 @@ export interface Engine {
   readonly inFlight: () => number;
   readonly retries: () => number;
   readonly rejected: () => number;
-  /** Call this after the last message has settled: it replaces estimated times by exact ones. */
+  /** Call this after the last message has settled: it completes the times, and checks a peer's ledger. */
   readonly resolve: (flights: readonly TrackedMessage[]) => Promise<void>;
   readonly close: () => void;
 }
@@ -53,9 +53,12 @@ function markAccepted(flights: readonly TrackedMessage[]): void {
   for (const flight of flights) flight.accepted = now;
 }
 
-interface InFlightEntry {
+export interface InFlightMessage {
   readonly flight: TrackedMessage;
   readonly done: ((flight: TrackedMessage) => void) | undefined;
+}
+
+interface InFlightEntry extends InFlightMessage {
   /** Validators that have reported it, one bit each: a stream that starts again may report it twice. */
   reports: number;
 }

@@ -9,11 +9,8 @@ import { createMessageMaker } from "./signed-message-builder.ts";
 test("a block reports this process's entries and messages by number, with their rejected payments", () => {
   const seed = "11".repeat(32);
   const make = createMessageMaker({
-    system: "validator-swarm",
-    urls: [],
     chainId: seed,
     expiry: 1,
-    settledBy: 2,
     delegate: seed,
     institutions: [0, 1].map((index) => ({ index, seed })),
     accounts: [0, 1].map((index) => ({ index, institution: index, code: 978 })),

@@ -14,7 +14,7 @@ import {
 import { digest } from "../../protocol/consensus/types.ts";
 import { dateAt } from "../../protocol/ledger/duplicate-window.ts";
 import { SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { SwarmTarget } from "./generator-ipc-messages.ts";
+import type { Workload } from "./generator-ipc-messages.ts";
 
 /** A message that is ready to be sent to any validator, also repeatedly. */
 export interface PreparedMessage {
@@ -22,12 +22,15 @@ export interface PreparedMessage {
   readonly number: number;
   readonly payments: number;
   /**
-   * The encoded request: a `SubmitRequest` for validators, a JSON-RPC call for CometBFT, or a payment's bundle entry.
+   * The encoded request: a `SubmitRequest` for validators, the bare message for peers, or a payment's bundle entry.
    */
   readonly body: Uint8Array;
   /** Whether it is sent in a bundle, as by a gateway. */
   readonly inBundle?: boolean;
 }
+
+const toSubmitRequest = (message: Uint8Array): Uint8Array =>
+  toBinary(SubmitRequestSchema, create(SubmitRequestSchema, { message }));
 
 /** Follows the number in each message key of this process. The rest of a key is random. */
 const processMarker = randomInt(1, 2 ** 32);
@@ -45,7 +48,7 @@ export const readNumber = (view: DataView, at: number): number =>
  * Returns a function that makes messages, by each sender in turn; every record is a different payment between random
  * accounts.
  */
-export function createMessageMaker(target: SwarmTarget): (payments: number) => PreparedMessage {
+export function createMessageMaker(target: Workload, encode = toSubmitRequest): (payments: number) => PreparedMessage {
   const senders = target.institutions.map(({ index, seed }) => {
     const own = target.accounts.filter(({ institution }) => institution === index);
     return {
@@ -97,8 +100,7 @@ export function createMessageMaker(target: SwarmTarget): (payments: number) => P
     writeNumber(viewOf(messageKey), 0, number);
     const fields = { kind: creditTransfer, zone: 0, atomic: false, chainId, expiry, privateRoot: new Uint8Array(32) };
     const message = buildMessage({ ...fields, institution: sender.index, messageKey }, records, sender.signer.sign);
-    const body = toBinary(SubmitRequestSchema, create(SubmitRequestSchema, { message }));
-    return { number, payments, body };
+    return { number, payments, body: encode(message) };
   }
 
   return (payments) => {
@@ -122,13 +124,10 @@ function createRandomBytes(): (length: number) => Uint8Array {
 }
 
 /** Returns a function that makes and signs a bundle's request body at the time of sending. */
-export function createBundleMaker(target: SwarmTarget): (entries: Uint8Array) => Uint8Array {
+export function createBundleMaker(target: Workload, encode = toSubmitRequest): (entries: Uint8Array) => Uint8Array {
   const { publicKey, sign } = ed25519Signer(Buffer.from(target.delegate ?? "00".repeat(32), "hex"));
   const fields = { chainId: digest(target.chainId), zone: 0, delegate: publicKey, privateRoot: new Uint8Array(32) };
-  return (entries) => {
-    const message = buildBundle({ ...fields, signedAt: Date.now() }, entries, sign);
-    return toBinary(SubmitRequestSchema, create(SubmitRequestSchema, { message }));
-  };
+  return (entries) => encode(buildBundle({ ...fields, signedAt: Date.now() }, entries, sign));
 }
 
 /** xorshift32: the choice of accounts has to be spread and the same in every run, not unpredictable. */

@@ -9,7 +9,7 @@ export const workingTree = join(import.meta.dirname, "../../..");
 /** Resolves a git revision to its commit hash. Throws if there is none. */
 export function resolveCommit(name: string): string {
   const { status, stdout } = git("rev-parse", "--verify", "--quiet", "--end-of-options", `${name}^{commit}`);
-  if (status !== 0) throw new Error(`--peer ${name}: neither cometbft nor a commit of this repository.`);
+  if (status !== 0) throw new Error(`--peer ${name}: neither cometbft, postgresql nor a commit of this repository.`);
   return stdout.trim();
 }
 

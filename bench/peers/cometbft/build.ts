@@ -1,6 +1,7 @@
-/** Builds CometBFT from its published source with the Go toolchain of this machine. */
+/** Builds a node from CometBFT's published source and `ledger.go`, with the Go toolchain of this machine. */
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync } from "node:fs";
+import { hash } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { z } from "zod";
 
@@ -13,13 +14,15 @@ const downloadSchema = z.object({ Dir: z.string(), Sum: z.string() });
 
 /** Path of the binary; builds it first if necessary, in about a minute. Throws if the build fails. */
 export function buildCometBft(directory: string, progress: (line: string) => void): string {
-  const binary = join(resolve(directory), `cometbft-${version}`);
+  const ledger = join(import.meta.dirname, "ledger.go");
+  const binary = join(resolve(directory), `cometbft-${version}-${hash("sha256", readFileSync(ledger)).slice(0, 12)}`);
   if (existsSync(binary)) return binary;
   mkdirSync(directory, { recursive: true });
   progress(`building ${source}`);
   const download = downloadSchema.parse(JSON.parse(go(["mod", "download", "-json", source], directory)));
   if (download.Sum !== sum) throw new Error(`${source} has checksum ${download.Sum}, not ${sum}.`);
-  go(["build", "-trimpath", "-ldflags", "-s -w", "-o", binary, "./cmd/cometbft"], download.Dir);
+  // In CometBFT's own module, whose go.sum pins every dependency.
+  go(["build", "-trimpath", "-ldflags", "-s -w", "-o", binary, ledger], download.Dir);
   return binary;
 }
 

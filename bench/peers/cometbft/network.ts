@@ -4,7 +4,10 @@ import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
+import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import type { Workload } from "../../load/generator-ipc-messages.ts";
 import type { Chain, StartOptions, System } from "../../system-under-test.ts";
+import { createWorkload, openingBalance } from "../workload.ts";
 import { buildCometBft, version } from "./build.ts";
 
 const nodes = 4;
@@ -16,7 +19,6 @@ const startMs = 60_000;
  * shipped. The proposal timeout also stays as shipped (3 s), because `leader-kill` measures the reaction to a dead leader.
  */
 const settings: Readonly<Record<string, string>> = {
-  proxy_app: '"kvstore"',
   log_level: '"error"',
   "rpc.max_body_bytes": "20000000",
   "rpc.experimental_subscription_buffer_size": "20000",
@@ -25,6 +27,7 @@ const settings: Readonly<Record<string, string>> = {
   "p2p.allow_duplicate_ip": "true",
   "p2p.pex": "false",
   "p2p.flush_throttle_timeout": '"1ms"',
+  "p2p.max_packet_msg_payload_size": "65536",
   "p2p.send_rate": "500000000",
   "p2p.recv_rate": "500000000",
   "mempool.recheck": "false",
@@ -39,6 +42,8 @@ const settings: Readonly<Record<string, string>> = {
   "tx_index.indexer": '"null"',
   "storage.discard_abci_responses": "true",
 };
+/** Trades memory for fewer garbage collections. */
+const env = { GOGC: "400", ...process.env };
 const maxBlockBytes = "104857600";
 
 /** Additional settings of one variant. */
@@ -60,7 +65,8 @@ const variants: readonly Variant[] = [
     name: "cometbft, no mempool gossip",
     summary: "a transaction stays at the node that took it until that node leads: fastest, and lost with the node",
     figures: ["files", "singles"],
-    settings: { "mempool.broadcast": "false" },
+    // Without empty blocks, a proposer with no transactions would wait while the others have some.
+    settings: { "mempool.broadcast": "false", "consensus.create_empty_blocks": "true" },
   },
   {
     name: "cometbft, 300 ms timeouts",
@@ -80,8 +86,10 @@ export function prepareCometBft(directory: string, progress: (line: string) => v
   const binary = buildCometBft(directory, progress);
   return variants.map(({ name, summary, figures, settings: own }) => ({
     name,
-    description: `CometBFT ${version}, four validator processes, key-value application, write-ahead log synced; ${summary}`,
+    description: `CometBFT ${version}, four validator processes, ledger application, write-ahead log synced; ${summary}`,
     figures,
+    isCompiled: true,
+    singlesWindow: 65_536,
     start: (options) => startNetwork(binary, { ...settings, ...own }, options),
   }));
 }
@@ -108,6 +116,7 @@ async function startNetwork(
   const homes = Array.from({ length: nodes }, (_, node) => join(own, `node${node}`));
   const ids = homes.map((home) => run("show-node-id", "--home", home).trim());
   const ports = homes.map((_, node) => ({ p2p: portBase + 2 * node, rpc: portBase + 2 * node + 1 }));
+  const workload = createWorkload();
   for (const [node, home] of homes.entries()) {
     const peers = ids.flatMap((id, other) => (other === node ? [] : [`${id}@127.0.0.1:${ports[other]?.p2p}`]));
     configure(home, {
@@ -116,10 +125,7 @@ async function startNetwork(
       "p2p.laddr": `"tcp://127.0.0.1:${ports[node]?.p2p}"`,
       "p2p.persistent_peers": `"${peers.join(",")}"`,
     });
-    const file = join(home, "config", "genesis.json");
-    const genesis = genesisSchema.parse(JSON.parse(readFileSync(file, "utf8")));
-    genesis.consensus_params.block.max_bytes = maxBlockBytes;
-    writeFileSync(file, JSON.stringify(genesis));
+    writeGenesis(home, workload);
   }
   const addresses = homes.map((home) => {
     const key = readFileSync(join(home, "config", "priv_validator_key.json"), "utf8");
@@ -127,7 +133,7 @@ async function startNetwork(
   });
   const processes = homes.map((home) => {
     const log = openSync(`${home}.log`, "w");
-    return spawn(binary, ["start", "--home", home], { stdio: ["ignore", log, log] });
+    return spawn(binary, ["start", "--home", home], { env, stdio: ["ignore", log, log] });
   });
   const killAll = () => {
     for (const each of processes) each.kill("SIGKILL");
@@ -145,7 +151,7 @@ async function startNetwork(
     throw error;
   }
   return {
-    target: { system: "cometbft", urls: ports.map(({ rpc }) => `ws://127.0.0.1:${rpc}/websocket`) },
+    target: { system: "cometbft", ...workload, urls: ports.map(({ rpc }) => `ws://127.0.0.1:${rpc}/websocket`) },
     pids: () => processes.map(({ pid }) => pid),
     async killLeader() {
       // Only the first node is asked.
@@ -159,6 +165,19 @@ async function startNetwork(
     },
     close,
   };
+}
+
+function writeGenesis(home: string, { delegate, institutions, accounts }: Workload): void {
+  const publicKeyOf = (seed = "") => Buffer.from(ed25519Signer(Buffer.from(seed, "hex")).publicKey).toString("base64");
+  const file = join(home, "config", "genesis.json");
+  const genesis = genesisSchema.parse(JSON.parse(readFileSync(file, "utf8")));
+  genesis.consensus_params.block.max_bytes = maxBlockBytes;
+  const ledger = {
+    delegate: publicKeyOf(delegate),
+    institutions: institutions.map(({ seed }) => publicKeyOf(seed)),
+    balances: accounts.map(() => openingBalance),
+  };
+  writeFileSync(file, JSON.stringify({ ...genesis, app_state: ledger }));
 }
 
 /** Replaces values in the file that the program generated. Throws for a setting that the file does not have. */
@@ -201,8 +220,6 @@ async function callRpc(port: number, method: string, signal: AbortSignal): Promi
 async function stopNode(node: ChildProcess): Promise<void> {
   if (node.exitCode !== null || node.signalCode !== null) return;
   const gone = new Promise((resolve) => node.once("exit", resolve));
-  node.kill("SIGTERM");
-  const late = setTimeout(() => node.kill("SIGKILL"), 8_000);
+  node.kill("SIGKILL");
   await gone;
-  clearTimeout(late);
 }

@@ -18,9 +18,10 @@ import { fileSaturation, screenSaturation, singlePaymentSaturation } from "./fig
 import { resources, singlePaymentResources } from "./figures/validator-resource-usage.ts";
 import { describeHost, isInMemory, loadAverage } from "./host-info.ts";
 import { formatNumber } from "./markdown-result-table.ts";
-import { type BenchOptions, parseOptions, usage } from "./options.ts";
+import { type BenchOptions, otherSystemsIn, parseOptions, usage } from "./options.ts";
 import { prepareBuilds } from "./peers/build/prepare-compared-builds.ts";
 import { prepareCometBft } from "./peers/cometbft/network.ts";
+import { preparePostgres } from "./peers/postgresql/cluster.ts";
 import { collectRows, type Report, type RunRecord, renderReport, replaceTable } from "./report.ts";
 import { validatorSwarmSystem } from "./swarm-under-test.ts";
 import type { System } from "./system-under-test.ts";
@@ -116,14 +117,10 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
 
 /** The systems to measure, this one first. Builds peers if necessary; throws if a build fails. */
 function prepareSystems(peer: string | undefined, progress: (line: string) => void): readonly System[] {
-  switch (peer) {
-    case undefined:
-      return [validatorSwarmSystem];
-    case "cometbft":
-      return [validatorSwarmSystem, ...prepareCometBft(cache, progress)];
-    default:
-      return prepareBuilds(peer, cache, progress);
-  }
+  if (peer === undefined) return [validatorSwarmSystem];
+  const prepare = { cometbft: prepareCometBft, postgresql: preparePostgres };
+  const others = otherSystemsIn(peer)?.flatMap((name) => prepare[name](cache, progress));
+  return others ? [validatorSwarmSystem, ...others] : prepareBuilds(peer, cache, progress);
 }
 
 /** Measures every figure and system in every run, until it is stopped. */

@@ -1,6 +1,7 @@
 /** Formats rows as a Markdown table that is also readable in a terminal. */
 import type { Goal } from "./figures/figure.ts";
 import { medianBounds, type Spread } from "./statistics.ts";
+import type { RatioTarget } from "./system-under-test.ts";
 
 export interface Row {
   readonly figure: string;
@@ -17,6 +18,7 @@ interface PeerValues {
   readonly spread: Spread;
   /** Our value divided by the peer's for each run: each pair was measured one right after the other. */
   readonly ratio: Spread;
+  readonly target?: RatioTarget | undefined;
 }
 
 /**
@@ -33,8 +35,8 @@ export function formatResultTable(rows: readonly Row[]): string {
     const own = [figure, name, unit, formatSpread(spread), goal === undefined ? "" : goalCell(goal, spread.median)];
     if (!compared) return [own];
     if (peers.length === 0) return [[...own, ...peerHead.map(() => "")]];
-    return peers.map(({ system, spread, ratio }) => {
-      const cells = [...own, system, formatSpread(spread), formatSpread(ratio)];
+    return peers.map(({ system, spread, ratio, target }) => {
+      const cells = [...own, system, formatSpread(spread), ratioCell(ratio, target)];
       return showDifference ? [...cells, differenceCell(ratio)] : cells;
     });
   });
@@ -66,6 +68,11 @@ function differenceCell(ratio: Spread): string {
   const percent = (value: number) => `${value > 1 ? "+" : ""}${formatNumber(100 * (value - 1))}`;
   const size = low <= 1 && high >= 1 ? "none beyond the spread" : `${percent(ratio.median)} %`;
   return `${size} (${percent(low)} to ${percent(high)} %)`;
+}
+
+function ratioCell(ratio: Spread, target: RatioTarget | undefined): string {
+  const verdicts = Object.entries(target ?? {}).map(([name, value]) => `${name} ${goalCell({ bound: "at-least", value }, ratio.median)}`);
+  return [formatSpread(ratio), ...verdicts].join("; ");
 }
 
 /** Compares the goal with the median. */

@@ -9,5 +9,6 @@ export const validatorSwarmSystem: System = {
   name: "validator-swarm",
   description: "four validator processes, every region required, durable votes",
   figures: figureNames,
+  singlesWindow: 65_536,
   start: (options) => (options.withGateway ? startWithGateway(workingTree, options) : startBenchFleet(options)),
 };

@@ -36,6 +36,11 @@ export interface Chain {
   readonly close: () => Promise<void>;
 }
 
+export interface RatioTarget {
+  readonly must: number;
+  readonly goal: number;
+}
+
 export interface System {
   readonly name: string;
   /** A sentence with the system's name, version and relevant settings. */
@@ -44,7 +49,9 @@ export interface System {
   readonly figures: readonly string[];
   /** Whether it is compiled ahead of time, and so needs no long warm-up. */
   readonly isCompiled?: boolean;
-  /** The best number of single payments in flight, if known. `--screen` searches for it anyway. */
+  /** The best number of single payments in flight, if known. Otherwise it is searched for. */
   readonly singlesWindow?: number;
+  /** Required and desired ratio of our rate of single payments to this peer's. */
+  readonly singlesTarget?: RatioTarget | undefined;
   readonly start: (options: StartOptions) => Promise<Chain>;
 }

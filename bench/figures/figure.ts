@@ -1,6 +1,6 @@
 /** Common types of the figures: named rows with one value per run, and a goal for some. */
 import { type GeneratorOptions, type LoadGenerator, startGenerator } from "../load/generator-process-control.ts";
-import type { Chain, System } from "../system-under-test.ts";
+import type { Chain, RatioTarget, System } from "../system-under-test.ts";
 
 /** One value of one run. */
 export interface Measurement {
@@ -10,6 +10,8 @@ export interface Measurement {
   readonly unit: string;
   /** The project's goal for this value. */
   readonly goal?: Goal;
+  /** In a peer's measurement: the target for our value divided by this one. */
+  readonly target?: RatioTarget | undefined;
 }
 
 export interface Goal {
@@ -56,6 +58,8 @@ export interface RunContext {
   readonly directory: string;
   readonly portBase: number;
   readonly profile: string | undefined;
+  /** Messages in flight at saturation, in place of the best number. */
+  readonly window: number | undefined;
   readonly warmupMs: number;
   readonly measureMs: number;
   /** Duration of the measurement of the resource figures. */

@@ -2,6 +2,7 @@
 
 import type { LoadResult } from "../load/generator-ipc-messages.ts";
 import type { LoadGenerator } from "../load/generator-process-control.ts";
+import type { RatioTarget, System } from "../system-under-test.ts";
 import {
   type Figure,
   fullMessagePayments,
@@ -22,6 +23,8 @@ const screens = {
 } as const;
 /** Minimum warm-up: the JIT needs that long with single-payment messages. */
 export const minWarmupMs = 20_000;
+/** Enough to fill the pipeline of a peer without a JIT. Its rate only falls as its ledger grows. */
+const compiledWarmupMs = 3_000;
 const screenWarmupMs = 2_000;
 const screenMs = 3_000;
 /** A window that would take longer to settle is not tried, s: its last messages would count as lost. */
@@ -64,13 +67,15 @@ function createSaturationFigure(name: Figure["name"], payments: number): Figure 
     name,
     title: "saturation, closed loop",
     async run(context) {
-      const screened = await context.saturation(payments);
+      const { singlesWindow, singlesTarget }: Partial<System> = payments === 1 ? context.system : {};
+      const window = context.window ?? singlesWindow;
+      const screened = window ? { window, paymentsPerSecond: screens.full.expected } : await context.saturation(payments);
       return onFreshChain(context, {}, async (chain, load) => {
         const result = await saturate(load, context, payments, screened);
         for (const entry of result.rows ?? []) await chain.verifyEntry?.(entry);
         context.saturated(payments, { ...screened, paymentsPerSecond: result.paymentsPerSecond });
         return {
-          measurements: saturationRows(payments, result),
+          measurements: saturationRows(payments, result, singlesTarget),
           details: { window: screened.window, ...withoutSamples(result) },
         };
       });
@@ -80,22 +85,22 @@ function createSaturationFigure(name: Figure["name"], payments: number): Figure 
 
 async function saturate(
   load: LoadGenerator,
-  { warmupMs, measureMs }: RunContext,
+  { system, warmupMs, measureMs }: RunContext,
   payments: number,
   { window, paymentsPerSecond }: Saturation,
 ): Promise<LoadResult> {
-  const warm = Math.max(warmupMs, minWarmupMs);
+  const warm = system.isCompiled ? compiledWarmupMs : Math.max(warmupMs, minWarmupMs);
   await load.prepare(messagesFor(paymentsPerSecond, warm + measureMs, payments) + window, payments);
   const result = await load.run({ kind: "closed", window, warmupMs: warm, measureMs });
   assertAllSettled(result);
   return result;
 }
 
-function saturationRows(payments: number, result: LoadResult): Measurement[] {
+function saturationRows(payments: number, result: LoadResult, target: RatioTarget | undefined): Measurement[] {
   const what = payments === 1 ? "messages of 1 payment" : `messages of ${payments} payments`;
   const goal = payments === fullMessagePayments ? { goal: { bound: "at-least", value: 200_000 } as const } : {};
   return [
-    { name: `settled at saturation, ${what}`, value: result.paymentsPerSecond, unit: "payments/s", ...goal },
+    { name: `settled at saturation, ${what}`, value: result.paymentsPerSecond, unit: "payments/s", ...goal, target },
     { name: `due to settlement p50 at saturation, ${what}`, value: result.total.p50, unit: "ms" },
     { name: `due to settlement p99 at saturation, ${what}`, value: result.total.p99, unit: "ms" },
     { name: `load generator's CPU, ${what}`, value: 100 * result.generatorCpu, unit: "% of a core" },

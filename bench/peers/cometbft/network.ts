@@ -47,7 +47,7 @@ const env = { GOGC: "400", ...process.env };
 const maxBlockBytes = "104857600";
 
 /** Additional settings of one variant. */
-interface Variant {
+interface Variant extends Pick<System, "singlesTarget"> {
   readonly name: string;
   readonly summary: string;
   readonly figures: readonly string[];
@@ -59,6 +59,7 @@ const variants: readonly Variant[] = [
     name: "cometbft",
     summary: "timeouts as shipped",
     figures: ["files", "singles", "latency", "alone", "leader-kill"],
+    singlesTarget: { must: 1.5, goal: 3 },
     settings: {},
   },
   {
@@ -84,10 +85,11 @@ const variants: readonly Variant[] = [
 /** Variants of CometBFT, each tuned for one purpose. Builds the program first if necessary. */
 export function prepareCometBft(directory: string, progress: (line: string) => void): readonly System[] {
   const binary = buildCometBft(directory, progress);
-  return variants.map(({ name, summary, figures, settings: own }) => ({
+  return variants.map(({ name, summary, figures, singlesTarget, settings: own }) => ({
     name,
     description: `CometBFT ${version}, four validator processes, ledger application, write-ahead log synced; ${summary}`,
     figures,
+    singlesTarget,
     isCompiled: true,
     singlesWindow: 65_536,
     start: (options) => startNetwork(binary, { ...settings, ...own }, options),

@@ -71,7 +71,9 @@ function differenceCell(ratio: Spread): string {
 }
 
 function ratioCell(ratio: Spread, target: RatioTarget | undefined): string {
-  const verdicts = Object.entries(target ?? {}).map(([name, value]) => `${name} ${goalCell({ bound: "at-least", value }, ratio.median)}`);
+  const verdicts = Object.entries(target ?? {}).map(
+    ([name, value]) => `${name} ${goalCell({ bound: "at-least", value }, ratio.median)}`,
+  );
   return [formatSpread(ratio), ...verdicts].join("; ");
 }
 

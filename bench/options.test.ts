@@ -24,6 +24,7 @@ test("defaults to three runs of every figure, or of the figures that the peer su
     "resources-singles",
   ]);
   expect(figuresOf("--peer", "cometbft")).toEqual(["files", "singles", "latency", "alone", "leader-kill"]);
+  expect(figuresOf("--peer", "cometbft,postgresql")).toContain("singles");
   expect(figuresOf("--figure", "alone, files", "--peer", "cometbft")).toEqual(["alone", "files"]);
 });
 

@@ -21,7 +21,7 @@ export interface BenchOptions {
   readonly measureMs: number;
   /** Duration of the measurement of the resource figures. */
   readonly soakMs: number;
-  /** `cometbft`, or a commit of this repository. */
+  /** `cometbft`, `postgresql`, both with a comma, or a commit of this repository. */
   readonly peer: string | undefined;
   readonly json: string | undefined;
   readonly write: string | undefined;
@@ -41,6 +41,7 @@ export const usage = `npm run bench -- [options]
                     with --peer COMMIT alone,cpu). The names:
                     ${figureNames.join(", ")}
   --peer cometbft   builds it (needs Go) and measures it in turns with this project, doing the same work
+  --peer postgresql the same for a ledger with a synchronous standby (needs Debian); cometbft,postgresql for both
   --peer COMMIT     installs that commit of this repository and measures it in turns with the working tree:
                     what a change costs, in latency of one payment alone and in CPU per payment
   --age TIME        compares a new chain with one that has the executed keys of this time, such as 30m, 6h or 1d,
@@ -67,13 +68,19 @@ interface Defaults {
 }
 
 const withoutPeer: Defaults = { figures: figureNames, runs: 3, seconds: 10, warmup: 8 };
-const withCometBft: Defaults = { ...withoutPeer, figures: ["files", "singles", "latency", "alone", "leader-kill"] };
+const withOtherSystems: Defaults = { ...withoutPeer, figures: ["files", "singles", "latency", "alone", "leader-kill"] };
 /** Many short runs, because the ratio of each pair counts; all together take 15 minutes. */
 const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, warmup: 4 };
 
 const withDocuments: Defaults = { figures: [], runs: 3, seconds: 6, warmup: 18 };
 const withAge: Defaults = { figures: [], runs: 3, seconds: 5, warmup: 2 };
 const unitSeconds: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400 };
+
+/** Returns the systems that `--peer` lists; undefined if it names a commit. */
+export function otherSystemsIn(peer: string | undefined) {
+  const names = peer?.split(",");
+  return names?.every((name) => name === "cometbft" || name === "postgresql") ? names : undefined;
+}
 
 /** Returns the age, or why it is wrong. */
 function parseAge({
@@ -110,8 +117,8 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
       ? withDocuments
       : peer === undefined
         ? alone
-        : peer === "cometbft"
-          ? withCometBft
+        : otherSystemsIn(peer)
+          ? withOtherSystems
           : withCommit;
   const figures = values.figure?.split(",").map((name) => name.trim()) ?? defaults.figures;
   const possible: readonly string[] = defaults === withCommit ? buildFigureNames : figureNames;

@@ -60,7 +60,9 @@ export function collectRows(runs: readonly RunRecord[], ours: string): readonly 
       spread: spread([...own.values()]),
       peers: peers.map(([system, theirs]) => ({
         system,
-        target: runs.flatMap((run) => (run.system === system ? run.measurements : [])).find((each) => each.name === name)?.target,
+        target: runs
+          .flatMap((run) => (run.system === system ? run.measurements : []))
+          .find((each) => each.name === name)?.target,
         spread: spread([...theirs.values()]),
         ratio: spread([...own].flatMap(([run, value]) => (theirs.has(run) ? [value / (theirs.get(run) ?? 0)] : []))),
       })),

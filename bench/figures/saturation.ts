@@ -69,7 +69,9 @@ function createSaturationFigure(name: Figure["name"], payments: number): Figure 
     async run(context) {
       const { singlesWindow, singlesTarget }: Partial<System> = payments === 1 ? context.system : {};
       const window = context.window ?? singlesWindow;
-      const screened = window ? { window, paymentsPerSecond: screens.full.expected } : await context.saturation(payments);
+      const screened = window
+        ? { window, paymentsPerSecond: screens.full.expected }
+        : await context.saturation(payments);
       return onFreshChain(context, {}, async (chain, load) => {
         const result = await saturate(load, context, payments, screened);
         for (const entry of result.rows ?? []) await chain.verifyEntry?.(entry);

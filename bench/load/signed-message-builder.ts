@@ -83,20 +83,20 @@ export function createMessageMaker(target: Workload, encode = toSubmitRequest): 
   }
 
   function createEntry(sender: Sender, number: number): PreparedMessage {
-    const body = random(entryLength).fill(0, entryOffset.institution);
-    const view = viewOf(body);
-    writePayment(view, 0, sender);
-    view.setUint32(entryOffset.institution, sender.index, true);
-    writeU64(view, entryOffset.expiry, expiry);
-    writeNumber(view, entryOffset.messageKey, number);
+    const { bytes: body, view, start } = random(entryLength);
+    writePayment(view, start, sender);
+    // With the reserved bytes after it.
+    writeU64(view, start + entryOffset.institution, sender.index);
+    writeU64(view, start + entryOffset.expiry, expiry);
+    writeNumber(view, start + entryOffset.messageKey, number);
     return { number, payments: 1, body, inBundle: true };
   }
 
   function createMessage(sender: Sender, number: number, payments: number): PreparedMessage {
-    const records = random(payments * recordLength);
+    const records = random(payments * recordLength).bytes;
     const view = viewOf(records);
     for (let at = 0; at < records.length; at += recordLength) writePayment(view, at, sender);
-    const messageKey = random(32);
+    const messageKey = random(32).bytes;
     writeNumber(viewOf(messageKey), 0, number);
     const fields = { kind: creditTransfer, zone: 0, atomic: false, chainId, expiry, privateRoot: new Uint8Array(32) };
     const message = buildMessage({ ...fields, institution: sender.index, messageKey }, records, sender.signer.sign);
@@ -112,14 +112,19 @@ export function createMessageMaker(target: Workload, encode = toSubmitRequest): 
   };
 }
 
-/** Returns a pooled source of random bytes: a system call costs more than building an entry. */
-function createRandomBytes(): (length: number) => Uint8Array {
+/** Returns a pooled source of random bytes: a system call or a new view costs more than building an entry. */
+function createRandomBytes() {
   let pool = new Uint8Array(0);
+  let view = viewOf(pool);
   let used = 0;
-  return (length) => {
-    if (used + length > pool.length) [pool, used] = [randomFillSync(new Uint8Array(Math.max(length, 65_536))), 0];
+  return (length: number) => {
+    if (used + length > pool.length) {
+      pool = randomFillSync(new Uint8Array(Math.max(length, 65_536)));
+      [view, used] = [viewOf(pool), 0];
+    }
+    const start = used;
     used += length;
-    return pool.subarray(used - length, used);
+    return { bytes: pool.subarray(start, used), view, start };
   };
 }
 

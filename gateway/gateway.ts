@@ -49,7 +49,7 @@ export type OpenResult =
   | { readonly kind: "invalid"; readonly message: string };
 
 /** Format of the data directory. Raised with every change of its files that another release would misread. */
-const DATA_FORMAT = 2;
+const DATA_FORMAT = 3;
 /** How long a gateway with open files waits for blocks that validators may still be fetching, ms. */
 const GAP_DEADLINE_MS = 600_000;
 
@@ -149,7 +149,8 @@ function assembleGateway(config: GatewayConfig, log: Logger, keys: GatewayKeys, 
     useValidators,
     includedUpTo: 0,
     files: createFileSubmitter({ ...common, bundles, resubmitter, messageLifetimeMs }),
-    readFeed: createFeedReader(common),
+    sentEntries: resubmitter.entries,
+    readFeed: createFeedReader({ ...common, sentEntries: resubmitter.entries }),
     notReady: () => {
       if (directory() === undefined)
         return store.failure ?? "the gateway does not know the participants yet; try again";

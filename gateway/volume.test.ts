@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { inspect } from "node:util";
 import { expect, test, vi } from "vitest";
 import { BANKS } from "./testing/fake-swarm.ts";
 import { harness, until } from "./testing/harness.ts";
@@ -19,7 +20,9 @@ test("names and accounts are on the volume only encrypted, and only until their 
   const found = () => [sealed, "Mustermann", "DE8937", "SE4550"].map((part) => contentOf("data").includes(part));
   expect(found()).toEqual([true, false, false, false]);
   // The bytes of a record are compressed, so they are checked as decoded.
-  expect(JSON.stringify(await it.gateway.store.find(0, "FILE-1"))).not.toMatch(/Mustermann|DE8937|SE4550|Invoice/);
+  expect(inspect(await it.gateway.store.find(0, "FILE-1"), { depth: null })).not.toMatch(
+    /Mustermann|DE8937|SE4550|Invoice/,
+  );
   await it.settle();
   expect((await it.feedOf("QSWDSESSXXX"))[0]?.xml).toContain("DE8937");
   await expect.poll(outbox, { timeout: 20_000 }).toEqual([]);

@@ -97,7 +97,8 @@ async function streamFromValidator(
         },
       })) {
         const height = Number(block.height);
-        quorum.report({ seat, height, identity: identityOf(block), block });
+        if (!identities.has(block)) identities.set(block, identityOf(block));
+        quorum.report({ seat, height, identity: identities.get(block)!, block });
         changes.notify();
         // Waiting here stops reading the stream, so a validator cannot fill this process's memory.
         while (height > quorum.height + MAX_AHEAD_BLOCKS && !signal.aborted) await changes.next();
@@ -118,6 +119,9 @@ async function streamFromValidator(
   }
   options.onStream?.(seat, false);
 }
+
+/** Equal reports are usually one object (`shared-decoding.ts`). */
+const identities = new WeakMap<SettledBlock, string>();
 
 /** Returns a digest of all report fields that the gateway relies on. */
 function identityOf({ height, time, block, receiptsRoot, messages }: SettledBlock): string {

@@ -1,12 +1,12 @@
 /** The institutions' ed25519 keys, and the salts of private payloads, which must be reproducible. */
-import { createCipheriv, createHmac, createSecretKey } from "node:crypto";
+import { createHmac, hash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { sha256 } from "@noble/hashes/sha2.js";
 import type { Logger } from "pino";
 import { type KeyReference, parseReference } from "../../lib/keys/key-reference-parser.ts";
 import type { Keyring } from "../../lib/keys/keyring.ts";
 import type { Signer } from "../../lib/keys/signer.ts";
-import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { domain } from "../../protocol/codec/certificate.ts";
 
 /** An institution's signing key, with the salts that are derived from it. */
@@ -23,13 +23,12 @@ export interface Salts {
 
 /** Derives salts deterministically from a secret. */
 export function deriveSalts(secret: Uint8Array): Salts {
-  const own = createSecretKey(createHmac("sha256", secret).update("salts of private payloads").digest());
+  // A sponge with a secret prefix of fixed length is a pseudorandom function, as in FIPS 203, section 4.1.
+  const prefix = createHmac("sha256", secret).update("salts of private payloads").digest("hex");
   return {
     for(institution, messageKey, count) {
-      const key = createHmac("sha256", own).update(`${institution}:`).update(messageKey).digest();
-      // Importing the key from plain bytes takes three times as long.
-      const cipher = createCipheriv("aes-256-ctr", createSecretKey(key), Buffer.alloc(16));
-      return cipher.update(Buffer.alloc(16 * count));
+      const options = { outputLength: 16 * count, outputEncoding: "hex" } as const;
+      return Buffer.from(hash("shake256", `${prefix}${institution}:${toHex(messageKey)}`, options), "hex");
     },
   };
 }

@@ -1,7 +1,7 @@
 /** Quorum reads of messages that another gateway of the institution submitted, to replay their outcome. */
 
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { messageHeaderLength, readRecord } from "../../protocol/codec/payment-message.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
 import {
   type MessageOutcome,
   GetMessageResponse_State as State,
@@ -39,12 +39,10 @@ export const payloadSources = ({ validators, archives = [] }: Pick<LookupScope, 
  * True if the archive has this message's payments under its id. Ids and references may be used again after the
  * duplicate window, so the settlement date must be the same too.
  */
-export async function isArchived(scope: LookupScope, { key, paid, message }: UnsignedMessage): Promise<boolean> {
+export async function isArchived(scope: LookupScope, { key, paid, records }: UnsignedMessage): Promise<boolean> {
   const archive = archiveScope(scope);
   const prior = archive && (await findPriorSubmission(archive, { key, paid }));
-  return (
-    prior?.kind === "settled" && prior.valueDate === readRecord(message.subarray(messageHeaderLength), 0).valueDate
-  );
+  return prior?.kind === "settled" && prior.valueDate === readRecord(records, 0).valueDate;
 }
 
 /** State of a message id on the chain. */

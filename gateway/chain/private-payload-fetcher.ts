@@ -1,13 +1,15 @@
 /** Fetches settled messages with their private payloads from validators' vaults, and checks them. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { entryToMessage, hashEntry } from "../../protocol/codec/payment-bundle.ts";
+import { hashEntry, readEntryFields } from "../../protocol/codec/payment-bundle.ts";
 import {
   checkMessage,
   entryLength,
+  type MessageHeader,
   messageHash,
   type PaymentMessage,
   readRecord,
+  recordLength,
 } from "../../protocol/codec/payment-message.ts";
 import {
   decodePrivatePayload,
@@ -24,7 +26,10 @@ import type { Validator } from "./validator-client.ts";
 
 /** A settled message with its private payload, checked against the hash that validators agreed on. */
 export interface MessageWithPayload {
-  readonly message: PaymentMessage;
+  readonly message: {
+    readonly header: Pick<MessageHeader, "institution" | "messageKey" | "expiry" | "count">;
+    readonly records: Uint8Array;
+  };
   /** Undefined when the message commits to no private payload. For a recipient, other items than its own are unverified. */
   readonly items: readonly PrivateItem[] | undefined;
 }
@@ -144,9 +149,15 @@ function* matchesPaymentsTo(
 const isCommitted = (item: PrivateItem, commitment: Uint8Array): boolean =>
   Buffer.compare(privateLeaf(item, sha256).subarray(0, commitment.length), commitment) === 0;
 
+/** Reads a bundle entry as a message of one payment. */
+export function openEntry(entry: Uint8Array): MessageWithPayload["message"] {
+  const { institution, messageKey, expiry } = readEntryFields(entry);
+  return { header: { institution, messageKey, expiry, count: 1 }, records: entry.subarray(0, recordLength) };
+}
+
 /** Does the same for a bundle entry, whose name also comes from its bytes. */
 function verifyServedEntry(entry: Uint8Array, content: Uint8Array): NamedMessage | undefined {
-  const message = entryToMessage(entry);
+  const message = openEntry(entry);
   const { commitment } = readRecord(message.records, 0);
   const name = toHex(hashEntry(entry));
   if (commitment.every((byte) => byte === 0)) return { name, opened: { message, items: undefined } };

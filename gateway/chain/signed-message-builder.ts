@@ -1,10 +1,12 @@
 /** Packs validated payments into numbered, signed messages with their private payloads. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { Signer } from "../../lib/keys/signer.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { merkleRoot } from "../../protocol/codec/merkle.ts";
 import {
   buildUnsigned,
   creditTransfer,
+  type MessageFields,
   maxMessagePayments,
   messageHash,
   messageKey,
@@ -30,8 +32,8 @@ import { uuidToBytes } from "../iso20022/uetr.ts";
 import type { Salts } from "./institution-keys.ts";
 import type { Directory } from "./participant-directory.ts";
 
-/** One message of a file, not signed yet. */
-export interface UnsignedMessage {
+/** What a gateway records of one message of a file. */
+export interface MessageSummary {
   /** SHA-256 of MsgId and part number: identifies the message within its institution. */
   readonly key: Uint8Array;
   readonly count: number;
@@ -39,16 +41,22 @@ export interface UnsignedMessage {
   readonly paid: string;
   /** ms since the Unix epoch: later blocks do not settle the message. */
   readonly expiry: number;
-  /** Canonical bytes, as submitted. */
-  readonly message: Uint8Array;
+}
+
+/** A message's parts. Its header and Merkle roots are built only if it is signed: a bundle entry needs neither. */
+export interface UnsignedMessage extends MessageSummary {
+  readonly fields: Omit<MessageFields, "privateRoot">;
+  readonly records: Uint8Array;
+  /** The private payload's leaves, 32 bytes each. */
+  readonly leaves: Uint8Array;
   readonly privatePayload: Uint8Array;
 }
 
-export interface SignedMessage extends UnsignedMessage {
+export interface SignedMessage extends MessageSummary, Pick<UnsignedMessage, "leaves" | "privatePayload"> {
+  /** Canonical bytes. Those of a bundle entry (`entryLength`) are signed as part of their bundle. */
+  readonly message: Uint8Array;
   /** Identifies the message in settlements: its hash, or its name as a bundle entry. */
   readonly hash: Uint8Array;
-  /** The message as a bundle entry; the bundle is signed instead of the message. */
-  readonly entry?: Uint8Array | undefined;
 }
 
 export interface BuildOptions {
@@ -64,8 +72,6 @@ export interface BuildOptions {
 /** Maximum private bytes per message: the message and its private payload reach the zone's members in one push. */
 export const maxPrivateBytes = 2 * 1024 * 1024;
 
-const utf8 = new TextEncoder();
-
 /** True when a payment's private content fits the limit for one payment. */
 export function fitsPrivateContent(
   version: Version,
@@ -78,7 +84,7 @@ export function fitsPrivateContent(
   if (paymentType.length + groupPaymentType.length + terms.length + parties.length < maxPrivateContentBytes / 4)
     return true;
   const content = writePrivateFields(version, messageId, groupPaymentType, transaction, Number.MAX_SAFE_INTEGER);
-  return utf8.encode(content).length <= maxPrivateContentBytes;
+  return Buffer.byteLength(content) <= maxPrivateContentBytes;
 }
 
 /** Builds the messages of a file, payment by payment. The same input gives the same bytes. */
@@ -92,21 +98,13 @@ export function* buildMessages(
   let chunk: Payment[] = [];
   let contents: Uint8Array[] = [];
   let bytes = 0;
-  const { version, group, transactions } = transfer;
-  const contentOf = ({ transaction }: Payment, filePayments?: number) =>
-    utf8.encode(writePrivateFields(version, messageId, group.paymentType, transaction, filePayments));
-  function* endPart() {
-    // Other gateways know the file only from the chain, and must not take a part for the whole.
-    if (chunk.length < transactions.length) contents[0] = contentOf(chunk[0]!, transactions.length);
-    messages.push(yield* buildPart(messageId, messages.length + 1, chunk, contents, options));
-  }
   for (const payment of payments) {
-    const content = contentOf(payment);
+    const content = contentOf(transfer, messageId, payment);
     // A message expires as a whole, so payments with different deadlines go into different messages.
     const hasOtherExpiry = !options.atomic && payment.expiry !== chunk[0]?.expiry;
     const isFull = chunk.length === maxMessagePayments || bytes + content.length > maxPrivateBytes;
     if (chunk.length > 0 && (isFull || hasOtherExpiry)) {
-      yield* endPart();
+      messages.push(yield* buildPart(transfer, messageId, messages.length + 1, chunk, contents, options));
       chunk = [];
       contents = [];
       bytes = 0;
@@ -116,20 +114,30 @@ export function* buildMessages(
     bytes += content.length + 20;
     yield;
   }
-  if (chunk.length > 0) yield* endPart();
+  if (chunk.length > 0)
+    messages.push(yield* buildPart(transfer, messageId, messages.length + 1, chunk, contents, options));
   return messages;
 }
 
+function contentOf({ version, group }: CreditTransfer, messageId: string, payment: Payment, filePayments?: number) {
+  return Buffer.from(writePrivateFields(version, messageId, group.paymentType, payment.transaction, filePayments));
+}
+
 function* buildPart(
+  transfer: CreditTransfer,
   messageId: string,
   part: number,
   payments: readonly Payment[],
-  contents: readonly Uint8Array[],
+  contents: Uint8Array[],
   options: BuildOptions,
 ): Generator<void, UnsignedMessage> {
-  const key = messageKey(messageId, part);
+  const total = transfer.transactions.length;
+  // Other gateways know the file only from the chain, and must not take a part for the whole.
+  if (payments.length < total) contents[0] = contentOf(transfer, messageId, payments[0]!, total);
+  const key = messageKey(messageId, part, sha256);
   const salts = options.salts.for(options.institution, key, payments.length);
-  const records = new Uint8Array(recordLength * payments.length);
+  // Every byte is written below. Node's pool saves a single payment an allocation.
+  const records = Buffer.allocUnsafe(recordLength * payments.length);
   const leaves = new Uint8Array(32 * payments.length);
   const items: PrivateItem[] = [];
   for (const [at, payment] of payments.entries()) {
@@ -160,15 +168,12 @@ function* buildPart(
     zone: zoneIndex(options),
     atomic: options.atomic,
     messageKey: key,
-    chainId: Buffer.from(options.directory.chainId).toString("hex") as Digest,
+    chainId: toHex(options.directory.chainId) as Digest,
     expiry: payments.reduce((first, { expiry = first }) => Math.min(first, expiry), latest),
-    privateRoot: merkleRoot(leaves),
   };
-  const message = buildUnsigned(fields, records);
-  yield;
   const paid = paymentsDigest(records, items);
   const privatePayload = encodePrivatePayload(items);
-  return { key, count: payments.length, paid, expiry: fields.expiry, message, privatePayload };
+  return { key, count: payments.length, paid, expiry: fields.expiry, fields, records, leaves, privatePayload };
 }
 
 /**
@@ -176,29 +181,38 @@ function* buildPart(
  * Dates and other private content are excluded, because they may differ in a retried file.
  */
 export function paymentsDigest(records: Uint8Array, items: readonly Pick<PrivateItem, "content">[] = []): string {
-  const digest = createHash("sha256");
-  for (let at = 0; at < records.length; at += recordLength)
-    digest.update(records.subarray(at, at + recordOffset.purpose));
-  const payments = digest.digest("hex");
+  const heads: Uint8Array[] = [];
+  for (let at = 0; at < records.length; at += recordLength) heads.push(records.subarray(at, at + recordOffset.purpose));
+  const payments = hash("sha256", Buffer.concat(heads));
   // The references are hashed first, so that equal digests do not reveal payments to the same account.
-  const accounts = createHash("sha256").update(payments);
+  let accounts = payments;
   for (const { content } of items) {
     const xml = Buffer.from(content.buffer, content.byteOffset, content.length);
     const from = xml.indexOf("<CdtrAcct>");
     const account = xml.subarray(from, xml.indexOf("</CdtrAcct>", from));
     // Only its number, or the name that stands for it: a resent file may describe the account differently.
-    if (from >= 0) accounts.update(account.subarray(0, Math.max(0, account.indexOf("</Id>"))));
+    if (from >= 0) accounts += account.toString("latin1", 0, Math.max(0, account.indexOf("</Id>")));
   }
-  return payments + accounts.digest("hex");
+  return payments + hash("sha256", accounts);
+}
+
+/** Returns a message's canonical bytes, with zeros in place of its signature. */
+export const encodeUnsigned = ({ fields, records, leaves }: UnsignedMessage): Uint8Array =>
+  buildUnsigned({ ...fields, privateRoot: merkleRoot(leaves) }, records);
+
+/** Gives a message the bytes and the hash under which it is submitted. */
+export function toSigned(unsigned: UnsignedMessage, message: Uint8Array, hash: Uint8Array): SignedMessage {
+  const { key, count, paid, expiry, leaves, privatePayload } = unsigned;
+  return { key, count, paid, expiry, leaves, privatePayload, message, hash };
 }
 
 /** Signs all payments at once, because a device makes few signatures per second. Undefined if signing fails. */
 export async function signMessage(unsigned: UnsignedMessage, { sign }: Signer): Promise<SignedMessage | undefined> {
-  const { message } = unsigned;
-  const signed = await sign(messageSignedBytes(message));
+  const message = encodeUnsigned(unsigned);
+  const signed = await sign(messageSignedBytes(message, sha256));
   if (signed.kind === "failed") return undefined;
   setSignature(message, signed.signature);
-  return { ...unsigned, hash: messageHash(message) };
+  return toSigned(unsigned, message, messageHash(message, sha256));
 }
 
 /** Returns a zone's index in messages: zones count from 1, and 0 means none. */

@@ -17,6 +17,7 @@ import {
 } from "../runtime/tls-certificate-reload.ts";
 import { type FailoverTarget, failOver, markResponsive, markUnresponsive } from "./failover.ts";
 import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
+import { createSharedDecoding } from "./shared-decoding.ts";
 
 /** One validator's settlement service. */
 export interface Validator extends FailoverTarget {
@@ -72,13 +73,14 @@ export function connectValidators(
   const stopWatching = tls === undefined ? () => {} : watchTlsFiles(tls, renew, log);
   const open = new Map<string, ReturnType<typeof connect>>();
   const validators: Validator[] = [];
+  const shareDecoding = createSharedDecoding();
 
   const connect = ({ seat, url }: Targets[number], isArchive = false) => {
     const session = createSession(url, () => secure);
     const transport = createValidatorTransport(url, session, MAX_RESPONSE_BYTES);
     const validator: { -readonly [field in keyof Validator]: Validator[field] } = {
       seat,
-      client: createClient(SettlementService, isArchive ? forChain(transport, chain) : transport),
+      client: createClient(SettlementService, isArchive ? forChain(transport, chain) : shareDecoding(transport)),
       isSilent: session.isSilent,
     };
     return { validator, end: session.end };

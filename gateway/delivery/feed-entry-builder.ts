@@ -1,11 +1,13 @@
 /** Feed entries: the payments that a message credited to one institution, or the final report to its sender. */
-import { createHash } from "node:crypto";
+
+import { hash } from "node:crypto";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { MessageWithPayload } from "../chain/private-payload-fetcher.ts";
-import { agentName } from "../iso20022/field-validation.ts";
+import { agentName, formatTime } from "../iso20022/field-validation.ts";
 import { reportVersionFor, type StatusReport, writeStatusReport } from "../iso20022/pacs002-status-writer.ts";
 import { messageNameOf } from "../iso20022/pacs008-types.ts";
 import { type SettledPayment, writeDelivery } from "../iso20022/pacs008-writer.ts";
@@ -40,7 +42,7 @@ export function buildNotice(
   { height, position, time }: ChainPosition,
   directory: Directory,
 ): FeedEntry {
-  const [from, settled] = [bicOf(directory, sender), new Date(time).toISOString()];
+  const [from, settled] = [bicOf(directory, sender), formatTime(time)];
   return { kind, height, position, name: "", messageId: "", from, settled, uetrs: [], xml: [] };
 }
 
@@ -122,6 +124,6 @@ export const isDeliveryId = (messageId: string): boolean => /^D[0-9a-f]{34}$/.te
 
 /** Derives the delivery's MsgId: always the same for one message and institution. */
 function deliveryId(message: Uint8Array, creditor: number): string {
-  const id = createHash("sha256").update("delivery").update(message).update(String(creditor)).digest("hex");
+  const id = hash("sha256", `delivery${toHex(message)}${creditor}`);
   return `D${id.slice(0, 34)}`;
 }

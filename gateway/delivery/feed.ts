@@ -5,12 +5,16 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type HistoryPage, readHistory } from "../chain/block-history.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import { type MessageWithPayload, openEntry } from "../chain/private-payload-fetcher.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
+import type { FilePart } from "../store/file-record.ts";
 import type { LocalReport, Store } from "../store/idempotency-store.ts";
 import { reviewReport } from "../submission/idempotency.ts";
 import { rebuildRecord, sliceRecord } from "../submission/rebuild-file-from-chain.ts";
+import type { SentEntry } from "../submission/resubmission.ts";
 import { buildStatusReport } from "../submission/status-report-builder.ts";
 import { cursorOf, type Gone, heightAfter, lastCursorOfBlock } from "./feed-cursor.ts";
 import {
@@ -20,7 +24,7 @@ import {
   type ChainPosition,
   type FeedEntry,
 } from "./feed-entry-builder.ts";
-import { fetchSettled, groupMessages } from "./message-fetcher.ts";
+import { type FetchedMessage, fetchSettled, groupMessages } from "./message-fetcher.ts";
 
 /**
  * `feed`: payments to the institution. `reports`: final reports on those that it sent, which are the `chain-reports`
@@ -33,6 +37,8 @@ export interface FeedSources {
   readonly recent: RecentBlocks;
   readonly store: Store;
   readonly metrics: Metrics;
+  /** Bundle entries that this gateway has just submitted, by name. */
+  readonly sentEntries: ReadonlyMap<string, SentEntry>;
 }
 
 /**
@@ -187,39 +193,65 @@ async function* runSteps(
   }
 }
 
-/**
- * Builds the entries of messages of one block; undefined if they exceed `maxBytes`, unless that is 0. A report on a file
- * of this gateway needs no private payload.
- */
+/** What a feed entry is built from. A report on a file of this gateway needs no private payload. */
+type EntrySource = FetchedMessage | FilePart | undefined;
+
+/** Finds what this gateway has of a message. The hash that validators agreed on commits to it. */
+async function findOwn(
+  { institution, name, store, sentEntries }: Reader,
+  outcome: MessageOutcome,
+): Promise<EntrySource> {
+  const hash = toHex(outcome.message);
+  if (name === "feed") {
+    const sent = sentEntries.get(hash);
+    // A larger one is fetched, so that it counts against the reader's bytes.
+    if (!sent || sent.item.content.length > RESERVED_BYTES.payment) return undefined;
+    return { message: openEntry(sent.entry), items: [sent.item] };
+  }
+  const part = await store.part(institution, toHex(outcome.messageKey));
+  return part?.hash === hash ? part : undefined;
+}
+
+/** Builds the entries of messages of one block; undefined if they exceed `maxBytes`, unless that is 0. */
 async function buildEntries(reader: Reader, group: readonly Placed[], maxBytes: number) {
-  const { institution, name, store, scopeOf, signal } = reader;
-  const findOwn = async ({ outcome }: Placed) => {
-    const part = await store.part(institution, toHex(outcome.messageKey));
-    return part?.hash === toHex(outcome.message) ? part : undefined;
-  };
-  const own = name === "feed" ? [] : await Promise.all(group.map(findOwn));
-  const others = group.flatMap(({ outcome }, at) => (own[at] ? [] : outcome));
+  const { institution, name, scopeOf, signal } = reader;
+  const own = await Promise.all(group.map(({ outcome }) => findOwn(reader, outcome)));
+  const others = group.filter((_, at) => !own[at]).map(({ outcome }) => outcome);
   const options = { isRecipient: name === "feed", maxBytes };
   const fetched = await fetchSettled(() => scopeOf(institution), others, BigInt(group[0]!.height), signal, options);
   if (fetched === undefined) return undefined;
-  const { directory } = scopeOf(institution);
+  const sources = group.map(({ outcome }, at) => own[at] ?? fetched.get(toHex(outcome.message)));
+  return runCooperatively(buildFromSources(reader, group, sources));
+}
 
-  function* build(place: Placed, part: (typeof own)[number]): Generator<void, FeedEntry | undefined> {
-    const { outcome, height, time } = place;
-    const hash = toHex(outcome.message);
-    const opened = fetched?.get(hash);
-    if (typeof opened === "string") return buildNotice(opened, outcome.institution, place, directory);
-    if (name === "feed") return opened && (yield* buildDeliveryEntry(outcome, opened, institution, place, directory));
-    const file = part ? yield* sliceRecord(part.file, part.part) : opened && (yield* rebuildRecord(opened, hash));
-    const parts = [{ kind: "settled", height, time, reasons: outcome.reasons }] as const;
-    return file && buildReportEntry(file, yield* buildStatusReport(file, { parts }, "now"), place, directory);
+function* buildFromSources(
+  { institution, name, scopeOf }: Reader,
+  group: readonly Placed[],
+  sources: readonly EntrySource[],
+): Generator<void, readonly FeedEntry[]> {
+  const { directory } = scopeOf(institution);
+  const entries: (FeedEntry | undefined)[] = [];
+  for (const [at, place] of group.entries()) {
+    const [source, { outcome }] = [sources[at], place];
+    if (source === undefined) continue;
+    if (typeof source === "string") entries.push(buildNotice(source, outcome.institution, place, directory));
+    else if ("file" in source || name !== "feed") entries.push(yield* buildFinalReport(source, place, directory));
+    else entries.push(yield* buildDeliveryEntry(outcome, source, institution, place, directory));
   }
-  function* buildAll(): Generator<void, readonly FeedEntry[]> {
-    const entries = [];
-    for (const [at, place] of group.entries()) entries.push(yield* build(place, own[at]));
-    return entries.filter((entry) => entry !== undefined);
-  }
-  return runCooperatively(buildAll());
+  return entries.filter((entry) => entry !== undefined);
+}
+
+function* buildFinalReport(
+  source: MessageWithPayload | FilePart,
+  place: Placed,
+  directory: Directory,
+): Generator<void, FeedEntry | undefined> {
+  const { outcome, height, time } = place;
+  const file = yield* "file" in source
+    ? sliceRecord(source.file, source.part)
+    : rebuildRecord(source, toHex(outcome.message));
+  const parts = [{ kind: "settled", height, time, reasons: outcome.reasons }] as const;
+  return file && buildReportEntry(file, yield* buildStatusReport(file, { parts }, "now"), place, directory);
 }
 
 /** The ledger never judged an expired message, whose payments may be copies of settled ones. Waits for a verdict. */

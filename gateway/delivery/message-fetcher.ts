@@ -15,7 +15,7 @@ const DENIED_ROUNDS = 4;
 const MAX_GROUP_PAYMENTS = 4_000;
 
 /** "delayed": only a residency zone that does not answer may have the message. "erased": no source has it any more. */
-type FetchedMessage = MessageWithPayload | "delayed" | "erased";
+export type FetchedMessage = MessageWithPayload | "delayed" | "erased";
 
 /** Splits messages into the groups that are fetched at once: many small messages, or few large ones. */
 export function groupMessages<Item extends { readonly outcome: MessageOutcome }>(items: readonly Item[]) {

@@ -1,7 +1,6 @@
 /** Checks of single values: dates, texts, bank identifiers. */
 
 import { countrySpecs } from "ibantools";
-import { utcDayOf } from "../../lib/utc-day.ts";
 
 const BIC = /^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$/;
 const MAX_CACHED_BICS = 4096;
@@ -42,9 +41,13 @@ export function parseDateTime(text: string): number | undefined {
 
 const HOUR_MS = 3_600_000;
 
+function dayAt(time: number): number {
+  const date = new Date(time);
+  return date.getUTCFullYear() * 10_000 + (date.getUTCMonth() + 1) * 100 + date.getUTCDate();
+}
+
 /** Returns the first and the last day, yyyymmdd, that is today somewhere on Earth: a bank's day is its local one. */
 export function daysOf(now: number): readonly [first: number, last: number] {
-  const dayAt = (time: number): number => Number(utcDayOf(time).replaceAll("-", ""));
   return [dayAt(now - 12 * HOUR_MS), dayAt(now + 14 * HOUR_MS)];
 }
 
@@ -52,7 +55,16 @@ export function daysOf(now: number): readonly [first: number, last: number] {
 export const DATE_SPAN_MS = 50 * HOUR_MS;
 
 /** Returns when a date (yyyymmdd) has passed everywhere, ms since the Unix epoch. */
-export const endOfDate = (date: number): number => Date.parse(formatDate(date)) + 36 * HOUR_MS;
+export const endOfDate = (date: number): number =>
+  Date.UTC(Math.floor(date / 10_000), (Math.floor(date / 100) % 100) - 1, date % 100, 36);
+
+let lastTime = { time: Number.NaN, text: "" };
+
+/** Formats ms since the Unix epoch as an ISO date and time. The last result is cached: a block's payments share it. */
+export function formatTime(time: number): string {
+  if (time !== lastTime.time) lastTime = { time, text: new Date(time).toISOString() };
+  return lastTime.text;
+}
 
 /** Formats yyyymmdd as an ISO date. */
 export function formatDate(date: number): string {

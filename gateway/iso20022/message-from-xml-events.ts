@@ -1,5 +1,5 @@
 /** Checks the events of an XML parser against the official schemas and turns them into a message. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { type SaxesAttributeNS, SaxesParser, type SaxesTagNS } from "saxes";
 import { ChildOrderChecker } from "./element-order-checker.ts";
 import { escapeXml } from "./escape.ts";
@@ -112,8 +112,7 @@ export class Reader {
   private readonly groupFindings: Finding[] = [];
   private transaction: Transaction | undefined;
   private readonly transactions: Transaction[] = [];
-  private readonly content = createHash("sha256");
-  /** Payments still to be hashed: hashing few characters at once costs more in calls than in hashing. */
+  /** The digest of earlier payments, then those still to be hashed: a call for each would cost more than hashing. */
   private identities = "";
 
   constructor(limits: ParseLimits) {
@@ -178,7 +177,7 @@ export class Reader {
     if (this.finding !== undefined || version === undefined)
       return { kind: "refused", finding: this.finding!, version, group };
     if (group.messageId === "NONREF") this.nameByHeader();
-    const content = this.content.update(this.identities).digest("hex");
+    const content = hash("sha256", this.identities);
     return { kind: "parsed", transfer: { version, header, group, transactions, content, findings } };
   }
 
@@ -410,10 +409,7 @@ export class Reader {
       this.transaction.debtorAgent ??= debtorAgentIn(this.transaction);
       this.identities += identityOf(this.transaction);
     }
-    if (this.identities.length > HASH_BATCH_LENGTH) {
-      this.content.update(this.identities);
-      this.identities = "";
-    }
+    if (this.identities.length > HASH_BATCH_LENGTH) this.identities = hash("sha256", this.identities);
     this.transaction = undefined;
   }
 

@@ -1,5 +1,6 @@
 /** Status reports: pacs.002 for a file and its payments. */
 import { escapeXml, optionalXml, xmlText } from "./escape.ts";
+import { formatTime } from "./field-validation.ts";
 import { messageNameOf, type Version } from "./pacs008-types.ts";
 import { isUetr } from "./uetr.ts";
 
@@ -58,7 +59,7 @@ export function* writeStatusReport(report: StatusReport): Generator<string> {
   const head = [
     '<?xml version="1.0" encoding="UTF-8"?>\n',
     `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:${reportVersionFor(report.version)}"><FIToFIPmtStsRpt>`,
-    `<GrpHdr><MsgId>${xmlText(report.messageId, 35)}</MsgId><CreDtTm>${new Date(report.time).toISOString()}</CreDtTm></GrpHdr>`,
+    `<GrpHdr><MsgId>${xmlText(report.messageId, 35)}</MsgId><CreDtTm>${formatTime(report.time)}</CreDtTm></GrpHdr>`,
     "<OrgnlGrpInfAndSts>",
     `<OrgnlMsgId>${escapeXml(original.messageId ?? "NOTPROVIDED")}</OrgnlMsgId>`,
     `<OrgnlMsgNmId>${report.version === undefined ? "pacs.008.001" : messageNameOf(report.version)}</OrgnlMsgNmId>`,

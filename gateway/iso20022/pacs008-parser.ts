@@ -5,7 +5,7 @@
  */
 
 import { type ParseLimits, type ParseResult, Reader } from "./message-from-xml-events.ts";
-import { createTextStream } from "./text-decoder.ts";
+import { TextStream } from "./text-decoder.ts";
 
 const DEFAULT_LIMITS: ParseLimits = { maxBytes: 64 * 1024 * 1024, maxTransactions: 200_000 };
 
@@ -19,7 +19,7 @@ export interface CreditTransferParser {
 }
 
 export function createCreditTransferParser(limits: ParseLimits = DEFAULT_LIMITS): CreditTransferParser {
-  const bytes = createTextStream();
+  const bytes = new TextStream();
   const reader = new Reader(limits);
   let size = 0;
 

@@ -1,6 +1,6 @@
 /** The pacs.008 that an institution receives once payments to it have settled. */
 import { escapeXml, optionalXml, xmlText } from "./escape.ts";
-import { formatDate } from "./field-validation.ts";
+import { formatDate, formatTime } from "./field-validation.ts";
 import { formatMinorUnits } from "./money.ts";
 import { FIRST_VERSION_WITH_UETR, namespaceOf, type Version } from "./pacs008-types.ts";
 import type { PrivateFields } from "./private-fields.ts";
@@ -42,7 +42,7 @@ export function* writeDelivery(delivery: Delivery): Generator<string> {
   const head = [
     '<?xml version="1.0" encoding="UTF-8"?>\n',
     `<Document xmlns="${namespaceOf(version)}"><FIToFICstmrCdtTrf>`,
-    `<GrpHdr><MsgId>${xmlText(delivery.messageId, 35)}</MsgId><CreDtTm>${new Date(delivery.time).toISOString()}</CreDtTm>`,
+    `<GrpHdr><MsgId>${xmlText(delivery.messageId, 35)}</MsgId><CreDtTm>${formatTime(delivery.time)}</CreDtTm>`,
     `<NbOfTxs>${payments.length}</NbOfTxs>${shared}<SttlmInf><SttlmMtd>CLRG</SttlmMtd></SttlmInf>`,
     `${agents}</GrpHdr>`,
   ];

@@ -1,55 +1,42 @@
 /** Decodes an XML document as in XML 1.0 appendix F: by byte order mark, else UTF-16 by its zeros, else UTF-8. */
-
-/** Decodes a document chunk by chunk. */
-export interface TextStream {
-  /** Decodes a chunk; permanently undefined once the bytes are invalid in their encoding. */
-  push(chunk: Uint8Array): string | undefined;
-  /** Returns the rest; undefined when the document ends inside a character. */
-  end(): string | undefined;
-  /** Encoding of the bytes, which an XML declaration must agree with; undefined until known. */
-  readonly encoding: Encoding | undefined;
-}
+import { isUtf8 } from "node:buffer";
 
 type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 
 const NOTHING = new Uint8Array(0);
 
-/** Creates a decoder. Malformed sequences are refused, never replaced. */
-export function createTextStream(): TextStream {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let encoding: Encoding | undefined;
-  let head: Uint8Array = NOTHING;
+/** Decodes chunk by chunk. Malformed sequences are refused, never replaced. The XML parser skips a byte order mark. */
+export class TextStream {
+  /** Encoding of the bytes, which an XML declaration must agree with; undefined until known. */
+  encoding: Encoding | undefined;
+  private decoder: InstanceType<typeof TextDecoder> | undefined;
+  private head: Uint8Array = NOTHING;
 
-  const decode = (bytes: Uint8Array, stream: boolean): string | undefined => {
+  /** Decodes a chunk; undefined if the bytes are invalid in their encoding. */
+  push(chunk: Uint8Array): string | undefined {
+    if (this.encoding !== undefined) return this.decode(chunk, true);
+    this.head = this.head.length === 0 ? chunk : Buffer.concat([this.head, chunk]);
+    return this.head.length < 4 ? "" : this.decode(this.head, true);
+  }
+
+  /** Returns the rest; undefined when the document ends inside a character. */
+  end(): string | undefined {
+    return this.decode(this.encoding === undefined ? this.head : NOTHING, false);
+  }
+
+  private decode(bytes: Uint8Array, stream: boolean): string | undefined {
+    this.encoding ??= detectEncoding(bytes);
+    // A decoder is costly to create, and has no state to keep until a chunk ends inside a character.
+    if (this.decoder === undefined && this.encoding === "utf-8" && isUtf8(bytes))
+      return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
+    this.decoder ??= new TextDecoder(this.encoding, { fatal: true, ignoreBOM: true });
     try {
-      return decoder!.decode(bytes, { stream });
+      return this.decoder.decode(bytes, { stream });
     } catch {
       // A fatal TextDecoder throws a TypeError for malformed bytes.
       return undefined;
     }
-  };
-  const start = (bytes: Uint8Array): void => {
-    encoding = detectEncoding(bytes);
-    decoder = new TextDecoder(encoding, { fatal: true });
-  };
-
-  return {
-    get encoding() {
-      return encoding;
-    },
-    push(chunk) {
-      if (decoder !== undefined) return decode(chunk, true);
-      head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
-      if (head.length < 4) return "";
-      start(head);
-      return decode(head, true);
-    },
-    end() {
-      if (decoder !== undefined) return decode(NOTHING, false);
-      start(head);
-      return decode(head, false);
-    },
-  };
+  }
 }
 
 function detectEncoding(head: Uint8Array): Encoding {

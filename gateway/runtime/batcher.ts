@@ -11,13 +11,14 @@ export interface BatcherOptions<Item, Answer> {
   readonly maxItems: number;
   readonly maxBytes: number;
   readonly sizeOf: (item: Item) => number;
-  /** Sends a batch and resolves with a result for each item, in order. Must never reject. */
+  /** Sends a batch and resolves with a result for each item, in order. A rejection goes to each of them. */
   readonly send: (items: readonly Item[]) => Promise<readonly Answer[]>;
 }
 
 interface QueuedItem<Item, Answer> {
   readonly item: Item;
-  readonly answer: (answer: Answer) => void;
+  readonly resolve: (answer: Answer) => void;
+  readonly reject: (error: unknown) => void;
 }
 
 export function createBatcher<Item, Answer>(options: BatcherOptions<Item, Answer>): Batcher<Item, Answer> {
@@ -42,16 +43,20 @@ export function createBatcher<Item, Answer>(options: BatcherOptions<Item, Answer
     await yieldToEventLoop();
     while (queue.length > 0) {
       const batch = nextBatch();
-      const answers = await send(batch.map(({ item }) => item));
-      for (const [i, { answer }] of batch.entries()) answer(answers[i] as Answer);
+      try {
+        const answers = await send(batch.map(({ item }) => item));
+        for (const [i, { resolve }] of batch.entries()) resolve(answers[i] as Answer);
+      } catch (error) {
+        for (const { reject } of batch) reject(error);
+      }
     }
     sending = false;
   }
 
   return {
     add: (item) =>
-      new Promise((answer) => {
-        queue.push({ item, answer });
+      new Promise((resolve, reject) => {
+        queue.push({ item, resolve, reject });
         if (sending) return;
         sending = true;
         void sendAll();

@@ -15,8 +15,8 @@ interface FileMessage {
   readonly hash: string;
   readonly count: number;
   /** `paymentsDigest` of the message. */
-  readonly paid?: string;
-  readonly expiry?: number;
+  readonly paid?: string | undefined;
+  readonly expiry?: number | undefined;
 }
 
 /** Times are in ms since the Unix epoch. Optional fields are absent if the file was rebuilt from the chain. */
@@ -44,6 +44,14 @@ export interface FileState extends FileRecord {
   /** True once every message was accepted or refused, which fixes the answer to the sender. */
   answered: boolean;
   parts: MessageState[];
+  /** The files that it was committed with, once the store has cached them. */
+  stored?: StoredRecord | undefined;
+}
+
+/** Files that were committed together. */
+export interface StoredRecord {
+  readonly id: number;
+  readonly files: readonly FileState[];
 }
 
 /** One message of a stored file. */
@@ -62,7 +70,8 @@ export const keyOf = (institution: number, name: string): string => `${instituti
 export const stateOf = ({ file, part }: FilePart): MessageState => file.parts[part]!;
 
 export function partOf(file: FileState, part: number): FilePart {
-  return { file, institution: file.institution, messageId: file.messageId, part, ...file.messages[part]! };
+  const { key, hash, count, paid, expiry } = file.messages[part]!;
+  return { file, institution: file.institution, messageId: file.messageId, part, key, hash, count, paid, expiry };
 }
 
 export const REFERENCES = ["uetr", "transactionId", "endToEndId", "instructionId"] as const;
@@ -90,7 +99,9 @@ export function* unpaidPayments({ payments, messages, parts }: FileState): Gener
 const ITEMS_PER_LINE = 256;
 
 /** Encodes a file as lines of JSON, each short enough to parse in one time slice. */
-export function* encodeFile({ payments, messages, ...head }: FileRecord): Generator<void, readonly Buffer[]> {
+export function* encodeFile(record: FileRecord, receivedAfter: number): Generator<void, readonly Buffer[]> {
+  const { institution, messageId, digest, content, version, received, expiry, original, payments, messages } = record;
+  const head = [institution, messageId, digest, content ?? "", version, received, receivedAfter, expiry, original];
   const lines: Buffer[] = [];
   for (let at = 0; at === 0 || at < payments.length; at += ITEMS_PER_LINE) {
     const items = [payments, messages].map((all) => all.slice(at, at + ITEMS_PER_LINE));
@@ -106,8 +117,25 @@ export function* decodeFiles(bytes: Buffer): Generator<void, readonly FileState[
   for (let at = 0, end = bytes.indexOf(10); end >= 0; at = end + 1, end = bytes.indexOf(10, at)) {
     const [head, payments, messages] = JSON.parse(bytes.toString("utf8", at, end));
     const parts = messages.map(() => ({ kind: "pending" }));
-    if (head) files.push(Object.assign(head, { payments, messages, parts, answered: false }));
-    else {
+    if (head) {
+      const [institution, messageId, digest, content, version, received, receivedAfter, expiry, original] = head;
+      files.push({
+        institution,
+        messageId,
+        digest,
+        content: content || undefined,
+        version,
+        received,
+        receivedAfter,
+        expiry,
+        original,
+        payments,
+        messages,
+        parts,
+        answered: false,
+        stored: undefined,
+      });
+    } else {
       files.at(-1)?.payments.push(...payments);
       files.at(-1)?.messages.push(...messages);
       files.at(-1)?.parts.push(...parts);
@@ -119,7 +147,9 @@ export function* decodeFiles(bytes: Buffer): Generator<void, readonly FileState[
 
 export function encodeStates(files: readonly FileState[]): string {
   const encode = (state: MessageState) =>
-    state.kind === "settled" ? { ...state, reasons: Buffer.from(state.reasons).toString("base64") } : state;
+    state.kind === "settled"
+      ? { ...state, reasons: state.reasons.length === 0 ? "" : Buffer.from(state.reasons).toString("base64") }
+      : state;
   return JSON.stringify(files.map(({ answered, parts }) => [answered, parts.map(encode)]));
 }
 

@@ -7,6 +7,7 @@ import { deflate, inflate } from "node:zlib";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import { createBatcher } from "../runtime/batcher.ts";
 import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Statement, StorageError } from "./database.ts";
@@ -24,10 +25,11 @@ import {
   REFERENCES,
   type Refusal,
   restoreStates,
+  type StoredRecord,
   stateOf,
 } from "./file-record.ts";
 import { isDone, type MessageState, nextMessageState } from "./message-state.ts";
-import { isOpenRecord, RecordCache, type StoredRecord } from "./record-cache.ts";
+import { isOpenRecord, RecordCache } from "./record-cache.ts";
 import { indexKey, insertKeys, RETENTION_MS, type Tables, unpaidKeys } from "./tables.ts";
 
 /** A final state that the chain has no trace of, with its place in the sender's reports feed. */
@@ -77,13 +79,22 @@ export class Store {
   private untrimmedBytes = 0;
   /** A record may need much memory, so each institution loads one at a time. */
   private readonly withLoadLock = createKeyedMutex();
-  private readonly inserts = createBatcher<Buffer, unknown>({
+  private readonly inserts = createBatcher<Buffer, FileState>({
     maxItems: RECORD_BYTES,
     maxBytes: RECORD_BYTES,
     sizeOf: ({ length }) => length,
-    send: async (files) => {
-      const error = await runAsInstitution("store", () => this.insert(Buffer.concat(files))).catch((cause) => cause);
-      return files.map(() => error);
+    send: (files) => runAsInstitution("store", () => this.insert(Buffer.concat(files))),
+  });
+  /** Finds out in one query which index keys exist. Those of new files do not. */
+  private readonly probes = createBatcher<number, boolean>({
+    maxItems: 4_096,
+    maxBytes: 0,
+    sizeOf: () => 0,
+    send: async (keys) => {
+      const sql = "SELECT value FROM json_each(?) WHERE EXISTS (SELECT 1 FROM keys WHERE hash = value)";
+      const rows = await this.tables.run<{ value: number }>([sql, JSON.stringify(keys)]);
+      const found = new Set(rows.map(({ value }) => value));
+      return keys.map((key) => found.has(key));
     },
   });
   private readonly saves = createBatcher<void, void>({
@@ -127,15 +138,14 @@ export class Store {
     return this.cache.hasRoomFor(institution);
   }
 
-  /** Records a file durably. The store keeps a copy, because strings from the parser retain their whole document. */
-  async add(record: FileRecord): Promise<void> {
+  /** Records a file durably. Returns the store's copy, because strings from the parser retain their whole document. */
+  async add(record: FileRecord): Promise<FileState> {
     this.time = Math.max(this.time, record.received);
-    const bytes = Buffer.concat(await runCooperatively(encodeFile({ ...record, receivedAfter: this.appliedHeight })));
-    const error = await (bytes.length > RECORD_BYTES ? this.insert(bytes) : this.inserts.add(bytes));
-    if (error) throw error;
+    const bytes = Buffer.concat(await runCooperatively(encodeFile(record, this.appliedHeight)));
+    return bytes.length > RECORD_BYTES ? (await this.insert(bytes))[0]! : this.inserts.add(bytes);
   }
 
-  private async insert(bytes: Buffer): Promise<undefined> {
+  private async insert(bytes: Buffer): Promise<readonly FileState[]> {
     const [files, packed] = await Promise.all([
       runCooperatively(decodeFiles(bytes)),
       promisify(deflate)(bytes, { level: 1 }),
@@ -160,6 +170,7 @@ export class Store {
     this.failure = undefined;
     this.cache.pin(record);
     this.cache.release(record);
+    return files;
   }
 
   private trim(): void {
@@ -183,8 +194,10 @@ export class Store {
 
   /** Returns the ids of the newest records with this message key or reference. */
   private async lookUp(institution: number, name: string): Promise<readonly number[]> {
+    const key = indexKey(institution, name);
+    if (!(await this.probes.add(key))) return [];
     const sql = `SELECT id FROM keys WHERE hash = ? ORDER BY id DESC LIMIT ${MAX_SEARCHED.records}`;
-    return (await this.tables.run<{ id: number }>([sql, indexKey(institution, name)])).map(({ id }) => id);
+    return (await this.tables.run<{ id: number }>([sql, key])).map(({ id }) => id);
   }
 
   private isRetained({ expiry, parts }: FileState): boolean {
@@ -199,13 +212,15 @@ export class Store {
 
   /** Finds a message by its key, hexadecimal. */
   async part(institution: number, key: string): Promise<FilePart | undefined> {
-    for (const id of this.cachedPart(institution, key) ? [] : await this.lookUp(institution, key))
+    const cached = this.cachedPart(institution, key);
+    if (cached) return cached;
+    for (const id of await this.lookUp(institution, key))
       if (!this.cachedPart(institution, key)) await this.withLoadLock(institution, () => this.load(id));
     return this.cachedPart(institution, key);
   }
 
   async find(institution: number, messageId: string): Promise<FileState | undefined> {
-    const part = await this.part(institution, toHex(messageKey(messageId)));
+    const part = await this.part(institution, toHex(messageKey(messageId, 1, sha256)));
     return part?.messageId === messageId ? part.file : undefined;
   }
 
@@ -248,8 +263,7 @@ export class Store {
     const before = stateOf(part);
     if (nextMessageState(before, event) === before) return false;
     // A view of the reasons would retain their whole block.
-    part.file.parts[part.part] =
-      event.kind === "settled" ? { ...event, reasons: new Uint8Array(event.reasons) } : event;
+    part.file.parts[part.part] = event.kind === "settled" ? { ...event, reasons: copyReasons(event.reasons) } : event;
     this.markChanged(part.file);
     return before.kind === "pending" && isDone(part.file.parts);
   }
@@ -340,6 +354,9 @@ export class Store {
     for (const record of records) if (!this.changed.has(record)) this.cache.release(record);
   }
 }
+
+const NO_REASONS = new Uint8Array(0);
+const copyReasons = (reasons: Uint8Array) => (reasons.length === 0 ? NO_REASONS : new Uint8Array(reasons));
 
 const SAVE_REPORTS = `INSERT OR IGNORE INTO reports
   SELECT value ->> '$[1].institution', value ->> '$[1].height', value ->> '$[1].position', records.id, value ->> 1

@@ -1,12 +1,6 @@
 /** The records in memory: all that are open or have unsaved changes, and the newest others. */
-import { type FilePart, type FileState, keyOf, partOf } from "./file-record.ts";
+import { type FilePart, type FileState, keyOf, partOf, type StoredRecord } from "./file-record.ts";
 import { isDone } from "./message-state.ts";
-
-/** Files that were committed together. */
-export interface StoredRecord {
-  readonly id: number;
-  readonly files: readonly FileState[];
-}
 
 const MAX_FINISHED_BYTES = 16 * 2 ** 20;
 const MAX_OPEN_BYTES = 192 * 2 ** 20;
@@ -24,7 +18,6 @@ export class RecordCache {
   readonly pinned = new Set<StoredRecord>();
   /** By institution and message key. */
   readonly parts = new Map<string, FilePart>();
-  private readonly owners = new WeakMap<FileState, StoredRecord>();
   /** Oldest first. */
   private readonly finished = new Set<StoredRecord>();
   private finishedBytes = 0;
@@ -32,7 +25,7 @@ export class RecordCache {
   private readonly pinnedBy = new Map<number, number>();
 
   recordOf(file: FileState): StoredRecord {
-    return this.owners.get(file)!;
+    return file.stored!;
   }
 
   hasRoomFor(institution: number): boolean {
@@ -47,7 +40,7 @@ export class RecordCache {
     if (this.finished.delete(record)) this.finishedBytes -= bytes;
     this.records.set(record.id, record);
     for (const file of record.files) {
-      this.owners.set(file, record);
+      file.stored = record;
       for (const [at, { key }] of file.messages.entries()) {
         const name = keyOf(file.institution, key);
         const other = this.parts.get(name);

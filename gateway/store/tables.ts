@@ -79,6 +79,7 @@ const MAX_INDEXED_PAYMENTS = 1_000;
 
 /** Returns the index keys of a finished file's unpaid payments. The chain and the archive find the paid ones. */
 export function unpaidKeys(file: FileState): readonly number[] {
+  if (unpaidPayments(file).next().done) return [];
   const unpaid = unpaidPayments(file).take(MAX_INDEXED_PAYMENTS);
   const names = new Set(unpaid.flatMap((one) => [file.messageId, ...REFERENCES.flatMap((name) => one[name] ?? [])]));
   return Array.from(names, (name) => indexKey(file.institution, name));

@@ -3,7 +3,7 @@ import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { currencyOf } from "../../protocol/ledger/currencies.ts";
 import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
-import type { UnsignedMessage } from "../chain/signed-message-builder.ts";
+import { encodeUnsigned, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import type { MessageState } from "../store/message-state.ts";
 import { type Verdict, wasSettled } from "./idempotency.ts";
@@ -77,12 +77,12 @@ async function predictReceipts(
   const ledger = createDryRun(accounts, suspended, now());
   const codes: Uint8Array[] = [];
   let first = 0;
-  for (const { message, count } of messages) {
-    const parsed = parseMessage(message);
+  for (const message of messages) {
+    const parsed = parseMessage(encodeUnsigned(message));
     if (parsed.kind === "refused") throw new Error(parsed.error.reason);
     const from = first;
     codes.push(ledger.execute(parsed.value, (payment) => verdicts[from + payment] === "settled"));
-    first += count;
+    first += message.count;
     await yieldToEventLoop();
   }
   return codes;

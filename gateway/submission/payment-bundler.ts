@@ -4,43 +4,77 @@
  * their institution's own key.
  */
 
-import { merkleRoot } from "../../protocol/codec/merkle.ts";
-import { buildUnsignedBundle, messageToEntry, readEntry } from "../../protocol/codec/payment-bundle.ts";
+import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { hashEntries, merkleRoot, nodeAt } from "../../protocol/codec/merkle.ts";
+import { buildUnsignedBundle, recordToEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
   entryLength,
   maxBundleEntries,
   messageSignedBytes,
-  parseMessage,
   readRecord,
   setSignature,
 } from "../../protocol/codec/payment-message.ts";
-import { decodePrivatePayload, encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
+import { decodePrivatePayload, joinPrivatePayloads, type PrivateItem } from "../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import type { Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { maxPrivateBytes, type UnsignedMessage } from "../chain/signed-message-builder.ts";
+import {
+  maxPrivateBytes,
+  type SignedMessage,
+  toSigned,
+  type UnsignedMessage,
+} from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
 import { type Batcher, createBatcher } from "../runtime/batcher.ts";
-import type { SentMessage } from "../store/outbox.ts";
-import type { Resubmitter, TrackedMessage } from "./resubmission.ts";
+import type { Resubmitter, SentEntry, TrackedMessage } from "./resubmission.ts";
 
-/** A payment queued for a bundle, with the message that its institution's own key would sign. */
-export interface PendingEntry extends SentMessage, TrackedMessage {
-  /** The bundle entry, 128 bytes. */
-  readonly entry: Uint8Array;
+export interface BundledPayment extends TrackedMessage {
+  /** Submits the payment under its institution's own key. */
+  submitUnbundled(submitOptions: SubmitOptions): Promise<SubmitResult>;
+}
+
+/** A payment queued for a bundle. */
+interface PendingEntry {
+  readonly institution: number;
   /** Index of the payment's zone, as in messages. */
   readonly zone: number;
+  /** 128 bytes. */
+  readonly entry: Uint8Array;
+  /** A private payload of one item, and that item's leaf. */
+  readonly privatePayload: Uint8Array;
+  readonly leaf: Uint8Array;
   readonly submitOptions: SubmitOptions;
-  /** Submits the message under its institution's own key. */
-  readonly submitUnbundled: () => Promise<SubmitResult>;
+  readonly track: (sent: SentEntry) => BundledPayment;
 }
 
 export interface Bundles {
   /** Returns the message as a bundle entry; undefined if its institution's own key must sign it. */
-  entryFor(message: UnsignedMessage, institution: number, directory: Directory): Uint8Array | undefined;
+  entryFor(message: UnsignedMessage, directory: Directory): SignedMessage | undefined;
   submit(pending: PendingEntry): Promise<SubmitResult>;
+}
+
+/** Returns the payments of a bundle with these entries and private items. */
+export function splitBundle(entries: Uint8Array, items: readonly PrivateItem[], zone: number): readonly SentEntry[] {
+  const hashes = hashEntries(entries);
+  return items.map((item, i) => {
+    return {
+      name: toHex(nodeAt(hashes, i)),
+      entry: entries.subarray(i * entryLength, (i + 1) * entryLength),
+      item,
+      zone,
+    };
+  });
+}
+
+/** Copies queued payments into their bundle's memory, so that tracking them retains nothing else. */
+function joinEntries(queued: readonly PendingEntry[], zone: number) {
+  const entries = concat(...queued.map(({ entry }) => entry));
+  const privatePayload = joinPrivatePayloads(queued.map((one) => one.privatePayload));
+  const items = decodePrivatePayload(privatePayload);
+  if (items.kind === "refused") throw new Error(items.error.reason);
+  const payments = splitBundle(entries, items.value, zone).map((sent, i) => queued[i]!.track(sent));
+  return { entries, privatePayload, payments };
 }
 
 export interface BundlesOptions {
@@ -57,64 +91,51 @@ export function createBundles({ keys, directory, resubmitter, now }: BundlesOpti
   const signerOf = (key: Uint8Array) =>
     keys?.all().find(({ signer }) => Buffer.compare(signer.publicKey, key) === 0)?.signer;
 
-  const submitAllUnbundled = (entries: readonly PendingEntry[]) =>
-    Promise.all(entries.map(({ submitUnbundled }) => submitUnbundled()));
-
-  async function sendBundle(entries: readonly PendingEntry[], delegate: Uint8Array): Promise<readonly SubmitResult[]> {
-    const [first] = entries;
-    const signer = signerOf(delegate);
-    const known = directory();
-    if (first === undefined || signer === undefined || known === undefined) return submitAllUnbundled(entries);
-    const items = entries.flatMap(({ privatePayload }) => {
-      const decoded = decodePrivatePayload(privatePayload);
-      return decoded.kind === "ok" ? decoded.value : [];
-    });
-    const bundle = buildUnsignedBundle(
-      {
-        chainId: Buffer.from(known.chainId).toString("hex") as Digest,
-        zone: first.zone,
-        delegate: signer.publicKey,
-        signedAt: now(),
-        privateRoot: merkleRoot(Buffer.concat(items.map((item) => privateLeaf(item, sha256)))),
-      },
-      Buffer.concat(entries.map(({ entry }) => entry)),
+  async function sendBundle(queued: readonly PendingEntry[], delegate?: Uint8Array): Promise<readonly SubmitResult[]> {
+    const { zone, submitOptions } = queued[0]!;
+    const { entries, privatePayload, payments } = joinEntries(queued, zone);
+    const submitUnbundled = () => Promise.all(payments.map((one, i) => one.submitUnbundled(queued[i]!.submitOptions)));
+    const [signer, known] = [delegate && signerOf(delegate), directory()];
+    if (signer === undefined || known === undefined) return submitUnbundled();
+    const chainId = toHex(known.chainId) as Digest;
+    const privateRoot = merkleRoot(Buffer.concat(queued.map(({ leaf }) => leaf)));
+    const message = buildUnsignedBundle(
+      { chainId, zone, delegate: signer.publicKey, signedAt: now(), privateRoot },
+      entries,
     );
-    const signed = await signer.sign(messageSignedBytes(bundle));
-    if (signed.kind === "failed") return submitAllUnbundled(entries);
-    setSignature(bundle, signed.signature);
-    const sent = { message: bundle, privatePayload: encodePrivatePayload(items) };
-    const answer = await resubmitter.submit(sent, entries, first.submitOptions);
-    if (answer.kind === "refused") return submitAllUnbundled(entries);
+    const signed = await signer.sign(messageSignedBytes(message));
+    if (signed.kind === "failed") return submitUnbundled();
+    setSignature(message, signed.signature);
+    const answer = await resubmitter.submit({ message, privatePayload }, payments, submitOptions);
+    if (answer.kind === "refused") return submitUnbundled();
     // No block had the bundle before it was sent, so its outcomes come with later blocks and need not be looked up.
     const asNew = answer.kind === "accepted" ? { ...answer, height: 0, isDisputed: false } : answer;
-    return entries.map(() => asNew);
+    return queued.map(() => asNew);
   }
 
+  const createBundleBatcher = (delegate: Uint8Array | undefined) =>
+    createBatcher<PendingEntry, SubmitResult>({
+      maxItems: maxBundleEntries,
+      maxBytes: maxPrivateBytes,
+      sizeOf: ({ privatePayload }) => privatePayload.length + entryLength,
+      send: (queued) => sendBundle(queued, delegate),
+    });
+
   return {
-    entryFor(unsigned, institution, { institutions }) {
-      const delegate = institutions.get(institution)?.delegate;
-      const message =
-        unsigned.count === 1 && delegate && signerOf(delegate.key) ? parseMessage(unsigned.message) : undefined;
-      if (message?.kind !== "ok" || !delegate) return undefined;
-      const { currency, amount } = readRecord(message.value.records, 0);
-      const limit = delegate.limits.get(currencyByNumber(currency)?.code ?? "") ?? -1n;
-      return BigInt(amount) <= limit ? messageToEntry(message.value) : undefined;
+    entryFor(unsigned, { institutions }) {
+      const { count, fields, records } = unsigned;
+      const delegate = institutions.get(fields.institution)?.delegate;
+      if (count > 1 || !delegate || !signerOf(delegate.key)) return undefined;
+      const { currency, amount } = readRecord(records, 0);
+      if (BigInt(amount) > (delegate.limits.get(currencyByNumber(currency)?.code ?? "") ?? -1n)) return undefined;
+      const entry = recordToEntry(fields, records, Buffer.allocUnsafe(entryLength).fill(0));
+      return toSigned(unsigned, entry, hashEntries(entry, Buffer.allocUnsafe(32)));
     },
     submit(pending) {
-      const { institution } = readEntry(pending.entry, 0);
-      const delegate = directory()?.institutions.get(institution)?.delegate?.key;
-      if (!delegate) return pending.submitUnbundled();
-      const name = `${pending.zone}/${Buffer.from(delegate).toString("hex")}`;
-      const batcher =
-        batchers.get(name) ??
-        createBatcher({
-          maxItems: maxBundleEntries,
-          maxBytes: maxPrivateBytes,
-          sizeOf: ({ privatePayload }) => privatePayload.length + entryLength,
-          send: (entries) => sendBundle(entries, delegate),
-        });
-      batchers.set(name, batcher);
-      return batcher.add(pending);
+      const delegate = directory()?.institutions.get(pending.institution)?.delegate?.key;
+      const name = `${pending.zone}/${delegate && toHex(delegate)}`;
+      if (!batchers.has(name)) batchers.set(name, createBundleBatcher(delegate));
+      return batchers.get(name)!.add(pending);
     },
   };
 }

@@ -4,7 +4,12 @@ import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import { findPriorSubmission, isArchived } from "../chain/message-lookup.ts";
 import { type Directory, missingZoneError } from "../chain/participant-directory.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
-import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/signed-message-builder.ts";
+import {
+  buildMessages,
+  fitsPrivateContent,
+  type MessageSummary,
+  type UnsignedMessage,
+} from "../chain/signed-message-builder.ts";
 import type { Archive, Validator } from "../chain/validator-client.ts";
 import { DATE_SPAN_MS, endOfDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
@@ -162,6 +167,20 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
 
   // Dates are validated as of the first attempt.
   const checked = limitDeadlines(attempt, await validateFile(attempt, existing?.received ?? options.now()));
+  const isValid = checked.kind === "checked" && checked.refused.length === 0 && checked.payments.length > 0;
+  const reviewed = isValid ? checked : await reviewRefusals(attempt, checked);
+  if (reviewed.kind !== "checked") return reviewed;
+  const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
+  const expiry = existing?.expiry ?? expiryOf(transfer, lifetime, options.now());
+  return { kind: "prepared", checked: reviewed, expiry, record: existing };
+}
+
+/** Asks the ledger about the payments that validation refused. Returns the file's result if none is left to sign. */
+async function reviewRefusals(
+  attempt: SubmissionAttempt,
+  checked: ValidationResult,
+): Promise<PreparedFile["checked"] | FileResult> {
+  const { options, transfer } = attempt;
   const refusals = await runCooperatively(refusalsOf(attempt, checked));
   // Earlier attempts of a late payment end with its deadline.
   const awaitsPending = refusals.some(({ deadline }) => deadline === undefined);
@@ -176,9 +195,7 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
     return rejectFile(options.now(), transfer.group, transfer.version, checked.findings);
   if (checked.kind === "refused" || refused.length === transfer.transactions.length)
     return rejectAllPayments(options.now(), transfer, refused);
-  const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
-  const expiry = existing?.expiry ?? expiryOf(transfer, lifetime, options.now());
-  return { kind: "prepared", checked: { ...checked, refused }, expiry, record: existing };
+  return { ...checked, refused };
 }
 
 /** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
@@ -200,7 +217,6 @@ function* refusalsOf(
   checked: ValidationResult,
 ): Generator<void, readonly (Question & Pick<RefusedPayment, "index" | "finding">)[]> {
   const [own, inHeader] = checked.kind === "checked" ? [checked.refused, []] : [[], checked.findings];
-  if (own.length + inHeader.length === 0) return [];
   const ofOthers = {
     finding: inHeader[0] ?? (file.atomic ? ({ code: "ED05", element: "", message: REASONS.ED05 } as const) : undefined),
     deadline: inHeader.some(({ code }) => code === "TM01") ? parseDateTime(group.expiry ?? "") : undefined,
@@ -309,7 +325,7 @@ export function signingKeysOf({ client, directory, institution }: Sender): reado
   const known = directory.institutions.get(institution)?.key;
   const isKnown = ({ signer }: InstitutionKey) => known !== undefined && bytesEqual(signer.publicKey, known);
   const keys = client.keys.all();
-  return [...keys.filter(isKnown), ...keys.filter((key) => !isKnown(key))];
+  return keys.length < 2 ? keys : [...keys.filter(isKnown), ...keys.filter((key) => !isKnown(key))];
 }
 
 /** Builds a file's messages deterministically: every gateway of the institution gets the same bytes. */
@@ -331,7 +347,7 @@ type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transf
 export function* buildFileRecord(
   { options, client, institution, messageId, transfer, file }: RecordInput,
   { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
-  messages: readonly (UnsignedMessage & { readonly hash?: Uint8Array })[],
+  messages: readonly (MessageSummary & { readonly hash?: Uint8Array })[],
 ): Generator<void, FileRecord> {
   const { group, transactions, version } = transfer;
   const { creationTime, numberOfTransactions, controlSum } = group;

@@ -54,7 +54,17 @@ export function* sliceRecord(record: FileRecord, part: number): Generator<void, 
     if (payments.length === message.count) break;
     yield;
   }
-  return { ...record, ...offChainFields, digest: message.hash, payments, messages: [message] };
+  const { institution, messageId, version, expiry } = record;
+  return {
+    ...EMPTY_RECORD,
+    institution,
+    messageId,
+    version,
+    expiry,
+    digest: message.hash,
+    payments,
+    messages: [message],
+  };
 }
 
 /** Fields of a file that the chain does not hold. */

@@ -7,6 +7,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash, messageIdOf, parseMessage } from "../../protocol/codec/payment-message.ts";
+import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { ALL_INSTITUTIONS } from "../chain/block-follower.ts";
 import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
@@ -33,10 +34,22 @@ const retryUnbundledReceipts: ReadonlySet<number> = new Set(
   (["bad-signature", "delegate-limit", "repeated-message"] as const).map(receiptCode),
 );
 
+/** One payment of a bundle, as views of its bytes. */
+export interface SentEntry {
+  /** The entry's hash, hexadecimal. */
+  readonly name: string;
+  readonly entry: Uint8Array;
+  readonly item: PrivateItem;
+  /** Index of the bundle's zone, as in messages. */
+  readonly zone: number;
+}
+
 /** A message of a bank's file, sent on its own or as a bundle entry. */
 export interface TrackedMessage {
   /** BIC of its sender. */
   readonly bic: string;
+  /** Absent for an unbundled message. */
+  readonly sent?: SentEntry;
   /** Validators that may see it. */
   readonly validators: readonly Validator[];
   /** True while no outcome of the message is known. */
@@ -63,6 +76,8 @@ export interface Resubmitter {
   resume(contentsOf: (sent: SentMessage) => Contents): Promise<void>;
   /** Returns true while a payment in an accepted message has no outcome. */
   hasOpen(): boolean;
+  /** Entries of tracked bundles by name. They stay until the first check after their outcome. */
+  readonly entries: ReadonlyMap<string, SentEntry>;
 }
 
 export interface ResubmitterOptions {
@@ -81,12 +96,14 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
   const find = (hash: Uint8Array) => outbox.find(hash).catch(() => "locked" as const);
   /** Tracked messages, by hash in hexadecimal. */
   const tracked = new Map<string, Contents>();
+  const entries = new Map<string, SentEntry>();
 
   /** Tracks a message, unless already tracked. `seat`: the validator that accepted it; undefined after a restart. */
   async function track(hash: Uint8Array, contents: Contents, seat?: string): Promise<void> {
     const name = toHex(hash);
     if (tracked.has(name)) return;
     tracked.set(name, contents);
+    for (const one of contents) if (one?.sent) entries.set(one.sent.name, one.sent);
     const acceptedBy = seat === undefined ? [] : [seat];
     let since = now();
     for (let delayMs = backoffMs.first; ; delayMs = Math.min(2 * delayMs, backoffMs.last)) {
@@ -115,9 +132,11 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
     // A leftover outbox row is cleaned up after the next start.
     await outbox.remove(hash).catch(() => {});
     tracked.delete(name);
+    for (const one of contents) if (one?.sent) entries.delete(one.sent.name);
   }
 
   return {
+    entries,
     async submit(sent, contents, submitOptions) {
       const { validators = [], bic = "" } = contents[0] ?? {};
       const { message, privatePayload } = sent;

@@ -1,9 +1,8 @@
 /** Makes status reports from a file's record and the state of its messages. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
-import { encodeChunks } from "../runtime/fair-cpu-scheduler.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import type { MessageState } from "../store/message-state.ts";
 
@@ -23,14 +22,14 @@ export function* buildStatusReport(
   isOrdered: IsOrdered = () => false,
 ): Generator<void, StatusReport> {
   // The state is copied, so that changes during the work do not mix into this report.
-  const state = { ...file, parts: [...file.parts] };
+  const state = { parts: [...file.parts] };
   const transactions: TransactionStatus[] = [];
   for (const transaction of transactionsOf(record, state, moment, isOrdered)) {
     transactions.push(transaction);
     yield;
   }
   return {
-    messageId: yield* reportId(record, moment === "accepted" ? undefined : transactions),
+    messageId: reportId(record, moment === "accepted" ? undefined : transactions),
     time: moment === "accepted" ? record.received : lastChange(record, state),
     version: record.version,
     original: originalOf(record),
@@ -50,16 +49,16 @@ function* transactionsOf(
   let position = 0;
   for (const payment of record.payments) {
     const { instructionId, endToEndId, transactionId, uetr } = payment;
-    const reference = { instructionId, endToEndId, transactionId, uetr };
     if (payment.refused !== undefined) {
-      yield { ...reference, status: "RJCT", reason: payment.refused };
+      yield { instructionId, endToEndId, transactionId, uetr, status: "RJCT", reason: payment.refused };
       continue;
     }
     while (position >= (record.messages[part]?.count ?? Number.POSITIVE_INFINITY)) {
       part += 1;
       position = 0;
     }
-    yield { ...reference, ...outcomeOf(state.parts[part], position, moment, () => isOrdered(part)) };
+    const { status, reason } = outcomeOf(state.parts[part], position, moment, () => isOrdered(part));
+    yield { instructionId, endToEndId, transactionId, uetr, status, reason };
     position += 1;
   }
 }
@@ -94,12 +93,10 @@ function outcomeOf(
 
 /** Returns a file's status: the one that all payments share, `PART` if only some are rejected, else the earliest. */
 export function groupStatus(transactions: readonly Pick<TransactionStatus, "status">[]): Status {
-  const seen = new Set(transactions.values().map(({ status }) => status));
-  const rejected = seen.delete("RJCT");
-  if (seen.size === 0) return "RJCT";
-  if (rejected) return "PART";
-  for (const status of ["ACTC", "ACSP", "ACSC"] as const) if (seen.has(status)) return status;
-  return "ACTC";
+  const has = (wanted: Status) => transactions.some(({ status }) => status === wanted);
+  const earliest = (["ACTC", "ACSP", "ACSC"] as const).find(has);
+  if (earliest === undefined) return "RJCT";
+  return has("RJCT") ? "PART" : earliest;
 }
 
 /** Reports on a file that was refused before anything was signed. */
@@ -110,9 +107,7 @@ export function buildRejectionReport(
   transactions: readonly TransactionStatus[],
   time: number,
 ): StatusReport {
-  const id = createHash("sha256")
-    .update(JSON.stringify([original, reasons, time]))
-    .digest("hex");
+  const id = hash("sha256", JSON.stringify([original, reasons, time]));
   return { messageId: `R${id.slice(0, 34)}`, time, version, original, status: "RJCT", reasons, transactions };
 }
 
@@ -122,21 +117,9 @@ function originalOf({ messageId, original }: FileRecord): StatusReport["original
 }
 
 /** Derives the id from the file and, where they may change, its payments' statuses: equal reports have equal ids. */
-function* reportId(
-  { institution, messageId, digest }: FileRecord,
-  transactions: readonly TransactionStatus[] | undefined,
-): Generator<void, string> {
-  const id = createHash("sha256").update(JSON.stringify([institution, messageId, digest]).slice(0, -1));
-  if (transactions === undefined) id.update(',"accepted"]');
-  else for (const piece of yield* encodeChunks(statusesOf(transactions))) id.update(piece);
-  return `S${id.digest("hex").slice(0, 34)}`;
-}
-
-/** Writes the statuses as a JSON list inside a JSON string. Another form would change the ids of known reports. */
-function* statusesOf(transactions: readonly TransactionStatus[]): Generator<string> {
-  yield ',"[';
-  for (const [at, { status }] of transactions.entries()) yield `${at === 0 ? "" : ","}\\"${status}\\"`;
-  yield ']"]';
+function reportId({ institution, messageId, digest }: FileRecord, transactions?: readonly TransactionStatus[]): string {
+  const statuses = transactions?.map(({ status }) => status).join("") ?? "accepted";
+  return `S${hash("sha256", `${institution}/${digest}/${statuses}/${messageId}`).slice(0, 34)}`;
 }
 
 function lastChange(record: FileRecord, state: MessageStates): number {

@@ -6,29 +6,10 @@
 
 import { createKeyedMutex, type KeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { merkleRoot } from "../../protocol/codec/merkle.ts";
-import { entryToMessage, hashEntry } from "../../protocol/codec/payment-bundle.ts";
-import {
-  buildUnsigned,
-  creditBundle,
-  entryLength,
-  messageHash,
-  parseMessage,
-} from "../../protocol/codec/payment-message.ts";
-import { decodePrivatePayload, encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
-import type { Digest } from "../../protocol/consensus/types.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { InstitutionKey } from "../chain/institution-keys.ts";
-import { findPriorSubmission, isMessageKnown, readSettledMessage } from "../chain/message-lookup.ts";
-import type { Directory } from "../chain/participant-directory.ts";
-import {
-  paymentsDigest,
-  type SignedMessage,
-  signMessage,
-  type UnsignedMessage,
-  zoneIndex,
-} from "../chain/signed-message-builder.ts";
-import type { SubmitOptions, SubmitResult, Validator } from "../chain/validator-client.ts";
+import { isMessageKnown, readSettledMessage } from "../chain/message-lookup.ts";
+import { type SignedMessage, signMessage } from "../chain/signed-message-builder.ts";
+import type { SubmitResult } from "../chain/validator-client.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
 import { keysOf } from "../iso20022/payment-keys.ts";
@@ -36,11 +17,10 @@ import { isReasonCode } from "../iso20022/reason-codes.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { withSpan } from "../runtime/telemetry.ts";
 import { StorageError } from "../store/database.ts";
-import type { FilePayment, FileRecord, Refusal } from "../store/file-record.ts";
+import type { FilePayment, FileRecord, FileState, Refusal } from "../store/file-record.ts";
 import { keyOf } from "../store/file-record.ts";
-import type { SentMessage } from "../store/outbox.ts";
 import { runDryRun } from "./dry-run.ts";
-import type { PendingEntry } from "./payment-bundler.ts";
+import { adoptIfExecuted, restoreTracking, submitMessage, validatorsFor } from "./message-tracking.ts";
 import {
   beginAttempt,
   buildFileRecord,
@@ -54,14 +34,11 @@ import {
   prepareFile,
   type ReceivedFile,
   reviewedResult,
-  type Sender,
   type SubmissionAttempt,
   type SubmissionOptions,
   signingKeysOf,
 } from "./pre-signing-checks.ts";
 import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
-import { reconcileMessage } from "./reconciliation.ts";
-import type { TrackedMessage } from "./resubmission.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
 import {
   type FileResult,
@@ -91,7 +68,7 @@ const LARGE_MESSAGE_BYTES = 1024 * 1024;
 
 export function createFileSubmitter(options: SubmissionOptions): FileSubmitter {
   /** In-flight files by institution and MsgId: a concurrent retry shares the first attempt's result. */
-  const inFlight = new Map<string, FileFingerprint & { readonly answer: Promise<FileResult> }>();
+  const inFlight = new Map<string, { readonly fingerprint: FileFingerprint; readonly answer: Promise<FileResult> }>();
   /** Submits an institution's large messages one at a time, so that others can pay while validators check one. */
   const largeMessageMutex = createKeyedMutex();
   let roundRobin = 0;
@@ -109,13 +86,13 @@ export function createFileSubmitter(options: SubmissionOptions): FileSubmitter {
       const fingerprint = fingerprintOf(attempt);
       const current = inFlight.get(key);
       if (current !== undefined)
-        return isSameFile(current, fingerprint)
+        return isSameFile(current.fingerprint, fingerprint)
           ? current.answer
           : withMetrics(rejectDuplicate(options.now(), attempt.transfer));
       const answer = withMetrics(
         acceptFile(attempt, roundRobin++, largeMessageMutex).then((result) => recordRefusal(attempt, result)),
       );
-      inFlight.set(key, { ...fingerprint, answer });
+      inFlight.set(key, { fingerprint, answer });
       try {
         return await answer;
       } finally {
@@ -168,21 +145,29 @@ async function acceptFile(
   const messages = await signFile(attempt, prepared);
   if (!messages) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
   if (file.atomic && messages.length > 1) return rejectAtomicFile(options.now(), transfer);
-  if (record === undefined) {
-    if (!options.store.hasRoomFor(attempt.institution))
-      return { kind: "unavailable", reason: "too many of your payments have no outcome yet: resend those first" };
-    await options.store.add(await runCooperatively(buildFileRecord(attempt, prepared, messages)));
-  } else if (!matchesRecord(record, messages)) {
+  if (record === undefined && !options.store.hasRoomFor(attempt.institution))
+    return { kind: "unavailable", reason: "too many of your payments have no outcome yet: resend those first" };
+  if (record !== undefined && !matchesRecord(record, messages)) {
     return {
       kind: "unavailable",
       reason:
         "the file differs from the first attempt, or the participants changed: send the first file again, or use a new message id",
     };
   }
+  const state = record
+    ? await options.store.find(attempt.institution, attempt.messageId)
+    : await options.store.add(await runCooperatively(buildFileRecord(attempt, prepared, messages)));
+  if (state === undefined) throw new StorageError("the file's record is no longer kept");
   const attributes = { "payment.count": checked.payments.length, "message.count": messages.length };
   return withSpan("gateway.file", attributes, async (_span, traceparent) => {
     const started = performance.now();
-    const answer = await submitAll(attempt, messages, traceparent, prepared, roundRobin, largeMessageMutex);
+    const answer = await submitAll(
+      attempt,
+      { state, messages, isRetry: record !== undefined },
+      traceparent,
+      roundRobin,
+      largeMessageMutex,
+    );
     if (answer.kind === "accepted") options.metrics.acceptance.observe((performance.now() - started) / 1000);
     return answer;
   });
@@ -235,12 +220,12 @@ async function buildSignedMessages(
   key: InstitutionKey,
   inBundle: boolean,
 ): Promise<readonly SignedMessage[] | undefined> {
-  const { options, institution, directory } = attempt;
+  const { options, directory } = attempt;
   const messages: SignedMessage[] = [];
   for (const unsigned of await runCooperatively(buildUnsignedMessages(attempt, prepared, key))) {
-    const entry = inBundle ? options.bundles.entryFor(unsigned, institution, directory) : undefined;
+    const entry = inBundle ? options.bundles.entryFor(unsigned, directory) : undefined;
     if (entry) {
-      messages.push({ ...unsigned, entry, hash: hashEntry(entry) });
+      messages.push(entry);
       continue;
     }
     const signed = await signMessage(unsigned, key.signer);
@@ -262,176 +247,6 @@ const FORGOTTEN_ID = {
   reason: "this message id was used before, by a file whose content is no longer known",
 } as const;
 
-/** True if a block that this gateway has applied contains a message with this id. */
-const isExecuted = (outcome: SubmitResult, appliedHeight: number): boolean =>
-  outcome.kind === "accepted"
-    ? outcome.height > 0 && outcome.height <= appliedHeight
-    : outcome.kind === "refused" && outcome.code === "DU01";
-
-/**
- * True if one validator accepts a message as new and another reports its id as used (one may be Byzantine), or if its
- * payments have settled, under this id or another.
- */
-const mayBeExecuted = (outcome: SubmitResult): boolean =>
-  outcome.kind === "accepted" ? outcome.isDisputed : outcome.kind === "refused" && outcome.code === "DU03";
-
-/** What identifies a message and its payments on the chain. */
-type MessageIdentity = Pick<SignedMessage, "key" | "paid" | "hash">;
-
-/**
- * Adopts a message's on-chain outcome if the submission result indicates that it has one. `isRetry`: this gateway
- * submitted it before.
- */
-async function adoptIfExecuted(
-  sender: Sender,
-  validators: readonly Validator[],
-  message: MessageIdentity,
-  outcome: SubmitResult,
-  isRetry: boolean,
-): Promise<"new" | "unknown" | "other" | "forgotten" | "settled"> {
-  if (mayBeExecuted(outcome)) {
-    const adopted = await adoptPriorOutcome(sender, validators, message, isRetry, message.hash);
-    return adopted === "unknown" ? "new" : adopted;
-  }
-  return isExecuted(outcome, sender.options.store.appliedHeight)
-    ? adoptPriorOutcome(sender, validators, message, isRetry)
-    : "new";
-}
-
-/** `acceptedHash`: the message's hash, if a validator accepted it as new. */
-async function adoptPriorOutcome(
-  { options, institution, directory }: Sender,
-  validators: readonly Validator[],
-  message: MessageIdentity,
-  isRetry: boolean,
-  acceptedHash?: Uint8Array,
-): Promise<"unknown" | "other" | "forgotten" | "settled"> {
-  const scope = { validators, archives: options.archives, directory, institution, timeoutMs: options.submitTimeoutMs };
-  const prior = await findPriorSubmission(scope, message, acceptedHash);
-  const part = await options.store.part(institution, toHex(message.key));
-  if (prior.kind === "forgotten") {
-    // Another file's payments may differ from these, so its outcome must not be reported for them.
-    if (!isRetry || part === undefined) return "forgotten";
-    const newest = { height: BigInt(options.store.appliedHeight), time: BigInt(options.now()) };
-    return (await reconcileMessage(options, part, newest)) === "matched" ? "settled" : "unknown";
-  }
-  if (prior.kind !== "settled") return prior.kind;
-  if (part) options.store.adoptOutcome(part, prior.height, options.now(), prior.reasons);
-  return "settled";
-}
-
-function submitOne(sender: Sender, one: SignedMessage, submitOptions: SubmitOptions): Promise<SubmitResult> {
-  const { entry } = one;
-  const { resubmitter, bundles } = sender.options;
-  return entry
-    ? bundles.submit(toPendingEntry(sender, { ...one, entry }, submitOptions))
-    : resubmitter.submit(one, [trackMessage(sender, one)], submitOptions);
-}
-
-/** Builds the resubmitter's handle for a message. It keeps neither the message nor its file in memory. */
-function trackMessage(
-  { options, client, directory, institution }: Sender,
-  { key, paid, hash }: MessageIdentity,
-): TrackedMessage {
-  const name = toHex(key);
-  const validators = () => validatorsFor(options, client, options.directory() ?? directory);
-  return {
-    bic: client.bic,
-    get validators() {
-      return validators();
-    },
-    isPending: () => options.store.isPending(institution, name),
-    async adopt(answer) {
-      const sender = { options, client, directory: options.directory() ?? directory, institution };
-      // The store may have closed meanwhile. Tracking resumes after the restart.
-      const adopted = await adoptIfExecuted(sender, validators(), { key, paid, hash }, answer, true).catch(
-        () => "unknown",
-      );
-      // The file was acknowledged, and no block will ever report on it.
-      const part = adopted === "other" && options.store.cachedPart(institution, name);
-      if (part) options.store.disputed.add(part);
-      return adopted === "new" ? answer.kind === "accepted" || answer.kind === "refused" : adopted !== "unknown";
-    },
-  };
-}
-
-function toPendingEntry(
-  { options, client, directory, institution }: Sender,
-  one: UnsignedMessage & Pick<PendingEntry, "entry">,
-  submitOptions: SubmitOptions,
-): PendingEntry {
-  // A copy, because the argument may be an attempt, which holds its whole document.
-  const sender = { options, client, directory, institution };
-  const { entry, message, privatePayload } = one;
-  const tracked = trackMessage(sender, { ...one, hash: hashEntry(entry) });
-  const submitUnbundled = async (): Promise<SubmitResult> => {
-    const [own] = signingKeysOf(sender);
-    const signed = own && (await signMessage(one, own.signer));
-    if (signed === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
-    return options.resubmitter.submit(signed, [trackMessage(sender, signed)], submitOptions);
-  };
-  return {
-    bic: client.bic,
-    entry,
-    message,
-    privatePayload,
-    get validators() {
-      return tracked.validators;
-    },
-    zone: zoneIndex({ zone: client.zone, directory }),
-    submitOptions,
-    submitUnbundled,
-    isPending: tracked.isPending,
-    adopt: tracked.adopt,
-    resubmitUnbundled: async () => tracked.adopt(await submitUnbundled()),
-  };
-}
-
-/**
- * Rebuilds the tracking handles of a message sent before this start; undefined for banks that are no longer clients.
- */
-function restoreTracking(
-  options: SubmissionOptions,
-  clients: ReadonlyMap<string, ClientInstitution>,
-  { message, privatePayload }: SentMessage,
-): readonly (TrackedMessage | undefined)[] {
-  const directory = options.directory();
-  const [parsed, items] = [parseMessage(message), decodePrivatePayload(privatePayload)];
-  if (parsed.kind === "refused" || items.kind === "refused" || directory === undefined) return [];
-  const { header, records } = parsed.value;
-  // The message stays in the residency zone that it was made for, whatever zone its institution has now.
-  const zone = directory.zones[header.zone - 1];
-  const senderFor = (institution: number): Sender | undefined => {
-    const client = clients.get(directory.institutions.get(institution)?.bic ?? "");
-    return client && { options, client: { ...client, zone }, directory, institution };
-  };
-  if (header.kind !== creditBundle) {
-    const sender = senderFor(header.institution);
-    const paid = paymentsDigest(records, items.value);
-    return [sender && trackMessage(sender, { key: header.messageKey.slice(), paid, hash: messageHash(message) })];
-  }
-  return items.value.map((item, i) => {
-    const entry = records.slice(i * entryLength, (i + 1) * entryLength);
-    const { header: own, records: record } = entryToMessage(entry);
-    const sender = senderFor(own.institution);
-    const common = { zone: header.zone, chainId: toHex(header.chainId) as Digest };
-    const unsigned = buildUnsigned({ ...own, ...common, privateRoot: merkleRoot(privateLeaf(item, sha256)) }, record);
-    const { messageKey: key, count, expiry } = own;
-    const paid = paymentsDigest(record, [item]);
-    const one = { key, count, expiry, paid, message: unsigned, privatePayload: encodePrivatePayload([item]), entry };
-    return sender && toPendingEntry(sender, one, { traceparent: "", timeoutMs: options.submitTimeoutMs, first: 0 });
-  });
-}
-
-/** Returns the validators that may see the client's payments. */
-function validatorsFor(
-  { validators }: SubmissionOptions,
-  { zone }: ClientInstitution,
-  { zonesOf }: Directory,
-): readonly Validator[] {
-  return validators.filter(({ seat }) => zone === undefined || zonesOf.get(seat)?.includes(zone));
-}
-
 /** Validators would execute a rejected message again, and do not check the ids in a bundle before executing it. */
 async function hasOutcome(attempt: SubmissionAttempt, key: Uint8Array): Promise<boolean> {
   const created = parseDateTime(attempt.transfer.group.creationTime ?? "") ?? 0;
@@ -442,11 +257,16 @@ async function hasOutcome(attempt: SubmissionAttempt, key: Uint8Array): Promise<
   return found !== undefined && found.height <= scope.store.appliedHeight;
 }
 
+interface RecordedFile {
+  readonly state: FileState;
+  readonly messages: readonly SignedMessage[];
+  readonly isRetry: boolean;
+}
+
 async function submitAll(
   attempt: SubmissionAttempt,
-  messages: readonly SignedMessage[],
+  { state, messages, isRetry }: RecordedFile,
   traceparent: string,
-  { record }: PreparedFile,
   roundRobin: number,
   largeMessageMutex: KeyedMutex,
 ): Promise<FileResult> {
@@ -454,10 +274,7 @@ async function submitAll(
   const validators = validatorsFor(options, client, directory);
   if (validators.length === 0)
     return { kind: "unavailable", reason: `no validator of residency zone ${client.zone} is known` };
-  const isRetry = record !== undefined;
   const outcomes: SubmitResult[] = new Array(messages.length);
-  const state = await options.store.find(institution, messageId);
-  if (state === undefined) throw new StorageError("the file's record is no longer kept");
   let next = 0;
   const worker = async (): Promise<void> => {
     for (let at = next++; at < messages.length; at = next++) {
@@ -466,7 +283,7 @@ async function submitAll(
       const one = messages[at]!;
       const submitOptions = { traceparent, timeoutMs: options.submitTimeoutMs, first: roundRobin + at };
       const isKnown = await hasOutcome(attempt, one.key);
-      const send = () => submitOne(attempt, one, submitOptions);
+      const send = () => submitMessage(attempt, one, submitOptions);
       const isLarge = one.message.length + one.privatePayload.length > LARGE_MESSAGE_BYTES;
       const outcome = isKnown ? DUPLICATE_ID : await (isLarge ? largeMessageMutex(institution, send) : send());
       options.metrics.submissions.inc({ outcome: outcome.kind });
@@ -475,7 +292,7 @@ async function submitAll(
       if (outcome.kind === "busy" || outcome.kind === "unavailable") next = messages.length;
     }
   };
-  await Promise.all(Array.from({ length: Math.min(SUBMIT_CONCURRENCY, messages.length) }, worker));
+  await Promise.all(messages.slice(0, SUBMIT_CONCURRENCY).map(worker));
 
   let retryAfterMs: number | undefined;
   const refusals: Refusal[] = [];

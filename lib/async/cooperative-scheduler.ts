@@ -18,6 +18,8 @@ const LONG_MS = 5;
 /** A request on whose behalf work is done. Work of the same object is done in the order in which it came. */
 export interface Request {
   readonly sender: string;
+  /** Work done so far, ms. Only the scheduler sets it. */
+  spent?: number;
 }
 
 export interface SchedulerClock {
@@ -43,6 +45,22 @@ type SenderQueue = FairQueue<Request | undefined, Work>;
 /** Runs work in time slices, interleaved with all other work; short work runs at once. */
 export type CooperativeScheduler = <Result>(request: Request, work: Generator<void, Result>) => Promise<Result>;
 
+/** Measures slices in ms. Reading the CPU time is a system call, so it only corrects those that may have been preempted. */
+function createSliceMeter(clock: SchedulerClock) {
+  let reading = { at: Number.NEGATIVE_INFINITY, worked: 0 };
+  return {
+    begin(): number {
+      const at = clock.now().monotonic;
+      if (clock.worked && at > reading.at + TIME_SLICE_MS) reading = { at, worked: clock.worked() };
+      return at;
+    },
+    since(began: number): number {
+      const elapsed = clock.now().monotonic - began;
+      return clock.worked && elapsed > TIME_SLICE_MS ? Math.min(elapsed, clock.worked() - reading.worked) : elapsed;
+    },
+  };
+}
+
 /**
  * `busyMs`: maximum time for queued work per iteration of a busy event loop. Up to that limit it gets as much time as
  * all other work. By default other work has priority.
@@ -51,23 +69,22 @@ export function createCooperativeScheduler(clock: SchedulerClock, busyMs = TIME_
   /** Each sender's queue, once for every piece of its waiting work. */
   const senders = new FairQueue<string, SenderQueue>();
   const queues = new Map<string, SenderQueue>();
-  const spent = new WeakMap<Request, number>();
   let isScheduled = false;
   /** When the scheduler last yielded. */
   let yieldedAt = 0;
   const now = () => clock.now().monotonic;
-  const worked = () => clock.worked?.() ?? now();
-  const shareOf = (request: Request) => ((spent.get(request) ?? 0) < LONG_MS ? undefined : request);
+  const meter = createSliceMeter(clock);
+  const shareOf = (request: Request) => ((request.spent ?? 0) < LONG_MS ? undefined : request);
 
   /** Runs one time slice; undefined when the work is finished. */
   function runSlice({ request, step }: Work): { readonly took: number } | undefined {
-    const [began, before] = [now(), worked()];
+    const began = meter.begin();
     let isDone: boolean;
     do isDone = step();
     while (!isDone && now() - began < TIME_SLICE_MS);
-    const took = worked() - before;
+    const took = meter.since(began);
     senders.charge(request.sender, took);
-    spent.set(request, (spent.get(request) ?? 0) + took);
+    request.spent = (request.spent ?? 0) + took;
     if (!isDone) return { took };
     // Finished work is charged too: otherwise a sender's long work would wait as long as short work keeps coming.
     const others = queues.get(request.sender);

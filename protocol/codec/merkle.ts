@@ -97,9 +97,9 @@ export function hashChunks(chunks: Uint8Array, into?: Uint8Array): Uint8Array {
   return leaves;
 }
 
-/** Returns the leaves of concatenated 128-byte bundle entries: the hash of both halves' hashes. */
-export function hashEntries(entries: Uint8Array): Uint8Array {
-  return hashChunks(hashChunks(entries, entries.length / 2 <= scratch.length ? scratch : undefined));
+/** Returns the leaves of concatenated 128-byte bundle entries: the hash of both halves' hashes. `into`: as above. */
+export function hashEntries(entries: Uint8Array, into?: Uint8Array): Uint8Array {
+  return hashChunks(hashChunks(entries, entries.length / 2 <= scratch.length ? scratch : undefined), into);
 }
 
 /** Returns the siblings from a leaf to the root, 32 bytes each, lowest first. */

@@ -34,22 +34,36 @@ export interface BundleEntry {
 /** Offsets in an entry of the fields after the record. */
 export const entryOffset = { messageKey: 80, institution: 112, expiry: 120 } as const;
 
-export function writeEntry(entry: BundleEntry): Uint8Array {
-  const bytes = new Uint8Array(entryLength);
-  writeRecord(bytes, 0, entry.record);
-  bytes.set(entry.messageKey, entryOffset.messageKey);
+export function writeEntry({ record, ...fields }: BundleEntry): Uint8Array {
+  const bytes = new Uint8Array(recordLength);
+  writeRecord(bytes, 0, record);
+  return recordToEntry(fields, bytes);
+}
+
+/** Builds the entry of an encoded record, in `bytes` if given: 128 zeros. */
+export function recordToEntry(
+  { messageKey, institution, expiry }: Omit<BundleEntry, "record">,
+  record: Uint8Array,
+  bytes: Uint8Array = new Uint8Array(entryLength),
+): Uint8Array {
+  bytes.set(record);
+  bytes.set(messageKey, entryOffset.messageKey);
   const view = viewOf(bytes);
-  view.setUint32(entryOffset.institution, entry.institution, true);
-  writeU64(view, entryOffset.expiry, entry.expiry);
+  view.setUint32(entryOffset.institution, institution, true);
+  writeU64(view, entryOffset.expiry, expiry);
   return bytes;
 }
 
 export function readEntry(entries: Uint8Array, index: number): BundleEntry {
   const bytes = entries.subarray(index * entryLength, (index + 1) * entryLength);
-  const view = viewOf(bytes);
+  return { record: readRecord(bytes, 0), ...readEntryFields(bytes) };
+}
+
+/** Reads the fields of one entry that follow its record. */
+export function readEntryFields(entry: Uint8Array): Omit<BundleEntry, "record"> {
+  const view = viewOf(entry);
   return {
-    record: readRecord(bytes.subarray(0, recordLength), 0),
-    messageKey: bytes.slice(entryOffset.messageKey, entryOffset.messageKey + 32),
+    messageKey: entry.slice(entryOffset.messageKey, entryOffset.institution),
     institution: view.getUint32(entryOffset.institution, true),
     expiry: readU64(view, entryOffset.expiry) ?? Number.POSITIVE_INFINITY,
   };
@@ -71,8 +85,7 @@ export function hashEntry(entry: Uint8Array): Uint8Array {
 
 /** Converts a single-payment message to a bundle entry. */
 export function messageToEntry({ header, records }: Pick<PaymentMessage, "header" | "records">): Uint8Array {
-  const { messageKey, institution, expiry } = header;
-  return writeEntry({ record: readRecord(records, 0), messageKey, institution, expiry });
+  return recordToEntry(header, records.subarray(0, recordLength));
 }
 
 /** Converts an entry to its message, without the bundle's fields: zone, signature and private root. */

@@ -235,8 +235,8 @@ export function messageHash(message: Uint8Array, hash: Sha256 = pureSha256): Uin
 }
 
 /** Returns `sha256(MsgId)`, or that of `MsgId#n` for part n ≥ 2 of a split file. */
-export function messageKey(messageId: string, part = 1): Uint8Array {
-  return sha256(utf8ToBytes(part === 1 ? messageId : `${messageId}#${part}`));
+export function messageKey(messageId: string, part = 1, hash: Sha256 = pureSha256): Uint8Array {
+  return hash(Buffer.from(part === 1 ? messageId : `${messageId}#${part}`));
 }
 
 /** Checks layout, reserved fields and the records' root, but not the signature. Reads in place. */

@@ -1,5 +1,5 @@
 /** Private payloads, which never enter a block. Messages commit to them by salted hashes (docs/reference/formats.md). */
-import { bytesEqual, concat, createReader, createWriter } from "./binary-reader-writer.ts";
+import { bytesEqual, concat, createReader, createWriter, viewOf } from "./binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { merkleRoot } from "./merkle.ts";
 import {
@@ -52,6 +52,13 @@ export function encodePrivatePayload(items: readonly PrivateItem[]): Uint8Array 
     out.bytes(content);
   }
   return out.finish();
+}
+
+/** Joins encoded payloads of one item each into one payload. */
+export function joinPrivatePayloads(payloads: readonly Uint8Array[]): Uint8Array {
+  const joined = concat(new Uint8Array(4), ...payloads.map((payload) => payload.subarray(4)));
+  viewOf(joined).setUint32(0, payloads.length, true);
+  return joined;
 }
 
 export function decodePrivatePayload(bytes: Uint8Array): Decoded<readonly PrivateItem[]> {

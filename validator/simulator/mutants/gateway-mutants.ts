@@ -96,7 +96,7 @@ export const gatewayMutants: readonly Mutant[] = [
     edits: [
       {
         file: "gateway/chain/signed-message-builder.ts",
-        search: "chunk.length < transactions.length",
+        search: "payments.length < total",
         replace: "false",
       },
     ],

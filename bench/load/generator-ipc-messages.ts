@@ -78,7 +78,7 @@ export interface LoadResult {
   readonly commit: Percentiles;
   /**
    * The times of each message in order of its intended time, ms since the command's first; -1 for events that never
-   * happened. Empty after more than half a million messages.
+   * happened. Empty for a closed loop, and after more than half a million messages.
    */
   readonly samples: readonly Sample[];
   /** A sample of the entries sent in bundles, spread over the whole load. */

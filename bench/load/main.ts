@@ -139,7 +139,7 @@ async function measureLoad(
     ),
     total: percentiles(done.map(({ settled, intended }) => settled - intended)),
     commit: percentiles(done.filter(({ final }) => final >= 0).map(({ final, intended }) => final - intended)),
-    samples: (weight > 1 ? [] : flights).map(({ intended, accepted, final, settled }) => ({
+    samples: (weight > 1 || counts === "settled" ? [] : flights).map(({ intended, accepted, final, settled }) => ({
       intended: relative(intended),
       accepted: relative(accepted),
       final: relative(final),

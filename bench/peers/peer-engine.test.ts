@@ -10,7 +10,7 @@ function ledgerWithout(omitted: string): PeerClient {
   const state = { payments: 0, balances: workload.accounts.map(() => openingBalance) };
   const used = new Set<string>();
   function pay(bytes: Uint8Array): boolean {
-    const { uetr, reference, debtor, creditor, amount } = readRecord(bytes, 0);
+    const { uetr, reference, debtor, creditor, amount } = readRecord(Uint8Array.from(bytes), 0);
     const keys = [`uetr ${uetr}`, `reference ${reference}`].filter((key) => !key.startsWith(omitted));
     if (keys.some((key) => used.has(key)) || (omitted !== "funds" && amount > state.balances[debtor]!)) return false;
     if (omitted === "storage" && state.payments === 5) return true;

@@ -54,12 +54,14 @@ interface Delegation {
 export type Delegations = readonly (Delegation | undefined)[];
 
 export function delegationsOf(institutions: readonly InstitutionState[]): Delegations {
+  /** One string for equal keys. */
+  const shared = new Map(institutions.map(({ delegate }) => [delegate?.key, delegate?.key]));
   return institutions.map(({ delegate, delegatedAt = 0 }) => {
     if (!delegate) return undefined;
     const limits = delegate.limits.map(({ currency, perPaymentLimit, perDayLimit = Number.POSITIVE_INFINITY }) => {
       return [currencyOf(currency)?.numeric ?? 0, { payment: perPaymentLimit, day: perDayLimit }] as const;
     });
-    return { key: delegate.key, since: delegatedAt, limits: new Map(limits) };
+    return { key: shared.get(delegate.key) ?? delegate.key, since: delegatedAt, limits: new Map(limits) };
   });
 }
 
@@ -90,7 +92,10 @@ export function* transferEntries(
   const { keys, height } = context;
   const entry = recordWords(message);
   const rules = toValidationInputs(context);
-  const signed = { by: toHex(message.header.messageKey), at: message.header.expiry };
+  const signer = toHex(message.header.messageKey);
+  // The delegations' own string, so that each entry compares a reference instead of 64 characters.
+  const by = context.delegations.find((each) => each?.key === signer)?.key ?? signer;
+  const signed = { by, at: message.header.expiry };
   const known = keysOf(keys, message, entry, entryHashes);
   const transferEntry = (i: number) => {
     const at = i * words;

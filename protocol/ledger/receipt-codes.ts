@@ -73,7 +73,7 @@ const nonConsumingCodes: ReadonlySet<number> = new Set([
 ]);
 
 /** Returns whether a message whose payments all have such a code adds nothing to the executed keys. */
-export const consumesNoKey = (code: number): boolean => nonConsumingCodes.has(code);
+export const consumesNoKey = (code: number): boolean => code !== 0 && nonConsumingCodes.has(code);
 
 export function receiptOf(code: number): Receipt | undefined {
   return receiptTable[code];

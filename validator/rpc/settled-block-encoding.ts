@@ -78,7 +78,14 @@ function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: number | 
     for (; rest > 0x7f; rest >>>= 7) out[at++] = (rest & 0x7f) | 0x80;
     out[at++] = rest;
   };
-  for (const [i, code] of codes.entries()) {
+  const writeHash = (tag: number, start: number) => {
+    out[at] = tag;
+    out[at + 1] = 32;
+    copyWords(from, start, to, at + 2, 8);
+    at += 34;
+  };
+  for (let i = 0; i < codes.length; i++) {
+    const code = codes[i]!;
     const entryStart = entryOutcomeLength * i;
     const institution = from.getUint32(entryStart, true);
     const creditor = from.getUint32(entryStart + outcomeOffset.credited, true);
@@ -90,15 +97,8 @@ function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: number | 
       out[at++] = institutionTag;
       writeVarint(institution);
     }
-    for (const [tag, offset] of [
-      [messageKeyTag, outcomeOffset.messageKey],
-      [messageTag, outcomeOffset.name],
-    ] as const) {
-      out[at] = tag;
-      out[at + 1] = 32;
-      copyWords(from, entryStart + offset, to, at + 2, 8);
-      at += 34;
-    }
+    writeHash(messageKeyTag, entryStart + outcomeOffset.messageKey);
+    writeHash(messageTag, entryStart + outcomeOffset.name);
     out[at++] = code === 0 ? settledTag : rejectedTag;
     out[at++] = 1;
     if (code !== 0) {

@@ -51,7 +51,7 @@ export async function* mergeSegments(
   const span = Math.ceil(2 ** 32 / Math.max(1, kept.reduce((sum, { input }) => sum + input.count, 0) / chunkRows));
   for (let low = 0; low < 2 ** 32; low += span) {
     if (low > 0) yield;
-    const rows = sortIndex(await readRange(kept, low, low + span), low, span);
+    const rows = sortIndex(await readRange(kept, low, low + span));
     add(rows);
     await writeIndex(rows);
   }

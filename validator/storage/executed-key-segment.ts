@@ -53,33 +53,39 @@ export function summarizeIndex(count: number, withFilter: boolean) {
 export async function writeSegment(file: DiskFile, entries: Uint32Array, index: Uint32Array): Promise<void> {
   const count = entries.length / entryWords;
   await createSectionWriter(file, entrySection(count))(entries);
-  await createSectionWriter(file, indexSection(count))(sortIndex(index, 0, 2 ** 32));
+  await createSectionWriter(file, indexSection(count))(sortIndex(index));
 }
 
-/** Returns rows with hashes in [low, low + span) sorted: one pass into a bucket for every two, then insertion. */
-export function sortIndex(rows: Uint32Array, low: number, span: number): Uint32Array {
-  const count = Math.ceil(rows.length / indexWords / 2);
-  const scale = count / span;
-  const starts = new Int32Array(count + 1);
-  for (let at = 0; at < rows.length; at += indexWords) starts[(((rows[at]! - low) * scale) | 0) + 1]! += indexWords;
-  for (let i = 0; i < count; i++) starts[i + 1]! += starts[i]!;
-  const sorted = new Uint32Array(rows.length);
-  for (let at = 0; at < rows.length; at += indexWords) {
-    const h = rows[at]!;
-    const bucket = ((h - low) * scale) | 0;
-    let to = starts[bucket]!;
-    starts[bucket] = to + indexWords;
-    // Rows of earlier buckets are smaller or still zero, so this stays within the bucket.
-    for (; to > 0 && sorted[to - 3]! > h; to -= indexWords) {
-      sorted[to] = sorted[to - 3]!;
-      sorted[to + 1] = sorted[to - 2]!;
-      sorted[to + 2] = sorted[to - 1]!;
-    }
-    sorted[to] = h;
-    sorted[to + 1] = rows[at + 1]!;
-    sorted[to + 2] = rows[at + 2]!;
-  }
+/** Few enough buckets that the next row of each stays in the processor's cache. */
+const radixBits = 11;
+const radixMask = (1 << radixBits) - 1;
+const bucketStarts = new Int32Array(radixMask + 2);
+/** Fits a full table of the default size. New memory would cost a page fault for every 341 rows. */
+const sortScratch = new Uint32Array(indexWords << 18);
+
+/** Returns the rows sorted by their hashes, with a stable radix sort. */
+export function sortIndex(rows: Uint32Array): Uint32Array {
+  const { length } = rows;
+  const sorted = new Uint32Array(length);
+  const scratch = length <= sortScratch.length ? sortScratch.subarray(0, length) : new Uint32Array(length);
+  sortByDigit(rows, sorted, 0);
+  sortByDigit(sorted, scratch, radixBits);
+  sortByDigit(scratch, sorted, 2 * radixBits);
   return sorted;
+}
+
+function sortByDigit(rows: Uint32Array, into: Uint32Array, shift: number): void {
+  const starts = bucketStarts.fill(0);
+  for (let at = 0; at < rows.length; at += indexWords) starts[((rows[at]! >>> shift) & radixMask) + 1]! += indexWords;
+  for (let i = 0; i < radixMask; i++) starts[i + 1]! += starts[i]!;
+  for (let at = 0; at < rows.length; at += indexWords) {
+    const bucket = (rows[at]! >>> shift) & radixMask;
+    const to = starts[bucket]!;
+    starts[bucket] = to + indexWords;
+    into[to] = rows[at]!;
+    into[to + 1] = rows[at + 1]!;
+    into[to + 2] = rows[at + 2]!;
+  }
 }
 
 const readIndexPage = createPageReader();

@@ -371,7 +371,7 @@ spec:
                         - institution
                         - currency
                     delegate:
-                      description: The gateways' own key (`delegate.hex` in the Secret of the institutions' keys). One signature of it covers single payments of several institutions, up to these limits. It starts as the delegate of every institution, and each may revoke it at any time. If unset, every payment is signed with its institution's own key.
+                      description: The gateways' own key (`delegate.hex` in the Secret of the institutions' keys). One signature of it covers single payments of several institutions, up to these limits. It starts as the delegate of every institution, and each may revoke it at any time. If unset, institutions can name it later with the governance transaction `delegate-institution`.
                       type: object
                       required:
                         - limits

@@ -9,7 +9,7 @@ import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import type { GatewayContext } from "./api/handler-context.ts";
 import { ALL_INSTITUTIONS, followSettlements } from "./chain/block-follower.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
-import { type Keys, watchKeyFile } from "./chain/institution-keys.ts";
+import { type Keys, watchKeyFile, watchOptionalKeyFile } from "./chain/institution-keys.ts";
 import type { Directory } from "./chain/participant-directory.ts";
 import { watchDirectory } from "./chain/participant-directory-poller.ts";
 import { RecentBlocks } from "./chain/recent-blocks.ts";
@@ -80,10 +80,8 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
     }
     institutions.set(bic, { bic, keys: watched.keys, zone, secondReference });
   }
-  const watched = config.delegateKeyFile ? await watchKeyFile(config.delegateKeyFile, keyring, log) : undefined;
-  // An invalid delegate key stops no payments: each institution's own key signs them instead.
-  if (watched?.kind === "invalid") log.warn({ reason: watched.message }, "single payments are signed one by one");
-  else delegate = watched?.keys;
+  // A missing or invalid delegate key stops no payments: each institution's own key signs them instead.
+  if (config.delegateKeyFile) delegate = await watchOptionalKeyFile(config.delegateKeyFile, keyring, log);
   return { kind: "ok", gateway: assembleGateway(config, log, { institutions, delegate, close }, now) };
 }
 

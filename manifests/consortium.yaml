@@ -76,6 +76,8 @@ spec:
       - { bic: QSWDSESSXXX, name: Example Bank Stockholm, zone: EU, key: "fa52287e61020c48ccadcd1a93952278b5d3e2060c43002b3dbca2415f010b38" }
       - { bic: QSWBUS33XXX, name: Example Bank New York, key: "81a5572237dedec308d931f71a0f75592586f445b1f7521ee16c02a4d806b98e" }
       - { bic: QSWCSGSGXXX, name: Example Bank Singapore, key: "bbba19f5c58f1742d9b0f231da02c573c1a9ba62d8f85a5dd1cda6030012dd7a" }
+    # No `delegate`: it would be one key for all banks. Each names that of its own gateways once the chain runs
+    # (docs/operations/governance.md#bundle-single-payments).
     accounts:
       - { institution: QSWADEFFXXX, currency: EUR, balance: "100000000.00", dayLimit: "1000000000.00" }
       - { institution: QSWDSESSXXX, currency: EUR, balance: "100000000.00", dayLimit: "1000000000.00" }

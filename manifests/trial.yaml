@@ -19,6 +19,11 @@ spec:
       - { bic: QSWBUS33XXX, name: Trial Bank New York }
       - { bic: QSWCSGSGXXX, name: Trial Bank Singapore }
       - { bic: QSWDSESSXXX, name: Trial Bank Stockholm }
+    # The gateways sign single payments up to these amounts in bundles, with a key of their own.
+    delegate:
+      limits:
+        - { currency: EUR, payment: "100000.00", day: "10000000.00" }
+        - { currency: USD, payment: "100000.00", day: "10000000.00" }
     accounts:
       - { institution: QSWADEFFXXX, currency: EUR, balance: "250000000.00" }
       - { institution: QSWADEFFXXX, currency: USD, balance: "100000000.00" }

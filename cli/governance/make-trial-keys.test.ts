@@ -20,6 +20,7 @@ test("adds public keys to a trial's manifest, preceded by their Secrets", async 
   const publicOf = (seed: string) => Buffer.from(ed25519Signer(Buffer.from(seed, "hex")).publicKey).toString("hex");
   for (const { bic, key } of checked.swarm.spec.genesis.institutions)
     expect(key).toBe(publicOf(institutions.stringData[`${bic}.hex`]));
+  expect(checked.swarm.spec.genesis.delegate?.key).toBe(publicOf(institutions.stringData["delegate.hex"]));
 });
 
 test("the Secrets are for the namespace of the swarm, where its operator looks for them", async () => {

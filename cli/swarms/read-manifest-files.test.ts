@@ -54,6 +54,15 @@ test.each(swarms)("%s is admitted, has a layout and starts a chain", (file) => {
   expect(genesis.kind === "invalid" ? genesis.reason : "").toBe("");
 });
 
+test.each(["production.yaml", "quickstart.yaml", "trial.yaml"])(
+  "%s bundles single payments in every currency",
+  (file) => {
+    const { accounts, delegate } = read(file).spec.genesis;
+    const bundled = new Set(delegate?.limits.map(({ currency }) => currency));
+    expect(bundled).toEqual(new Set(accounts.map(({ currency }) => currency)));
+  },
+);
+
 test("autoscalers stay within what their swarm allows", () => {
   const { name, spec } = read("production.yaml");
   const [gateways, seats] = parseAllDocuments(readFileSync(join(directory, scalers), "utf8")).map((each) =>

@@ -43,7 +43,7 @@ function readManifest() {
   // Otherwise one would be due at each jump of the date.
   spec.checkpoints.schedule = "0 0 1 */3 *";
   spec.audit = { auditorKey: readFileSync(pathTo("auditor/trail.pub"), "utf8") };
-  for (const institution of spec.genesis.institutions) institution.key = undefined;
+  for (const signer of [...spec.genesis.institutions, spec.genesis.delegate]) signer.key = undefined;
   return JSON.parse(JSON.stringify({ ...manifest, spec }));
 }
 

@@ -59,6 +59,7 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<
   const printed = (await runDocCommands("operations/on-call.md#keys", terminal)).trim().split("\n");
   const keys = new Map(printed.map((line) => line.split(" ") as [string, string]));
   spec.genesis.governance.keys = ["1", "2", "3"].map((name) => keys.get(`governance/${name}`));
+  spec.genesis.delegate.key = keys.get("institutions/delegate");
   const clients = new Map<string, IssuedCertificate>();
   for (const institution of spec.genesis.institutions) {
     institution.key = keys.get(`institutions/${institution.bic}`);

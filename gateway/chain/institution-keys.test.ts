@@ -5,7 +5,7 @@ import { pino } from "pino";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createKeyring, type Keyring } from "../../lib/keys/keyring.ts";
 import { type SignResult, seedSigner } from "../../lib/keys/signer.ts";
-import { type Keys, watchKeyFile } from "./institution-keys.ts";
+import { type Keys, watchKeyFile, watchOptionalKeyFile } from "./institution-keys.ts";
 
 const seeds = [1, 2].map((fill) => Buffer.alloc(32, fill));
 const publicKeys = seeds.map((seed) => seedSigner(seed).publicKey);
@@ -45,6 +45,16 @@ test("a rotated key is used and the previous one is retained; an invalid key fil
   put(seeds[0]!.toString("hex"));
   await expect.poll(loadedKeys).toEqual(publicKeys);
   expect(logged.join("")).not.toContain(seeds[1]!.toString("hex"));
+});
+
+test("an optional key file is used once it appears, and only an invalid one is logged", async () => {
+  const log = pino({}, { write: (line: string) => void logged.push(line) });
+  keys = await watchOptionalKeyFile(file, createKeyring(), log, times);
+  expect([loadedKeys(), logged]).toEqual([[], []]);
+  put("half of a k");
+  await expect.poll(() => logged.length).toBe(1);
+  put(seeds[0]!.toString("hex"));
+  await expect.poll(loadedKeys).toEqual([publicKeys[0]]);
 });
 
 /** A keyring with one key in AWS KMS, which signs with the given function. */

@@ -1,5 +1,6 @@
 /** The institutions' ed25519 keys, and the salts of private payloads, which must be reproducible. */
 import { createHmac, hash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { sha256 } from "@noble/hashes/sha2.js";
 import type { Logger } from "pino";
@@ -71,7 +72,19 @@ export async function watchKeyFile(
   intervals = KEY_CHECK_INTERVALS,
 ): Promise<KeysResult> {
   const first = await readKeyFile(file);
-  if (first.kind === "invalid") return first;
+  return first.kind === "invalid"
+    ? first
+    : { kind: "ok", keys: await watchOptionalKeyFile(file, keyring, log, intervals) };
+}
+
+/** Like `watchKeyFile`, but has no key until the file exists and is valid. */
+export async function watchOptionalKeyFile(
+  file: string,
+  keyring: Keyring,
+  log: Logger,
+  intervals = KEY_CHECK_INTERVALS,
+): Promise<Keys> {
+  const first = await readKeyFile(file);
   let keys: readonly InstitutionKey[] = [];
   let usable = false;
   let lastReason = "";
@@ -114,21 +127,18 @@ export async function watchKeyFile(
     if (closed) return;
     // After an invalid file the previous key continues to sign.
     if (read.kind === "ok") usable = reason === "";
-    logTransition(reason);
+    if (keys.length > 0 || existsSync(file)) logTransition(reason);
     const delayMs = reason === "" ? intervals.checkMs : intervals.retryMs;
     timer = setTimeout(async () => checkKey(await readKeyFile(file)), delayMs);
   };
   const firstCheck = checkKey(first);
-  if (first.reference.kind === "seed") await firstCheck;
+  if (first.kind === "ok" && first.reference.kind === "seed") await firstCheck;
   return {
-    kind: "ok",
-    keys: {
-      all: () => keys,
-      usable: () => usable,
-      close() {
-        closed = true;
-        clearTimeout(timer);
-      },
+    all: () => keys,
+    usable: () => usable,
+    close() {
+      closed = true;
+      clearTimeout(timer);
     },
   };
 }

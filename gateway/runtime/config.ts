@@ -74,7 +74,7 @@ const schema = z.strictObject({
     .max(10_000),
   /**
    * File with the key, or the name of one in a device, that signs single payments together for the institutions that
-   * named it on the chain as their delegate. Without it each institution's own key signs each payment.
+   * named it on the chain as their delegate. Until the file exists, each institution's own key signs each payment.
    */
   delegateKeyFile: path.optional(),
   dataDir: path,

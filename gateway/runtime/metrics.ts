@@ -49,6 +49,12 @@ export const METRICS = {
     help: "Signed messages submitted, by outcome",
     labels: { outcome: ["accepted", "refused", "busy", "unavailable"] },
   },
+  signed: {
+    kind: "counter",
+    name: "gateway_signed_messages_total",
+    help: "Messages that validators accepted, by sender and signer; the delegate's are single payments in bundles",
+    labels: { bic: "open", signer: ["delegate", "institution"] },
+  },
   missing: {
     kind: "counter",
     name: "gateway_missing_messages_total",
@@ -178,6 +184,7 @@ export function createMetrics() {
     acceptance: new Histogram({ ...of("acceptance"), buckets: [...LATENCY_BUCKETS] }),
     settlement: new Histogram({ ...of("settlement"), buckets: [...LATENCY_BUCKETS] }),
     submissions: counter("submissions", "outcome"),
+    signed: new Counter({ ...of("signed"), labelNames: ["bic", "signer"] }),
     missing: counter("missing", "seat"),
     open: new Gauge(of("open")),
     grpcStreams: new Gauge({ ...of("grpcStreams"), labelNames: ["method"] }),

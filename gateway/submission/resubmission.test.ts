@@ -103,7 +103,10 @@ function createFixture(state?: State) {
     outbox: createOutbox(it.gateway.store, () => [new Uint8Array(32)]),
     directory: () => (state === undefined ? undefined : directory),
     includedUpTo: () => seen.includedUpTo,
-    metrics: { missing: { inc: ({ seat }: { seat: string }) => blamed.push(seat) } } as unknown as Metrics,
+    metrics: {
+      signed: { inc() {} },
+      missing: { inc: ({ seat }: { seat: string }) => blamed.push(seat) },
+    } as unknown as Metrics,
     submitTimeoutMs: 1_000,
     now: () => 0,
     signal: stop.signal,

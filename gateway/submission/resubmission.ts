@@ -85,7 +85,7 @@ export interface ResubmitterOptions {
   readonly directory: () => Directory | undefined;
   /** Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch. */
   readonly includedUpTo: () => number;
-  readonly metrics: Pick<Metrics, "missing">;
+  readonly metrics: Pick<Metrics, "missing" | "signed">;
   readonly submitTimeoutMs: number;
   readonly now: () => number;
   readonly signal: AbortSignal;
@@ -142,6 +142,7 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
       const { message, privatePayload } = sent;
       const answer = await submitWithFailover(validators, message, privatePayload, { ...submitOptions, signal });
       if (answer.kind !== "accepted") return answer;
+      countSigned(options.metrics, contents);
       const hash = messageHash(message);
       // Commits are in order, so this one is durable before the file's response. If it fails, nothing is resubmitted.
       outbox.add(hash, bic, sent).catch(() => {});
@@ -158,6 +159,11 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
     },
     hasOpen: () => tracked.values().some((contents) => contents.some((one) => one?.isPending())),
   };
+}
+
+function countSigned({ signed }: Pick<Metrics, "signed">, contents: readonly TrackedMessage[]): void {
+  const signer = contents[0]?.resubmitUnbundled ? "delegate" : "institution";
+  for (const [bic, { length }] of Map.groupBy(contents, (each) => each.bic)) signed.inc({ bic, signer }, length);
 }
 
 /** Larger bundles are late because of load, which a lookup of each entry would add to. */

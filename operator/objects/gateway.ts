@@ -152,7 +152,8 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
       ...(secondReference && { secondReference }),
       ...(sends && webhook && { webhook: { url: webhook.url, secretFile: `${relativePath("keys")}/${bic}.webhook` } }),
     })),
-    ...(spec.genesis.delegate && { delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex` }),
+    // The file may appear later. Its key signs only for institutions that have named it on the chain.
+    delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex`,
     dataDir: relativePath("data"),
     metrics: { host: platform.bindAddress, port: ports.metrics },
     allowInsecureInstitutionHeader: platform.trustsCallers,

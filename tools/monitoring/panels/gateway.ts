@@ -24,6 +24,14 @@ export const gateway: Dashboard = {
       runbook: "GatewayRejectingPayments",
     },
     {
+      title: "Bundled messages",
+      description:
+        "Messages by sender and signer. delegate: single payments in bundles. institution: files of several payments, and single payments that no delegate could sign, which cost several times as much.",
+      view: "lines",
+      unit: "ops",
+      queries: [{ expr: rate(of("gateway_signed_messages_total"), "bic", "signer"), legend: "{{bic}} {{signer}}" }],
+    },
+    {
       title: "File latency",
       description:
         "Time for 99 % of files: until validators have accepted them, and until every payment has its outcome.",

@@ -58,8 +58,10 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
     );
     return 2;
   }
+  const isDocuments = options.figures.includes("documents");
   // Fails on an invalid target document before measuring, not after.
-  if (options.write !== undefined) replaceTable(readFileSync(options.write, "utf8"), "", options.peer);
+  if (options.write !== undefined)
+    replaceTable(readFileSync(options.write, "utf8"), "", isDocuments ? undefined : options.peer);
   const stop = new AbortController();
   process.once("SIGINT", () => stop.abort());
   process.once("SIGTERM", () => stop.abort());
@@ -69,8 +71,7 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
   try {
     if (options.age)
       return await compareAges({ ...options, ...options.age, signal: stop.signal, progress }).then(() => 0);
-    if (options.figures.join() === "documents")
-      return await measureDocuments({ ...options, signal: stop.signal, progress }, cache).then(() => 0);
+    if (isDocuments) return await measureDocuments({ ...options, signal: stop.signal, progress }, cache);
     systems = prepareSystems(options.peer, progress);
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);

@@ -1,6 +1,6 @@
 /** Parses the command line. */
 import { parseArgs } from "node:util";
-import { defaultScenarios, type ScenarioName, scenarios } from "./documents/scenarios.ts";
+import { type DocumentsOptions, parseDocumentsOptions } from "./documents/options.ts";
 import { buildFigureNames, figureNames } from "./figures/figure.ts";
 
 /** A chain that has run for so long at `rate` payments per second. */
@@ -9,13 +9,10 @@ export interface Age {
   readonly rate: number;
 }
 
-export interface BenchOptions {
+export interface BenchOptions extends DocumentsOptions {
   /** Present to compare a new chain with an aged one, instead of measuring the figures. */
   readonly age: Age | undefined;
   readonly figures: readonly string[];
-  /** Scenarios of the figure `documents`, and a number of documents in flight that replaces theirs. */
-  readonly scenarios: readonly ScenarioName[];
-  readonly window: number | undefined;
   readonly runs: number;
   readonly warmupMs: number;
   readonly measureMs: number;
@@ -57,7 +54,17 @@ export const usage = `npm run bench -- [options]
   --directory DIR   where the validators keep their data (default .bench): a disk, not memory
   --port-base N     first of the ports used (default 19600)
   --profile DIR     every validator leaves a CPU profile there when it ends; it costs some of what is measured
-  --help`;
+  --help
+
+npm run bench -- --figure documents [options]
+
+  What a bank gets: from its pacs.008 to the final pacs.002 and the delivery, with mTLS. Each swarm starts once
+  (defaults: 3 runs of 5 s after 20 s). --peer takes a commit.
+
+  --scenario NAME,… post, grpc, production, replica (the default: these four), production-grpc
+  --window N        documents in flight, instead of each scenario's number
+  --sweep FILE      plots latency against load as SVG instead (default: post and grpc, 3 s a step)
+  --profile DIR     CPU profiles of a gateway, a validator and an archiver in the last run`;
 
 /** Settings that apply unless options change them. */
 interface Defaults {
@@ -72,7 +79,8 @@ const withOtherSystems: Defaults = { ...withoutPeer, figures: ["files", "singles
 /** Many short runs, because the ratio of each pair counts; all together take 15 minutes. */
 const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, warmup: 4 };
 
-const withDocuments: Defaults = { figures: [], runs: 3, seconds: 6, warmup: 18 };
+const withDocuments: Defaults = { figures: ["documents"], runs: 3, seconds: 5, warmup: 20 };
+const withSweep: Defaults = { ...withDocuments, seconds: 3 };
 const withAge: Defaults = { figures: [], runs: 3, seconds: 5, warmup: 2 };
 const unitSeconds: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400 };
 
@@ -111,19 +119,16 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   const { peer } = values;
   const age = parseAge(values);
   if (typeof age === "string") return { kind: "wrong", reason: age };
+  const documents = parseDocumentsOptions(values);
+  if (typeof documents === "string") return { kind: "wrong", reason: documents };
+  const own = values.figure === "documents" && (documents.sweep === undefined ? withDocuments : withSweep);
   const alone = age ? withAge : withoutPeer;
-  const defaults =
-    values.figure === "documents"
-      ? withDocuments
-      : peer === undefined
-        ? alone
-        : otherSystemsIn(peer)
-          ? withOtherSystems
-          : withCommit;
+  const defaults = own || (peer === undefined ? alone : otherSystemsIn(peer) ? withOtherSystems : withCommit);
   const figures = values.figure?.split(",").map((name) => name.trim()) ?? defaults.figures;
   const possible: readonly string[] = defaults === withCommit ? buildFigureNames : figureNames;
   const unknown = figures.find((name) => !possible.includes(name));
-  if (unknown !== undefined) return { kind: "wrong", reason: `no figure ${unknown}: there are ${possible.join(", ")}` };
+  if (!own && unknown !== undefined)
+    return { kind: "wrong", reason: `no figure ${unknown}: there are ${possible.join(", ")}` };
   const runs = Number(values.runs ?? defaults.runs);
   const seconds = Number(values.seconds ?? defaults.seconds);
   const warmup = Number(values.warmup ?? defaults.warmup);
@@ -133,28 +138,11 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (!(seconds > 0) || !(warmup >= 0) || !(soak > 0))
     return { kind: "wrong", reason: "--seconds, --warmup and --soak are positive numbers" };
   if (!Number.isInteger(portBase)) return { kind: "wrong", reason: "--port-base is a port" };
-  const selected = (values.scenario?.split(",") ?? defaultScenarios) as readonly ScenarioName[];
-  if (!selected.every((name) => Object.hasOwn(scenarios, name)))
-    return { kind: "wrong", reason: `--scenario takes ${Object.keys(scenarios).join(", ")}` };
-  const window = values.window === undefined ? undefined : Number(values.window);
   const { json, write, directory, profile } = values;
   const times = { warmupMs: warmup * 1000, measureMs: seconds * 1000, soakMs: soak * 60_000 };
   return {
     kind: "run",
-    options: {
-      age,
-      figures,
-      scenarios: selected,
-      window,
-      runs,
-      ...times,
-      peer,
-      json,
-      write,
-      directory,
-      portBase,
-      profile,
-    },
+    options: { ...documents, age, figures, runs, ...times, peer, json, write, directory, portBase, profile },
   };
 }
 
@@ -165,6 +153,7 @@ function readArguments(args: readonly string[]) {
       figure: { type: "string" },
       scenario: { type: "string" },
       window: { type: "string" },
+      sweep: { type: "string" },
       age: { type: "string" },
       rate: { type: "string" },
       peer: { type: "string" },

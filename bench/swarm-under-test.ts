@@ -1,8 +1,6 @@
 /** This project as a measured system. */
 import { figureNames } from "./figures/figure.ts";
 import { startBenchFleet } from "./fleet.ts";
-import { workingTree } from "./peers/build/checkout.ts";
-import { startWithGateway } from "./start-swarm-with-gateway.ts";
 import type { System } from "./system-under-test.ts";
 
 export const validatorSwarmSystem: System = {
@@ -10,5 +8,5 @@ export const validatorSwarmSystem: System = {
   description: "four validator processes, every region required, durable votes",
   figures: figureNames,
   singlesWindow: 65_536,
-  start: (options) => (options.withGateway ? startWithGateway(workingTree, options) : startBenchFleet(options)),
+  start: startBenchFleet,
 };

@@ -9,13 +9,6 @@ export interface StartOptions {
   readonly signal: AbortSignal;
   /** Directory to which validators write a CPU profile when they end; without it they write none. */
   readonly profile?: string | undefined;
-  /** Starts the quickstart's four banks with their gateway, instead of a thousand accounts without one. */
-  readonly withGateway?: boolean;
-}
-
-export interface GatewayProcess {
-  readonly url: string;
-  readonly pid: number;
 }
 
 /** Four validator processes with a chain of their own. */
@@ -24,8 +17,6 @@ export interface Chain {
   readonly target: LoadTarget;
   /** Directory of the build whose load generator fits this chain; this build's when absent. */
   readonly root?: string;
-  /** Present when `withGateway` was set. */
-  readonly gateway?: GatewayProcess;
   /** Process ids by position of the validator; `undefined` while one is down. */
   readonly pids: () => readonly (number | undefined)[];
   /** Kills the current leader with SIGKILL and does not restart it; resolves with its name. */

@@ -1,10 +1,42 @@
 /** The figure `documents`: from a bank's pacs.008 to its final pacs.002 and the delivery, with mTLS. */
-import { checkOut, resolveCommit, workingTree } from "../peers/build/checkout.ts";
-import { type Context, measureScenarios } from "./measure.ts";
+import { writeFileSync } from "node:fs";
+import { describeHost, loadAverage } from "../host-info.ts";
+import { checkOut, describeWorkingTree, resolveCommit, workingTree } from "../peers/build/checkout.ts";
+import { writeSection } from "../report.ts";
+import { type Context, measureScenarios, ownBuild } from "./measure.ts";
+import { drawPlot } from "./plot.ts";
+import { sweepLoad } from "./sweep.ts";
+import { formatDetails, formatHeadline } from "./tables.ts";
 
-export async function measureDocuments(context: Context, cache: string): Promise<void> {
-  const { peer, progress } = context;
-  const builds = [{ name: "this build", root: workingTree }];
-  if (peer !== undefined) builds.push({ name: peer, root: checkOut(resolveCommit(peer), cache, progress) });
-  await measureScenarios(context, builds);
+/** Returns the exit code. `cache` is the directory of installed commits. */
+export async function measureDocuments(context: Context, cache: string): Promise<number> {
+  const { peer, sweep, json, write, runs, progress } = context;
+  const own = { name: ownBuild, root: workingTree };
+  const others = peer === undefined ? [] : [{ name: peer, root: checkOut(resolveCommit(peer), cache, progress) }];
+  const machine = describeHost(context.directory);
+  const caption =
+    `Build ${describeWorkingTree()}, ${new Date().toISOString().slice(0, 10)}; all processes on ${machine.cores} cores ` +
+    `(${machine.cpu}); load average ${loadAverage().toFixed(1)} at the start`;
+  const save = (results: object) =>
+    json && writeFileSync(json, JSON.stringify({ caption, machine, ...results }, undefined, 2));
+  if (sweep !== undefined) {
+    const curves = await sweepLoad(context, own);
+    save({ curves });
+    writeFileSync(sweep, drawPlot(curves, caption));
+    return 0;
+  }
+  const { series, failures } = await measureScenarios(context, [own, ...others]);
+  save({ series, failures });
+  const headline = [
+    formatHeadline(series, peer),
+    `${caption}; ${runs} × ${context.measureMs / 1000} s in turns.`,
+    ...failures,
+  ].join("\n\n");
+  console.log(`${headline}\n\n${formatDetails(series)}`);
+  if (context.signal.aborted) return 130;
+  if (write !== undefined) {
+    writeSection(write, "bench:documents", headline);
+    writeSection(write, "bench:documents-details", formatDetails(series));
+  }
+  return failures.length > 0 ? 1 : 0;
 }

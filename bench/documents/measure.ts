@@ -25,10 +25,13 @@ export interface Build {
 export interface Series {
   readonly scenario: ScenarioName;
   readonly build: string;
+  readonly window: number;
   readonly rounds: Round[];
 }
 
 export type RunLoad = (transport: Scenario["transport"], options: RoundOptions) => Promise<Round>;
+
+export const ownBuild = "this build";
 
 const transports = { http: httpTransport, grpc: grpcTransport };
 const portsPerSwarm = 200;
@@ -99,22 +102,27 @@ export function describeRound({
   );
 }
 
-/** The working tree is the first of `builds`. */
-export async function measureScenarios(context: Context, builds: readonly Build[]): Promise<readonly Series[]> {
+/** The working tree is the first of `builds`. A set-up that fails is not counted; the others are kept. */
+export async function measureScenarios(context: Context, builds: readonly Build[]) {
+  const failures: string[] = [];
   const series: Series[] = [];
   for (const [setup, names] of Map.groupBy(context.scenarios, (name) => scenarios[name].setup)) {
+    if (context.signal.aborted) break;
+    const windowOf = (name: ScenarioName) => context.window ?? scenarios[name].window;
     const needed = names.some((name) => scenarios[name].isCompared) ? builds : builds.slice(0, 1);
     await withSwarms(context, needed, setup, async (loads) => {
       const turns = loads.flatMap((run, at) =>
         names
           .filter((name) => at === 0 || scenarios[name].isCompared)
-          .map((scenario): Turn => ({ run, scenario, build: needed[at]!.name, rounds: [] })),
+          .map(
+            (scenario): Turn => ({ run, scenario, build: needed[at]!.name, window: windowOf(scenario), rounds: [] }),
+          ),
       );
       await takeTurns(context, turns);
       series.push(...turns);
-    });
+    }).catch(({ message }: Error) => failures.push(`The set-up ${setup} failed and is not counted: ${message}`));
   }
-  return series;
+  return { series, failures };
 }
 
 type Turn = Series & { readonly run: RunLoad };
@@ -125,8 +133,8 @@ async function takeTurns(context: Context, turns: readonly Turn[]): Promise<void
   for (let round = 1; round <= runs; round++)
     // The order alternates, so that a drift of the machine favours no build.
     for (const turn of round % 2 === 1 ? turns : turns.toReversed()) {
-      const { run, scenario, build, rounds } = turn;
-      const { transport, window } = scenarios[scenario];
+      const { run, scenario, build, window, rounds } = turn;
+      const { transport } = scenarios[scenario];
       const isNewBuild = previous?.build !== build;
       // The other swarm's archivers finish their work.
       if (previous && isNewBuild) await delay(1000 * archiveIntervalSeconds - rampMs / 2);
@@ -134,7 +142,7 @@ async function takeTurns(context: Context, turns: readonly Turn[]): Promise<void
       const warmMs = round > 1 ? 0 : isNewBuild ? warmupMs : warmupMs / 4;
       const isProfiled = round === runs && build === turns[0]?.build;
       const profile = isProfiled ? context.profile && join(context.profile, scenario) : undefined;
-      const load = { window: context.window ?? window };
+      const load = { window };
       const result = await run(transport, { load, rampMs: Math.max(rampMs, warmMs), measureMs, profile, signal });
       progress(`round ${round}, ${scenario}, ${build}: ${describeRound(result)}`);
       rounds.push(result);

@@ -63,10 +63,12 @@ export async function runRound(banks: Banks, pods: readonly Pod[], options: Roun
   }
   const profiled =
     profile === undefined ? [] : [...Map.groupBy(pods, (pod) => pod.container).values()].map((of) => of[0]!);
-  /** Payments complete by the block, so a window begins and ends with a completion. */
-  async function sample() {
-    const [before, deadline] = [completed, performance.now() + drainMs];
-    while (completed === before && performance.now() < deadline) await wait(1);
+  /** A closed loop completes in waves, so the measurement covers a whole number of its windows. */
+  async function sample(since: number) {
+    const cycle = "window" in load ? load.window : 1;
+    const target = since + cycle * (Math.floor((completed - since) / cycle) + 1);
+    const deadline = performance.now() + drainMs;
+    while (completed < target && performance.now() < deadline) await wait(5);
     for (const { pid } of profiled) process.kill(pid, "SIGUSR2");
     const cpu = [...pods, process].map(({ pid }) => cpuSeconds(pid));
     return { at: performance.now(), completed, throttled: banks.throttled(), cpu };
@@ -74,10 +76,10 @@ export async function runRound(banks: Banks, pods: readonly Pod[], options: Roun
 
   void generate();
   await wait(rampMs);
-  const start = await sample();
+  const start = await sample(0);
   phase = "measure";
   await wait(measureMs);
-  const end = await sample();
+  const end = await sample(start.completed);
   phase = "drain";
   const profileOf = (pod: Pod) => join(pod.workingDirectory, "profile");
   const isDone = () => banks.inFlight() === 0 && profiled.map(profileOf).every(existsSync);

@@ -13,11 +13,9 @@ export interface Scenario {
 export const scenarios = {
   post: { setup: "quickstart", transport: "http", window: 800, isCompared: true },
   grpc: { setup: "quickstart", transport: "grpc", window: 3_000, isCompared: false },
-  production: { setup: "production", transport: "http", window: 1_600, isCompared: true },
-  "production-grpc": { setup: "production", transport: "grpc", window: 6_000, isCompared: false },
+  production: { setup: "production", transport: "http", window: 800, isCompared: true },
+  "production-grpc": { setup: "production", transport: "grpc", window: 3_000, isCompared: false },
   replica: { setup: "replicated", transport: "http", window: 800, isCompared: false },
 } as const satisfies Record<string, Scenario>;
 
 export type ScenarioName = keyof typeof scenarios;
-
-export const defaultScenarios: readonly ScenarioName[] = ["post", "grpc", "production", "replica"];

@@ -25,7 +25,7 @@ export interface FigureRun {
   readonly details: unknown;
 }
 
-/** Names of all figures. */
+/** Names of all figures but `documents`, which runs alone. */
 export const figureNames = [
   "files",
   "singles",
@@ -35,22 +35,13 @@ export const figureNames = [
   "resources",
   "leader-kill",
   "cpu",
-  "documents",
   "audit",
   "overload",
   "resources-singles",
 ] as const;
 
 /** Names of the figures that can also measure an earlier build of this project. */
-export const buildFigureNames: readonly string[] = [
-  "files",
-  "singles",
-  "latency",
-  "alone",
-  "leader-kill",
-  "cpu",
-  "documents",
-];
+export const buildFigureNames: readonly string[] = ["files", "singles", "latency", "alone", "leader-kill", "cpu"];
 
 /** Settings and shared results for a run. */
 export interface RunContext {

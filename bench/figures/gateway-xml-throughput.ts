@@ -1,9 +1,13 @@
 /** Payments per second that one core of the gateway accepts as XML: over HTTP, with the swarm behind it. */
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { awaitSettlement, submitFile } from "../../cli/client/gateway-client.ts";
 import { benchmarkFile, benchmarkRun } from "../../gateway/file-processing.bench.ts";
+import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { startBenchFleet } from "../fleet.ts";
 import { workingTree } from "../peers/build/checkout.ts";
 import { cpuSeconds } from "../process-stats.ts";
-import { startWithGateway } from "../start-swarm-with-gateway.ts";
 import type { Figure } from "./figure.ts";
 
 const payments = 1_000;
@@ -15,9 +19,13 @@ export const gatewayXml: Figure = {
   name: "xml",
   title: "payments from XML per gateway core",
   async run(context) {
-    const chain = await startWithGateway(workingTree, context);
+    const parsed = parseValidatorSwarm(readFileSync(join(workingTree, "manifests/quickstart.yaml"), "utf8"));
+    if (parsed.kind === "invalid") throw new Error(parsed.problems.map(({ message }) => message).join(" "));
+    const chain = await startBenchFleet({ ...context, swarm: parsed.swarm });
     try {
-      const { url: gateway, pid } = chain.gateway;
+      const { gateway } = chain.fleet.view.endpoints;
+      const pid = chain.fleet.pidOf("quickstart-gateway-0");
+      if (pid === undefined) throw new Error("the gateway does not run");
       let files = 0;
       let last = "";
       const upload = async (until: number): Promise<number> => {

@@ -18,6 +18,7 @@ npm run simulate -- --seed 42 --everything`,
 npm run bench -- --figure alone --runs 1 --seconds 1 --warmup 0 --soak 1 \\
   --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles
 npm run bench -- --age 1m --rate 10 --runs 1 --seconds 1 --warmup 0 --soak 0.02
+npm run bench -- --figure documents --scenario post,grpc --window 20 --seconds 0.2 --warmup 0 --sweep out.svg
 npm run bench -- --help
 ls out.json .bench/profiles/*.cpuprofile`,
   "bench:gateway": "npm run bench:gateway -- --pairs 1",

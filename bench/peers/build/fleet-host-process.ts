@@ -1,24 +1,21 @@
 /**
  * Runs a fleet of the build in a directory until the parent disconnects. It runs with that build's Node and uses only
- * that build's code, except this file and `start-swarm-with-gateway.ts`.
+ * that build's code, except this file.
  */
 import { join } from "node:path";
 import type { BenchFleet } from "../../fleet.ts";
 import type { LoadTarget } from "../../load/generator-ipc-messages.ts";
-import { startWithGateway } from "../../start-swarm-with-gateway.ts";
-import type { GatewayProcess } from "../../system-under-test.ts";
 
 export type HostEvent =
   | {
       readonly kind: "started";
       readonly target: LoadTarget;
-      readonly gateway: GatewayProcess | undefined;
       readonly pids: readonly number[];
     }
   | { readonly kind: "killed"; readonly leader: string }
   | { readonly kind: "failed"; readonly reason: string };
 
-const [root = "", directory = "", portBase, withGateway] = process.argv.slice(2);
+const [root = "", directory = "", portBase] = process.argv.slice(2);
 const emitEvent = (event: HostEvent): void => {
   if (process.connected) process.send?.(event);
 };
@@ -30,11 +27,11 @@ process.on("SIGINT", () => {});
 try {
   const options = { directory, portBase: Number(portBase), signal: disconnected.signal };
   const { startBenchFleet }: typeof import("../../fleet.ts") = await import(join(root, "bench/fleet.ts"));
-  const fleet: BenchFleet = await (withGateway ? startWithGateway(root, options) : startBenchFleet(options));
+  const fleet: BenchFleet = await startBenchFleet(options);
   disconnected.signal.addEventListener("abort", () => void fleet.close());
   process.on("message", async () => emitEvent({ kind: "killed", leader: await fleet.killLeader() }));
-  const { target, gateway } = fleet;
-  emitEvent({ kind: "started", target, gateway, pids: fleet.pids().filter((pid) => pid !== undefined) });
+  const { target } = fleet;
+  emitEvent({ kind: "started", target, pids: fleet.pids().filter((pid) => pid !== undefined) });
 } catch (error) {
   emitEvent({ kind: "failed", reason: error instanceof Error ? error.message : String(error) });
 }

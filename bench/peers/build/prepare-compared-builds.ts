@@ -26,8 +26,8 @@ function createBuildSystem(name: string, description: string, root: string): Sys
   return { name, description, figures: buildFigureNames, start: (options) => startBuild(root, options) };
 }
 
-async function startBuild(root: string, { directory, portBase, signal, withGateway }: StartOptions): Promise<Chain> {
-  const args = [root, resolve(directory), String(portBase), ...(withGateway ? ["with gateway"] : [])];
+async function startBuild(root: string, { directory, portBase, signal }: StartOptions): Promise<Chain> {
+  const args = [root, resolve(directory), String(portBase)];
   const host = fork(join(import.meta.dirname, "fleet-host-process.ts"), args, {
     cwd: root,
     execPath: join(root, "node_modules/.bin/node"),
@@ -44,11 +44,10 @@ async function startBuild(root: string, { directory, portBase, signal, withGatew
     await ended;
   };
   try {
-    const { target, gateway, pids } = await nextEvent<"started">();
+    const { target, pids } = await nextEvent<"started">();
     return {
       root,
       target,
-      ...(gateway && { gateway }),
       pids: () => pids,
       async killLeader() {
         host.send("kill the leader");

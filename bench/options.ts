@@ -62,7 +62,7 @@ npm run bench -- --figure documents [options]
   (defaults: 3 runs of 5 s after 20 s). --peer takes a commit.
 
   --scenario NAME,… post, grpc, production, replica (the default: these four), production-grpc
-  --window N        documents in flight, instead of each scenario's number
+  --window N        documents in flight for this build, instead of each scenario's number
   --sweep FILE      plots latency against load as SVG instead (default: post and grpc, 3 s a step)
   --profile DIR     CPU profiles of a gateway, a validator and an archiver in the last run`;
 

@@ -108,15 +108,13 @@ export async function measureScenarios(context: Context, builds: readonly Build[
   const series: Series[] = [];
   for (const [setup, names] of Map.groupBy(context.scenarios, (name) => scenarios[name].setup)) {
     if (context.signal.aborted) break;
-    const windowOf = (name: ScenarioName) => context.window ?? scenarios[name].window;
-    const needed = names.some((name) => scenarios[name].isCompared) ? builds : builds.slice(0, 1);
+    const needed = names.some((name) => scenarios[name].peerWindow) ? builds : builds.slice(0, 1);
     await withSwarms(context, needed, setup, async (loads) => {
       const turns = loads.flatMap((run, at) =>
-        names
-          .filter((name) => at === 0 || scenarios[name].isCompared)
-          .map(
-            (scenario): Turn => ({ run, scenario, build: needed[at]!.name, window: windowOf(scenario), rounds: [] }),
-          ),
+        names.flatMap((scenario): Turn[] => {
+          const window = at === 0 ? (context.window ?? scenarios[scenario].window) : scenarios[scenario].peerWindow;
+          return window === undefined ? [] : [{ run, scenario, build: needed[at]!.name, window, rounds: [] }];
+        }),
       );
       await takeTurns(context, turns);
       series.push(...turns);

@@ -6,16 +6,17 @@ export interface Scenario {
   readonly transport: "http" | "grpc";
   /** Documents in flight, of all banks together. */
   readonly window: number;
-  /** Whether the other build runs it too. */
-  readonly isCompared: boolean;
+  /** The same for the other build; absent if it does not run the scenario. */
+  readonly peerWindow?: number;
 }
 
-export const scenarios = {
-  post: { setup: "quickstart", transport: "http", window: 800, isCompared: true },
-  grpc: { setup: "quickstart", transport: "grpc", window: 3_000, isCompared: false },
-  production: { setup: "production", transport: "http", window: 800, isCompared: true },
-  "production-grpc": { setup: "production", transport: "grpc", window: 3_000, isCompared: false },
-  replica: { setup: "replicated", transport: "http", window: 800, isCompared: false },
-} as const satisfies Record<string, Scenario>;
+export type ScenarioName = "post" | "grpc" | "production" | "production-grpc" | "replica";
 
-export type ScenarioName = keyof typeof scenarios;
+/** A larger window gives larger blocks and more latency. That of `post` is bounded by the target for its p50. */
+export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
+  post: { setup: "quickstart", transport: "http", window: 1_500, peerWindow: 800 },
+  grpc: { setup: "quickstart", transport: "grpc", window: 3_000 },
+  production: { setup: "production", transport: "http", window: 1_500, peerWindow: 800 },
+  "production-grpc": { setup: "production", transport: "grpc", window: 3_000 },
+  replica: { setup: "replicated", transport: "http", window: 800 },
+};

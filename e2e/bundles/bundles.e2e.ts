@@ -2,7 +2,7 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect } from "vitest";
+import { beforeAll, expect, vi } from "vitest";
 import { fetchProof } from "../../cli/client/fetch-payment-proof.ts";
 import { createHome } from "../../cli/testing/run-cli-process.ts";
 import type { Devnet } from "../../devnet/devnet.ts";
@@ -40,7 +40,7 @@ beforeAll(async () => {
   defer(devnet.close);
   firstGatewayPid = devnet.pidOf("quickstart-gateway-0");
   await waitForStatus(devnet, "the governance set", (status) => Boolean(status.governance), 30_000);
-  for (const [name, seed] of await devnet.seeds()) writeKey(name || "operator", seed);
+  for (const [name, seed] of await devnet.seeds()) if (readSeed(seed)) writeKey(name || "operator", seed);
 });
 
 async function giveGatewaysKey(name: string): Promise<string> {
@@ -84,9 +84,12 @@ async function pay(bic: string, amount = "1.00"): Promise<"delegate" | "bank"> {
     .poll(async () => (await call(bic, `/payments/${uetr}`)).json(), patience)
     .toMatchObject({ status: "ACSC" });
   const validators = devnet.view.links.map(({ settlement }) => settlement);
-  const proof = await fetchProof(validators, uetr, bic);
-  if (proof.kind !== "proof") throw new Error(JSON.stringify(proof));
-  return unwrap(decodeProof(proof.bytes)).kind === creditBundle ? "delegate" : "bank";
+  // A proof needs the next block.
+  return vi.waitFor(async () => {
+    const proof = await fetchProof(validators, uetr, bic);
+    if (proof.kind !== "proof") throw new Error(JSON.stringify(proof));
+    return unwrap(decodeProof(proof.bytes)).kind === creditBundle ? "delegate" : "bank";
+  }, patience);
 }
 
 /** Unlike `expect.poll`, fails if a payment on the way does not settle. */

@@ -61,7 +61,7 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
   const isDocuments = options.figures.includes("documents");
   // Fails on an invalid target document before measuring, not after.
   if (options.write !== undefined)
-    replaceTable(readFileSync(options.write, "utf8"), "", isDocuments ? undefined : options.peer);
+    replaceTable(readFileSync(options.write, "utf8"), "", isDocuments ? "documents" : options.peer);
   const stop = new AbortController();
   process.once("SIGINT", () => stop.abort());
   process.once("SIGTERM", () => stop.abort());

@@ -1,8 +1,8 @@
 /** The figure `documents`: from a bank's pacs.008 to its final pacs.002 and the delivery, with mTLS. */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { describeHost, loadAverage } from "../host-info.ts";
 import { checkOut, describeWorkingTree, resolveCommit, workingTree } from "../peers/build/checkout.ts";
-import { writeSection } from "../report.ts";
+import { replaceTable } from "../report.ts";
 import { type Context, measureScenarios, ownBuild } from "./measure.ts";
 import { drawPlot } from "./plot.ts";
 import { sweepLoad } from "./sweep.ts";
@@ -35,8 +35,8 @@ export async function measureDocuments(context: Context, cache: string): Promise
   console.log(`${headline}\n\n${formatDetails(series)}`);
   if (context.signal.aborted) return 130;
   if (write !== undefined) {
-    writeSection(write, "bench:documents", headline);
-    writeSection(write, "bench:documents-details", formatDetails(series));
+    const page = replaceTable(readFileSync(write, "utf8"), headline, "documents");
+    writeFileSync(write, replaceTable(page, formatDetails(series), "documents-details"));
   }
   return failures.length > 0 ? 1 : 0;
 }

@@ -4,7 +4,7 @@ import type { Listener, Transport } from "./transport.ts";
 
 const documentsPerMessage = 64;
 const windowBytes = 4 << 20;
-const outcomeAccepted = 1;
+const [outcomeAccepted, outcomeBusy] = [1, 7];
 
 export const grpcTransport: Transport = ({ ports, secureContext }, cursors, listener) => {
   const settings = { initialWindowSize: windowBytes };
@@ -17,6 +17,7 @@ export const grpcTransport: Transport = ({ ports, secureContext }, cursors, list
     ).end(frame(varint(1 << 3) + varint(at + 1) + field(2, cursors[feed])));
   const documents = call(session, "SubmitDocuments", listener, (result) => {
     if (result[2]?.[0] === outcomeAccepted) listener.accepted(String(result[1]?.[0]));
+    else if (result[2]?.[0] === outcomeBusy) listener.throttled(String(result[1]?.[0]));
     else listener.failed(`a document was not accepted: ${JSON.stringify(result)}`);
   });
   const waiting: string[] = [];

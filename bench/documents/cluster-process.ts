@@ -126,10 +126,13 @@ function describePod({ metadata, spec }: V1Pod): Pod {
 async function awaitPods(): Promise<readonly Pod[]> {
   const { replicas, gateway, archive } = manifest.spec;
   const isReady = ({ status }: V1Pod) => status?.containerStatuses?.[0]?.ready;
-  for (; ; await delay(250)) {
+  for (let polls = 1; ; polls++) {
     const all = (await request(pods))["items"] as readonly V1Pod[];
     if (all.length >= replicas + gateway.replicas + (archive ? 1 : 0) && all.every(isReady))
       return all.map(describePod).sort((a, b) => a.name.localeCompare(b.name));
+    if (polls % 120 === 0)
+      console.error("not ready:", ...all.filter((pod) => !isReady(pod)).map((pod) => pod.metadata?.name));
+    await delay(250);
   }
 }
 

@@ -24,7 +24,7 @@ export function readManifest(root: string, setup: Setup) {
   const { image: _, monitoring: __, autoscaling: ___, checkpoints: ____, ...spec } = sample.spec;
   const { resources, tls } = production.spec.gateway;
   spec.gateway = { ...spec.gateway, resources, tls, ...(setup === "replicated" && { replicas: 2 }) };
-  for (const region of spec.regions) region.nodeSelector = undefined;
+  for (const placed of [...spec.regions, spec.gateway, spec.archive ?? {}]) placed.nodeSelector = undefined;
   if (spec.archive) {
     const volumes = { destination: { pvc: {} }, keys: undefined, zones: undefined };
     spec.archive = { ...spec.archive, ...volumes, intervalSeconds: archiveIntervalSeconds };

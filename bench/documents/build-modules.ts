@@ -39,7 +39,8 @@ export async function loadBuild(root: string): Promise<BuildModules> {
       return { ...opened, cluster: opened.world };
     },
     startOperator(options) {
-      const operator = build.startOperator(options);
+      const gatewayPorts = (name: string) => options.platform.gatewayPorts(name, {});
+      const operator = build.startOperator({ ...options, platform: { ...options.platform, gatewayPorts } });
       return { ...operator, enqueue: operator.wake };
     },
   };

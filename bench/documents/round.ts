@@ -63,10 +63,7 @@ export async function runRound(banks: Banks, pods: readonly Pod[], options: Roun
   }
   const profiled =
     profile === undefined ? [] : [...Map.groupBy(pods, (pod) => pod.container).values()].map((of) => of[0]!);
-  /** A closed loop completes in waves, so the measurement covers a whole number of its windows. */
-  async function sample(since: number) {
-    const cycle = "window" in load ? load.window : 1;
-    const target = since + cycle * (Math.floor((completed - since) / cycle) + 1);
+  async function sampleAt(target: number) {
     const deadline = performance.now() + drainMs;
     while (completed < target && performance.now() < deadline) await wait(5);
     for (const { pid } of profiled) process.kill(pid, "SIGUSR2");
@@ -74,12 +71,14 @@ export async function runRound(banks: Banks, pods: readonly Pod[], options: Roun
     return { at: performance.now(), completed, throttled: banks.throttled(), cpu };
   }
 
+  // A closed loop completes in waves, so the measurement covers a whole number of its windows.
+  const cycle = "window" in load ? load.window : 1;
   void generate();
   await wait(rampMs);
-  const start = await sample(0);
+  const start = await sampleAt(Math.max(cycle, completed + 1));
   phase = "measure";
   await wait(measureMs);
-  const end = await sample(start.completed);
+  const end = await sampleAt(completed + cycle - ((completed - start.completed) % cycle));
   phase = "drain";
   const profileOf = (pod: Pod) => join(pod.workingDirectory, "profile");
   const isDone = () => banks.inFlight() === 0 && profiled.map(profileOf).every(existsSync);

@@ -19,14 +19,14 @@ export interface Percentiles {
 }
 
 /** The sample of rank ⌈q·n⌉ (nearest rank), so always a measured value; NaN without samples. */
-export function quantile(sorted: readonly number[], q: number): number {
+export function quantile(sorted: ArrayLike<number>, q: number): number {
   const rank = Math.min(sorted.length, Math.max(1, Math.ceil(q * sorted.length)));
   return sorted[rank - 1] ?? Number.NaN;
 }
 
 /** Exact percentiles: the samples are sorted, so the tail has no bucket error. */
 export function percentiles(samples: readonly number[]): Percentiles {
-  const sorted = [...samples].sort((a, b) => a - b);
+  const sorted = new Float64Array(samples).sort();
   return {
     count: sorted.length,
     p50: quantile(sorted, 0.5),

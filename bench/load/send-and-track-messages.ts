@@ -2,6 +2,7 @@
 
 import { createBundleQueue } from "./bundle-queue.ts";
 import type { SwarmTarget } from "./generator-ipc-messages.ts";
+import { PagedMap } from "./paged-map.ts";
 import { startWatch } from "./settlement-watcher.ts";
 import { createBundleMaker, type PreparedMessage } from "./signed-message-builder.ts";
 import { createSubmitter } from "./submitter.ts";
@@ -67,7 +68,7 @@ const popCount = (set: number): number => (set === 0 ? 0 : (set & 1) + popCount(
 
 export function createEngine({ target, watch, finality, onRefused }: EngineOptions): Engine {
   const submitters = target.urls.map(createSubmitter);
-  const flights = new Map<number, InFlightEntry>();
+  const flights = new PagedMap<InFlightEntry>();
   const finalTimes = new Map<number, number>();
   let finalHeight = 0;
   let nextValidator = 0;
@@ -126,7 +127,7 @@ export function createEngine({ target, watch, finality, onRefused }: EngineOptio
   return {
     send(message, intended, done) {
       const flight = trackMessage(message, intended);
-      flights.set(message.number, { flight, done, reports: 0 });
+      flights.add(message.number, { flight, done, reports: 0 });
       const to = nextValidator++;
       if (message.inBundle) queues[to % queues.length]?.(message.body, flight);
       else attempt(message.body, to, [flight]);

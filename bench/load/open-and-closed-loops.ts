@@ -14,6 +14,9 @@ export type Send = (message: PreparedMessage, intended: number, done?: () => voi
 /** Returns the next message to send. */
 export type Supply = () => PreparedMessage;
 
+/** Longest wait for the settlement with which a measured interval begins or ends. */
+const maxAlignmentMs = 5_000;
+
 /** Keeps `window` messages in flight: when one settles, the next is sent at once. */
 export async function runClosedLoop(
   send: Send,
@@ -23,13 +26,22 @@ export async function runClosedLoop(
   interval: Interval,
 ): Promise<void> {
   let stopped = false;
+  let onSettled: (() => void) | undefined;
+  // A block may settle half the window, so an interval that began and ended between blocks would miscount by as much.
+  const nextSettlement = () =>
+    new Promise<void>((resolve) => {
+      onSettled = resolve;
+      setTimeout(resolve, maxAlignmentMs).unref();
+    });
   const next = (): void => {
+    onSettled?.();
+    onSettled = undefined;
     if (!stopped) send(supply(), performance.now(), next);
   };
   for (let at = 0; at < window; at++) next();
-  await delay(times.warmupMs);
+  await delay(times.warmupMs).then(nextSettlement);
   interval.start();
-  await delay(times.measureMs);
+  await delay(times.measureMs).then(nextSettlement);
   interval.end();
   stopped = true;
 }

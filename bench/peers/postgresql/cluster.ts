@@ -38,7 +38,7 @@ const variants = [
     summary: "a transaction for each payment",
     figures: ["singles"],
     singlesWindow: 64,
-    client: { batched: false, connections: 32 },
+    client: { batched: false, connections: 64 },
   },
 ];
 type ClientOptions = (typeof variants)[number]["client"];

@@ -44,6 +44,7 @@ export const usage = `npm run bench -- [options]
   --age TIME        compares a new chain with one that has the executed keys of this time, such as 30m, 6h or 1d,
                     at most 5d: rate, restart, join and memory (defaults: 3 runs of 5 s after 2 s)
   --rate N          payments per second of that time (default 1000); memory is measured at this rate
+  --window N        messages in flight in files and singles, instead of each system's best number
   --runs N          runs of each, every one on a fresh chain (default 3; with --peer COMMIT 10, fewer than 8 cannot separate a
                     small difference from noise)
   --seconds S       measured time of a load (default 10; with --peer COMMIT 6)

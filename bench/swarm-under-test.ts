@@ -7,6 +7,6 @@ export const validatorSwarmSystem: System = {
   name: "validator-swarm",
   description: "four validator processes, every region required, durable votes",
   figures: figureNames,
-  singlesWindow: 65_536,
+  singlesWindow: 163_840,
   start: startBenchFleet,
 };

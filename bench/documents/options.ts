@@ -17,8 +17,8 @@ type Arguments = Partial<
 export function parseDocumentsOptions(values: Arguments): DocumentsOptions | string {
   const { figure, scenario, sweep, peer, write, profile } = values;
   if (figure !== "documents" && figure?.includes("documents")) return "--figure documents runs without other figures";
-  if (figure !== "documents" && (scenario ?? values.window ?? sweep) !== undefined)
-    return "--scenario, --window and --sweep need --figure documents";
+  if (figure !== "documents" && (scenario ?? sweep) !== undefined)
+    return "--scenario and --sweep need --figure documents";
   if (sweep !== undefined && (peer ?? write ?? profile) !== undefined)
     return "--sweep excludes --peer, --write and --profile";
   const names = (scenario ?? (sweep === undefined ? "post,grpc,production,replica" : "post,grpc")).split(",");

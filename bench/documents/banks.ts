@@ -8,6 +8,7 @@ import type { Endpoint, Feed, Listener, Transport } from "./transport.ts";
 export type BankState = Bank & Endpoint & { readonly cursors: Record<Feed, string> };
 
 export interface Banks {
+  readonly count: number;
   /** Calls `done` once the document is accepted, its sender has read ACSC, and its creditor has read the pacs.008. */
   readonly send: (done: () => void) => void;
   readonly inFlight: () => number;
@@ -80,6 +81,7 @@ export function connectBanks(banks: readonly BankState[], transport: Transport):
   const creditors = banks.map((from) => banks.filter((to) => to !== from && to.currency === from.currency));
 
   return {
+    count: banks.length,
     send(done) {
       const at = sent++ % banks.length;
       const { bic: from, currency } = banks[at]!;

@@ -1,10 +1,12 @@
-/** HTTP/1.1 with one kept-alive connection for each unanswered document. */
+/** HTTP/1.1 over a pool of kept-alive connections. The wait for a free one counts as latency. */
 import { get } from "node:https";
 import { type ConnectionOptions, connect, type TLSSocket } from "node:tls";
 import type { Feed, Listener, Transport } from "./transport.ts";
 
 /** Concurrent handshakes of a bank; more would overflow the gateway's accept queue. */
 const maxOpening = 32;
+/** Connections of a bank. Those of four stay within the files that a gateway takes at once. */
+const poolSize = 200;
 
 export const httpTransport: Transport = ({ bic, ports, secureContext }, cursors, listener) => {
   const target = { host: "127.0.0.1", port: ports["clients"] ?? 0, secureContext };
@@ -45,10 +47,13 @@ function createPool(target: ConnectionOptions, listener: Listener) {
   const idle: ((request: Request) => void)[] = [];
   const queued: Request[] = [];
   let opening = 0;
+  let isFilling = true;
 
   function dispatch(): void {
-    while (queued.length > 0 && idle.length > 0) idle.shift()!(queued.shift()!);
-    while (opening < Math.min(maxOpening, queued.length)) open();
+    // A busy gateway accepts few connections a second, so handshakes would last through the measurement.
+    isFilling = sockets.size === 0 || (isFilling && idle.length < poolSize);
+    while (!isFilling && queued.length > 0 && idle.length > 0) idle.shift()!(queued.shift()!);
+    while (queued.length > 0 && opening < maxOpening && sockets.size < poolSize) open();
   }
 
   function open(): void {

@@ -73,6 +73,10 @@ export async function runRound(banks: Banks, pods: readonly Pod[], options: Roun
 
   // A closed loop completes in waves, so the measurement covers a whole number of its windows.
   const cycle = "window" in load ? load.window : 1;
+  // A payment of each bank opens its connections.
+  for (let bank = 0; bank < banks.count; bank++) banks.send(() => {});
+  for (const deadline = performance.now() + drainMs; banks.inFlight() > 0 && performance.now() < deadline; )
+    await wait(20);
   void generate();
   await wait(rampMs);
   const start = await sampleAt(Math.max(cycle, completed + 1));

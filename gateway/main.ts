@@ -1,6 +1,7 @@
 /** The gateway's process: `node gateway/main.ts --config FILE`. */
 import type { AddressInfo, Server } from "node:net";
 import { parseArgs } from "node:util";
+import { setFlagsFromString } from "node:v8";
 import { pino } from "pino";
 import { awaitPendingOutcomes } from "./drain-pending-outcomes.ts";
 import { openGateway } from "./gateway.ts";
@@ -27,6 +28,8 @@ const graceMs = 20_000;
 async function main(): Promise<void> {
   const { config: file } = values;
   if (file === undefined) return void fail("--config FILE is needed");
+  // Under a pod's memory limit V8 would mark the whole heap once a second, for a fifth of a busy gateway's CPU.
+  setFlagsFromString("--heap-growing-percent=120");
   const flush = startTelemetry(process.env);
   while ((await serve(file)) === "outdated") log.info("starting again with the records of the new chain");
   await flush();

@@ -20,6 +20,7 @@ import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { seedSigner } from "../../lib/keys/signer.ts";
 import { findFreePort } from "../../lib/testing/free-port.ts";
+import { mallocEnv } from "../../operator/objects/pod.ts";
 import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 
 const total = Number(process.env["PAYMENTS"] ?? 1_000_000);
@@ -45,7 +46,11 @@ async function startGateway() {
   const settings = { dataDir, delegateKeyFile: keyFile, allowInsecureInstitutionHeader: true, limits: { storeBytes } };
   writeFileSync(file, JSON.stringify({ listen: { port }, validators: swarm.validators, institutions, ...settings }));
   const args = [...heapFlags, join(import.meta.dirname, "../../gateway/main.ts"), "--config", file];
-  const child = spawn(process.execPath, args, { stdio: ["ignore", openSync(join(directory, "log"), "w"), "inherit"] });
+  const env = { ...process.env, ...Object.fromEntries(mallocEnv.map(({ name, value }) => [name, value])) };
+  const child = spawn(process.execPath, args, {
+    env,
+    stdio: ["ignore", openSync(join(directory, "log"), "w"), "inherit"],
+  });
   defer(() => child.kill("SIGKILL"));
   await expect.poll(async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).status, { timeout: 60_000 }).toBe(200);
   const blocks = setInterval(() => swarm.settle(), 100);

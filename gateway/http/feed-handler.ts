@@ -74,8 +74,10 @@ function goneResponse(chain: Directory, gone: Gone): HttpResponse {
 }
 
 function* serializeEntries(chain: Directory, entries: readonly FeedEntry[]): Generator<string> {
-  for (const { xml, ...head } of entries) {
-    yield `${JSON.stringify({ cursor: formatCursor(chain, cursorOf(head)), ...head }).slice(0, -1)},"xml":"`;
+  for (const entry of entries) {
+    const { kind, height, position, name, messageId, from, settled, uetrs, xml } = entry;
+    const cursor = formatCursor(chain, cursorOf(entry));
+    yield `${JSON.stringify({ cursor, kind, height, position, name, messageId, from, settled, uetrs }).slice(0, -1)},"xml":"`;
     for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
     yield '"}\n';
   }

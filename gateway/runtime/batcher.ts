@@ -11,6 +11,8 @@ export interface BatcherOptions<Item, Answer> {
   readonly maxItems: number;
   readonly maxBytes: number;
   readonly sizeOf: (item: Item) => number;
+  /** Delays a batch, so that it grows. `queued` returns the current number of waiting items. */
+  readonly linger?: (queued: () => number) => Promise<void>;
   /** Sends a batch and resolves with a result for each item, in order. A rejection goes to each of them. */
   readonly send: (items: readonly Item[]) => Promise<readonly Answer[]>;
 }
@@ -22,7 +24,7 @@ interface QueuedItem<Item, Answer> {
 }
 
 export function createBatcher<Item, Answer>(options: BatcherOptions<Item, Answer>): Batcher<Item, Answer> {
-  const { maxItems, maxBytes, sizeOf, send } = options;
+  const { maxItems, maxBytes, sizeOf, linger, send } = options;
   const queue: QueuedItem<Item, Answer>[] = [];
   let sending = false;
 
@@ -42,6 +44,7 @@ export function createBatcher<Item, Answer>(options: BatcherOptions<Item, Answer
     // Items that arrive in the same event loop iteration go into one batch.
     await yieldToEventLoop();
     while (queue.length > 0) {
+      if (linger) await linger(() => queue.length);
       const batch = nextBatch();
       try {
         const answers = await send(batch.map(({ item }) => item));

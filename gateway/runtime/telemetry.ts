@@ -1,9 +1,11 @@
 /** OpenTelemetry: spans are exported by OTLP when `OTEL_EXPORTER_OTLP_ENDPOINT` is set, and cost nothing otherwise. */
-import { context, propagation, type Span, SpanStatusCode, trace } from "@opentelemetry/api";
+import { context, propagation, SpanStatusCode, trace } from "@opentelemetry/api";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-http";
 import { resourceFromAttributes } from "@opentelemetry/resources";
 import { BatchSpanProcessor, NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { ATTR_SERVICE_NAME } from "@opentelemetry/semantic-conventions";
+
+let isExporting = false;
 
 /** Starts the export if configured. The returned function flushes remaining spans, if the collector takes them. */
 export function startTelemetry(environment: NodeJS.ProcessEnv): () => Promise<void> {
@@ -13,20 +15,22 @@ export function startTelemetry(environment: NodeJS.ProcessEnv): () => Promise<vo
     spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
   });
   provider.register();
+  isExporting = true;
   return () => provider.shutdown().catch(() => {});
 }
 
 /** Runs work in a span and passes it the W3C traceparent for calls elsewhere, empty when nothing is traced. */
-export async function withSpan<T>(
+export function withSpan<T>(
   name: string,
   attributes: Record<string, string | number>,
-  work: (span: Span, traceparent: string) => Promise<T>,
+  work: (traceparent: string) => Promise<T>,
 ): Promise<T> {
+  if (!isExporting) return work("");
   return trace.getTracer("gateway").startActiveSpan(name, { attributes }, async (span) => {
     const carrier: { traceparent?: string } = {};
     propagation.inject(context.active(), carrier);
     try {
-      return await work(span, carrier.traceparent ?? "");
+      return await work(carrier.traceparent ?? "");
     } catch (error) {
       span.setStatus({ code: SpanStatusCode.ERROR });
       throw error;

@@ -27,6 +27,7 @@ import {
 } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
 import { type Batcher, createBatcher } from "../runtime/batcher.ts";
+import { createLinger } from "./bundle-linger.ts";
 import type { Resubmitter, SentEntry, TrackedMessage } from "./resubmission.ts";
 
 export interface BundledPayment extends TrackedMessage {
@@ -118,6 +119,7 @@ export function createBundles({ keys, directory, resubmitter, now }: BundlesOpti
       maxItems: maxBundleEntries,
       maxBytes: maxPrivateBytes,
       sizeOf: ({ privatePayload }) => privatePayload.length + entryLength,
+      linger: createLinger(),
       send: (queued) => sendBundle(queued, delegate),
     });
 

@@ -159,7 +159,7 @@ async function acceptFile(
     : await options.store.add(await runCooperatively(buildFileRecord(attempt, prepared, messages)));
   if (state === undefined) throw new StorageError("the file's record is no longer kept");
   const attributes = { "payment.count": checked.payments.length, "message.count": messages.length };
-  return withSpan("gateway.file", attributes, async (_span, traceparent) => {
+  return withSpan("gateway.file", attributes, async (traceparent) => {
     const started = performance.now();
     const answer = await submitAll(
       attempt,

@@ -27,7 +27,7 @@ import {
   withAnnotationNames,
 } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
-import { tracingEnv } from "./pod.ts";
+import { mallocEnv, tracingEnv } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
 
 export interface GatewayInput {
@@ -318,7 +318,7 @@ function podTemplate(
           args: ["--config", `${mountPath("config")}/${file}`],
           workingDir,
           // Gateways decide which traces are sampled; validators follow.
-          env: traced.length === 0 ? [] : [...traced, sampler],
+          env: [...mallocEnv, ...(traced.length === 0 ? [] : [...traced, sampler])],
           ports: [
             { name: "clients", containerPort: ports.clients },
             { name: "metrics", containerPort: ports.metrics },

@@ -38,12 +38,12 @@ import type { Platform } from "./platform-interface.ts";
 import { restrictedContainer, restrictedPod } from "./pod-security-context.ts";
 
 /** Variables that bound the freed memory that a process keeps (docs/operations/running-a-validator.md). */
-export const allocatorEnv = [
+export const mallocEnv = [
   { name: "MALLOC_ARENA_MAX", value: "2" },
   { name: "MALLOC_MMAP_THRESHOLD_", value: "1048576" },
   { name: "MALLOC_TRIM_THRESHOLD_", value: "16777216" },
-  { name: "NODE_OPTIONS", value: "--max-semi-space-size=8" },
 ];
+export const allocatorEnv = [...mallocEnv, { name: "NODE_OPTIONS", value: "--max-semi-space-size=8" }];
 /** Label that identifies a region's nodes when the spec names no other. */
 const nodeRegionLabel = "topology.kubernetes.io/region";
 

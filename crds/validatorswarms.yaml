@@ -2731,6 +2731,9 @@ spec:
                 - rule: "!(self.exposure.port in [7101, 7102])"
                   message: Validators use the ports 7101 and 7102 for requests and metrics. Use another port.
                   fieldPath: .exposure.port
+                - rule: "!((has(self.gateway.port) ? self.gateway.port : 8443) in [7102, has(self.gateway.grpcPort) ? self.gateway.grpcPort : 8444]) && (!has(self.gateway.grpcPort) || self.gateway.grpcPort != 7102)"
+                  message: Gateways need different ports for HTTP (default 8443), gRPC (default 8444) and metrics (7102). Change gateway.port or gateway.grpcPort.
+                  fieldPath: .gateway
                 - rule: "self.regions.all(r, !has(r.tolerations) || r.tolerations.all(t, has(t.operator) && t.operator == 'Exists' ? !has(t.value) : has(t.key)))"
                   message: A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.
                   fieldPath: .regions

@@ -79,7 +79,7 @@ async function startAttack(name: string, target: Target): Promise<RunningAttack>
   return { confirm, end };
 }
 
-/** Times from POST to the report of settlement, ms; if one exceeds `boundMs`, more payments are sent. */
+/** Times from submission to the report of settlement, ms; if one exceeds `boundMs`, more payments are sent. */
 async function measureLatency(swarm: Swarm, boundMs = Number.POSITIVE_INFINITY, name?: string): Promise<Percentiles> {
   const payments = await openPayments(swarm.target);
   const attack = name === undefined ? undefined : await startAttack(name, swarm.target);

@@ -1,39 +1,31 @@
 /** Denial-of-service attacks by unauthorized clients and by banks. Dropped connections are reopened immediately. */
 
-import { type EventEmitter, once } from "node:events";
+import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { request } from "node:https";
 import { connect, type Socket } from "node:net";
-import { duplexPair } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
-import { LARGE_FILES } from "../../gateway/testing/large-files.ts";
+import type { LARGE_FILES } from "../../gateway/testing/large-files.ts";
 import type { Issued } from "../../lib/testing/certificates.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { expectStep } from "./attack-steps.ts";
+import {
+  type Attack,
+  abortHandshakes,
+  buildAttackerFile,
+  type Connection,
+  holdConnections,
+  host,
+  recordClientHello,
+  rejectedFiles,
+  retryAfterMs,
+  settlingFiles,
+  unreadTimeoutMs,
+} from "./attack-tools.ts";
+import { grpcAttacks } from "./grpc-attacks.ts";
 import { banks, type Target } from "./mtls-swarm-fixture.ts";
-
-const host = "127.0.0.1";
-/** Delays before reconnecting, before retrying a throttled request, and before abandoning unread responses. */
-const reconnectDelayMs = 20;
-const retryAfterMs = 1_000;
-const unreadTimeoutMs = 10_000;
-
-/** Large files of which some payments settle; the others are refused. */
-const settlingKinds = new Set([
-  "payments",
-  "payments with all the details there is room for",
-  "payments with the longest remittance",
-  "payments of which every other is refused",
-  "payments without a reference",
-  "deadlines, another for each payment",
-]);
-const settlingFiles = [...settlingKinds].map((kind) => LARGE_FILES[kind]!);
-const rejectedFiles = Object.keys(LARGE_FILES).flatMap((kind) => (settlingKinds.has(kind) ? [] : LARGE_FILES[kind]!));
-
-/** Resolves when the attack is in full effect. */
-type Attack = (target: Target) => Promise<unknown>;
 
 /** Legitimate load rather than an attack: it competes for CPU, so other payments' tail latency grows. */
 export const LARGEST_FILES = "a bank's largest files, which settle";
@@ -51,20 +43,11 @@ export const attacks: Readonly<Record<string, Attack>> = {
       holdConnections(128, () => connectHttp2(`https://${host}:${first!.rpc}`, { ca, ...certificates.attacker })),
     ]),
   "connections that end in the middle of a handshake": async ({ validators: [first], gateway }) => {
-    const abortAfterAnswer = (port: number, hello: string | Buffer) => {
-      const answered = expectStep(`handshakes aborted on port ${port}`, 8);
-      return holdConnections(8, () => {
-        const socket = connect(port, host);
-        socket.write(hello);
-        // The server has answered the hello and waits for the rest of the handshake.
-        return socket.once("data", answered).once("data", () => socket.resetAndDestroy());
-      });
-    };
     const hello = await recordClientHello();
     await Promise.all([
-      abortAfterAnswer(first!.rpc, hello),
-      abortAfterAnswer(gateway.clients, hello),
-      abortAfterAnswer(first!.p2p, "\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n"),
+      abortHandshakes(first!.rpc, hello),
+      abortHandshakes(gateway.clients, hello),
+      abortHandshakes(first!.p2p, "\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n"),
     ]);
   },
   "a bank's huge files": async (target) => {
@@ -113,37 +96,10 @@ export const attacks: Readonly<Record<string, Attack>> = {
       validators.map(({ rpc }) => holdConnections(64, () => openStatusWatch(rpc, ca, certificates.stranger, answered))),
     );
   },
+  ...grpcAttacks,
   // Runs last, because its payments keep settling after the uploads stop.
   [LARGEST_FILES]: async (target) => void uploadForever(target, settlingFiles, [202]),
 };
-
-type Connection = EventEmitter;
-
-/** Keeps that many connections open at all times. */
-async function holdConnections(count: number, dial: () => Connection, delayMs = reconnectDelayMs): Promise<void> {
-  const connected = expectStep("connections made", count);
-  const openConnection = () => {
-    const connection = dial();
-    connection.on("error", () => {});
-    // A request connects through its socket.
-    connection.once("connect", connected).once("socket", (socket: Socket) => socket.once("connect", connected));
-    connection.once("close", () => setTimeout(openConnection, delayMs));
-  };
-  for (let i = 0; i < count; i++) {
-    openConnection();
-    // Without pauses a burst would only fill the port's backlog.
-    if (i % 50 === 49) await delay(reconnectDelayMs);
-  }
-}
-
-/** Returns the first message of a TLS client. A TLS socket takes over its TCP socket, which then emits no data. */
-async function recordClientHello(): Promise<Buffer> {
-  const [socket, server] = duplexPair();
-  const client = connectTls({ socket });
-  const [hello] = await once(server, "data");
-  client.destroy();
-  return hello;
-}
 
 /** Pipelines `count` requests and never reads the responses. */
 function pipelineRequests(socket: Socket, path: string, count: number): Connection {
@@ -169,9 +125,6 @@ const startUpload = (target: Target) =>
 
 /** Just below the largest file that gateways accept, bytes. */
 const maxFileBytes = 60 * 1024 * 1024;
-
-const buildAttackerFile = (make: (typeof LARGE_FILES)[string], bytes: number, messageId: string): Buffer =>
-  Buffer.from(make(bytes, messageId).toString().replaceAll(banks.payer, banks.attacker));
 
 /** Statuses that refuse a file for its content or for the bank's quota, and not for the request's path or caller. */
 const refusals = [400, 413, 422, 429];

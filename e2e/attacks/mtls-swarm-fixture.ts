@@ -22,7 +22,7 @@ export const openingBalance = 1_000_000_000_000;
 export interface Target {
   /** Ports on the loopback address. */
   readonly validators: readonly { readonly p2p: number; readonly rpc: number; readonly metrics: number }[];
-  readonly gateway: { readonly clients: number; readonly metrics: number };
+  readonly gateway: { readonly clients: number; readonly grpc: number; readonly metrics: number };
   /** PEM. */
   readonly ca: string;
   readonly certificates: Readonly<Record<keyof typeof banks | "stranger", Issued>>;
@@ -32,8 +32,8 @@ export interface Target {
 export interface GatewayProcess {
   /** Port for clients. */
   readonly clients: number;
-  /** Ends the gateway like a machine failure; resolves when it is gone. */
-  readonly kill: () => Promise<void>;
+  /** Ends the gateway, by default like a machine failure; resolves when it is gone. */
+  readonly kill: (signal?: NodeJS.Signals) => Promise<void>;
   /** Resolves when the gateway can serve clients. */
   readonly start: () => Promise<void>;
   /** Kills the gateway and starts it without its records. */
@@ -107,8 +107,8 @@ async function launchProcesses(
     metrics: portBase + 3 * i + 2,
   }));
   const gatewayPorts = signing.map((_, i) => {
-    const clients = portBase + 3 * seats.length + 2 * i;
-    return { clients, metrics: clients + 1 };
+    const clients = portBase + 3 * seats.length + 3 * i;
+    return { clients, metrics: clients + 1, grpc: clients + 2 };
   });
   const own = await issueCertificate(authority, "CN=swarm");
   const tls = writeTls(directory, authority, own);
@@ -181,8 +181,8 @@ async function launchProcesses(
     let process: ChildProcess | undefined;
     return {
       clients: ports.clients,
-      async kill() {
-        if (process !== undefined) await stopProcess(process, "SIGKILL");
+      async kill(signal = "SIGKILL") {
+        if (process !== undefined) await stopProcess(process, signal);
       },
       async replaceVolume() {
         await this.kill();
@@ -216,7 +216,7 @@ async function launchProcesses(
     };
   }
 
-  function gatewayConfig(name: string, { clients, metrics }: Target["gateway"], signs: Signing): object {
+  function gatewayConfig(name: string, { clients, grpc, metrics }: Target["gateway"], signs: Signing): object {
     const delegateKeyFile = join(directory, "delegate.hex");
     writeFileSync(delegateKeyFile, hex(seedOf("delegate")));
     const institutions = Object.values(banks).map((bic) => {
@@ -225,7 +225,7 @@ async function launchProcesses(
       return { bic, keyFile };
     });
     return {
-      listen: { port: clients, tls },
+      listen: { port: clients, grpcPort: grpc, tls },
       metrics: { port: metrics },
       validators: seats.map((seat, i) => ({ seat, url: `https://127.0.0.1:${validators[i]!.rpc}` })),
       validatorTls: tls,

@@ -27,6 +27,12 @@ export const errorOf = ({ status, reason }: Refusal): ConnectError => new Connec
 
 export const STOPPING = new ConnectError("this gateway is stopping: continue at another", Code.Unavailable);
 
+/**
+ * Connect's generators keep their last message while they wait for the next, outside every quota. So a large request,
+ * and every response, is followed by an empty message, which is not on the wire.
+ */
+export const EMPTY_MESSAGE = Buffer.alloc(5);
+
 /** A response is cut after the result or entry that reaches this size. */
 export const RESPONSE_BYTES = 512 * 1024;
 

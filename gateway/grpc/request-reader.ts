@@ -5,7 +5,7 @@ import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createCondition } from "../../lib/async/condition.ts";
 import { MAX_MESSAGE_BYTES, SMALL_BYTES } from "../api/quotas.ts";
-import { type Call, STALLED_MS } from "./call.ts";
+import { type Call, EMPTY_MESSAGE, STALLED_MS } from "./call.ts";
 
 /** A compression flag and a length. */
 const PREFIX_BYTES = 5;
@@ -34,7 +34,7 @@ export async function* readMessages(
     quotas.released.notify();
   };
   // A consumer that fails does not resume this generator.
-  signal.addEventListener("abort", release);
+  call.closed.addEventListener("abort", release);
   while (await fill(prefix, 0)) {
     const length = prefix.readUInt32BE(1);
     if (prefix[0] !== 0) throw new ConnectError("messages must not be compressed", Code.Unimplemented);
@@ -48,12 +48,14 @@ export async function* readMessages(
       if (quotas.messages.tryAcquire(bic, length, zone)) held = length;
       else await quotas.released.wait();
     }
-    const message = Buffer.allocUnsafe(PREFIX_BYTES + length);
+    let message = Buffer.allocUnsafe(PREFIX_BYTES + length);
     await fill(message, prefix.copy(message));
     await call.pacer.take(2 + (length >> 13));
     const fields = countFields(schema, message.subarray(PREFIX_BYTES));
     if (fields >= 16) await call.pacer.take(fields >> 4);
     yield message;
+    message = EMPTY_MESSAGE;
+    if (held > 0) yield message;
     release();
   }
 }

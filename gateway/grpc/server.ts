@@ -28,7 +28,7 @@ export function createGrpcServer(context: ApiContext, stopWaiting: AbortSignal) 
   const service = createService(context, stopWaiting);
   const sockets = new Set<Socket>();
   const sessions = new Set<ServerHttp2Session>();
-  limitConnections(server, { maxOpen: 512, firstRequestMs: 10_000 });
+  limitConnections(server, { maxOpen: 1_024, firstRequestMs: 10_000 });
   server.on("stream", service.serve);
   server.on("connection", (socket: Socket) => {
     sockets.add(socket);

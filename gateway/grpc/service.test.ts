@@ -1,12 +1,14 @@
 import { once } from "node:events";
 import { connect, constants } from "node:http2";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { Code } from "@connectrpc/connect";
 import { encodeEnvelope } from "@connectrpc/connect/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { EntryKind, Feed, Outcome } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { frameDocuments, openFeed, openSubmission } from "../testing/grpc-client.ts";
 import { asSender, harness, until } from "../testing/harness.ts";
-import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+import { longestRemittance, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 
 const it = harness();
 const asReceiver = { "x-institution": "QSWDSESSXXX" };
@@ -129,6 +131,38 @@ test("a client that reads no results is not read either, and holds nothing once 
   expect(usedQuotas()).toEqual([24, 0, 206_000, 2]);
   session.destroy();
   await expect.poll(usedQuotas).toEqual([0, 0, 0, 0]);
+});
+
+test("an idle call keeps neither its last request nor its last response in memory", async () => {
+  setFlagsFromString("--expose-gc");
+  const measure = () => {
+    runInNewContext("gc(), gc()");
+    return process.memoryUsage().arrayBuffers;
+  };
+  const [session, large] = [open(), frameDocuments([{ xml: "<<".repeat(500_000) }])];
+  const feeds = Array.from({ length: 8 }, () => openFeed(session, Feed.DELIVERIES, "", asReceiver));
+  let received = 0;
+  for (const { stream } of feeds)
+    stream.on("data", (chunk) => {
+      received += chunk.length;
+    });
+  const before = measure();
+  for (let n = 0; n < 8; n++) {
+    const call = openSubmission(session, asSender);
+    call.stream.write(large);
+    await call.read(1);
+  }
+  await it.post(writeFile({ payments: [{ after: longestRemittance }] }));
+  await it.settle();
+  await until(() => received > 8 * longestRemittance.length);
+  await expect.poll(() => measure() - before, { timeout: 5_000 }).toBeLessThan(4_000_000);
+});
+
+test("a connection whose calls are refused again and again is closed", async () => {
+  const session = open();
+  let calls = 0;
+  for (; !session.closed; calls++) await openSubmission(session).status;
+  expect(calls).toBeGreaterThan(99);
 });
 
 test("cancelling a call does not free the quota of documents that are still being submitted", async () => {

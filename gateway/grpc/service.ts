@@ -23,7 +23,16 @@ import { TOO_MANY_STREAMS } from "../api/feeds.ts";
 import type { ApiContext } from "../api/handler-context.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import { awaitDrain } from "../runtime/http-responses.ts";
-import { type Call, createPacer, errorOf, type Pacer, RESPONSE_BYTES, STALLED_MS, STOPPING } from "./call.ts";
+import {
+  type Call,
+  createPacer,
+  EMPTY_MESSAGE,
+  errorOf,
+  type Pacer,
+  RESPONSE_BYTES,
+  STALLED_MS,
+  STOPPING,
+} from "./call.ts";
 import { readMessages } from "./request-reader.ts";
 import { DocumentStream } from "./submit-documents.ts";
 import { watchFeed } from "./watch-feed.ts";
@@ -37,6 +46,8 @@ const UNKNOWN_METHOD = new ConnectError(
 );
 /** What starting a call costs, in documents. */
 const CALL_COST = 16;
+/** Refused calls after which a connection gets GOAWAY: no quota limits how fast they come. */
+const MAX_REFUSALS = 100;
 
 /** `stopWaiting` ends feeds once they are up to date. */
 export function createService({ gateway, quotas, log }: ApiContext, stopWaiting: AbortSignal) {
@@ -46,12 +57,19 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
   const pacers = new Map<string, Pacer>();
   /** Open `SubmitDocuments` calls, and their ends. */
   const submitting = new Map<Call, Promise<void>>();
+  const refusals = new WeakMap<object, number>();
   let isStopping = false;
   const count = (code: Code | 0) => grpcCalls.inc({ code: code === 0 ? "ok" : codeToString(code) });
 
-  function refuse(stream: ServerHttp2Stream, error: ConnectError): void {
+  function refuse(stream: ServerHttp2Stream, error: ConnectError, status = 200): void {
+    const session = stream.session!;
     count(error.code);
-    stream.respond({ ...HEADERS, ...Object.fromEntries(setTrailerStatus(new Headers(), error)) }, { endStream: true });
+    stream.respond(
+      { ...HEADERS, ":status": status, ...Object.fromEntries(setTrailerStatus(new Headers(), error)) },
+      { endStream: true },
+    );
+    refusals.set(session, (refusals.get(session) ?? 0) + 1);
+    if (refusals.get(session) === MAX_REFUSALS) session.close();
   }
 
   function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
@@ -59,7 +77,7 @@ export function createService({ gateway, quotas, log }: ApiContext, stopWaiting:
     stream.on("error", () => {});
     if (stream.closed || stream.session?.socket === undefined) return;
     if (headers[":method"] !== "POST" || !/^application\/grpc(\+proto)?$/.test(headers["content-type"] ?? ""))
-      return stream.respond({ ":status": 415 }, { endStream: true });
+      return refuse(stream, UNKNOWN_METHOD, 415);
     const handler = handlers.get(headers[":path"] ?? "");
     if (handler === undefined) return refuse(stream, UNKNOWN_METHOD);
     if (isStopping) return refuse(stream, STOPPING);
@@ -150,9 +168,11 @@ async function runCall(handler: UniversalHandler, stream: ServerHttp2Stream, cal
     clearTimeout(timer);
   };
   // The body is read to its end even if the client has left, so that the handler releases what it holds.
-  for await (const message of body ?? [])
+  for await (const message of body ?? []) {
+    if (message.length === EMPTY_MESSAGE.length) continue;
     for (let at = 0; at < message.length && stream.writable; at += RESPONSE_BYTES)
       if (!stream.write(message.subarray(at, at + RESPONSE_BYTES))) await unlessStalled(awaitDrain(stream));
+  }
   if (!stream.writable) return Code.Canceled;
   stream.once("wantTrailers", () => {
     stream.sendTrailers(Object.fromEntries(trailer));

@@ -51,7 +51,6 @@ export class DocumentStream {
 
   /** Yields a result for every document that was taken, and then throws the reason if the intake ended early. */
   async *respond(requests: AsyncIterable<SubmitDocumentsRequest>): AsyncGenerator<{ results: DocumentResult[] }> {
-    const { intake, exchange } = this.call;
     void this.read(requests);
     while (this.isReading || this.unanswered > 0 || this.unsent.length > 0) {
       if (this.unsent.length === 0) {
@@ -60,18 +59,26 @@ export class DocumentStream {
         await yieldToEventLoop();
         continue;
       }
-      const results: DocumentResult[] = [];
-      for (let bytes = 0; bytes < RESPONSE_BYTES && results.length < this.unsent.length; ) {
-        const { result } = this.unsent[results.length]!;
-        results.push(result);
-        bytes += result.xml.length + result.id.length + result.detail.length;
-      }
-      for (const [outcome, { length }] of Map.groupBy(results, (result) => result.outcome))
-        exchange.gateway.metrics.grpcDocuments.inc({ outcome: Outcome[outcome]!.toLowerCase() }, length);
+      const results = this.nextBatch();
       yield { results };
       this.release(results.length);
+      // See `EMPTY_MESSAGE`.
+      results.length = 0;
+      yield { results };
     }
-    intake.signal.throwIfAborted();
+    this.call.intake.signal.throwIfAborted();
+  }
+
+  private nextBatch(): DocumentResult[] {
+    const results: DocumentResult[] = [];
+    for (let bytes = 0; bytes < RESPONSE_BYTES && results.length < this.unsent.length; ) {
+      const { result } = this.unsent[results.length]!;
+      results.push(result);
+      bytes += result.xml.length + result.id.length + result.detail.length;
+    }
+    for (const [outcome, { length }] of Map.groupBy(results, (result) => result.outcome))
+      this.call.exchange.gateway.metrics.grpcDocuments.inc({ outcome: Outcome[outcome]!.toLowerCase() }, length);
+    return results;
   }
 
   private release(count: number): void {
@@ -84,6 +91,7 @@ export class DocumentStream {
     const timer = setInterval(() => this.checkCaller(), REAUTHENTICATE_MS);
     try {
       for await (const { documents } of requests) {
+        if (documents.length === 0) continue;
         const deadline = performance.now() + MAX_WAIT_MS;
         await this.turns(exchange.caller.index, () => this.admit(documents, deadline));
         while (this.unsent.length >= MAX_UNSENT && !intake.signal.aborted) await this.changed.wait();

@@ -40,6 +40,9 @@ export async function* watchFeed(
           const entries = await runCooperatively(encodeBatch(chain, event.entries, at));
           at += entries.length;
           yield { entries };
+          // See `EMPTY_MESSAGE`.
+          entries.length = 0;
+          yield { entries };
         }
         break;
       case "progress":

@@ -60,6 +60,7 @@ async function buildRelease(commit: string): Promise<Readonly<Record<string, Uin
     [`${name}-${version}.tgz`]: archiveFolder("charts/validator-swarm"),
     [`${name}-${version}-manifests.tgz`]: archiveFolder("manifests"),
     [`${name}-${version}-crds.yaml`]: concatenateCrds(),
+    [`${name}-${version}-gateway.proto`]: readFileSync(join(root, "protocol/proto/gateway/v1/gateway.proto")),
     [archiveName]: archive,
     [`${pluginName}-${versionSuffix}.cdx.json`]: pluginBill,
     [`${pluginName}-${versionSuffix}.krew.yaml`]: buildKrewManifest(archiveName, digestOf(archive)),

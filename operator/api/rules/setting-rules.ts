@@ -223,6 +223,13 @@ export const settingRules: readonly Rule<Spec>[] = [
     sentence: "Validators use the ports 7101 and 7102 for requests and metrics. Use another port.",
     holds: ({ exposure }) => ![7_101, 7_102].includes(exposure.port),
   },
+  {
+    field: "gateway",
+    cel: "!((has(self.gateway.port) ? self.gateway.port : 8443) in [7102, has(self.gateway.grpcPort) ? self.gateway.grpcPort : 8444]) && (!has(self.gateway.grpcPort) || self.gateway.grpcPort != 7102)",
+    sentence:
+      "Gateways need different ports for HTTP (default 8443), gRPC (default 8444) and metrics (7102). Change gateway.port or gateway.grpcPort.",
+    holds: ({ gateway: { port = 8_443, grpcPort = 8_444 } }) => new Set([port, grpcPort, 7_102]).size === 3,
+  },
   ...tolerationRules(
     "regions",
     (rule) => `self.regions.all(r, !has(r.tolerations) || r.tolerations.all(t, ${rule}))`,

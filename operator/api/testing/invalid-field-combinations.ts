@@ -144,6 +144,13 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "10001 ms is above consensus.maxTimeout = 10000 ms. Lower it.",
   },
   {
+    name: "HTTP on the port of gRPC",
+    set: { "spec.gateway.port": 8_444 },
+    field: "spec.gateway",
+    message:
+      "Gateways need different ports for HTTP (default 8443), gRPC (default 8444) and metrics (7102). Change gateway.port or gateway.grpcPort.",
+  },
+  {
     name: "members on the port of requests",
     set: { "spec.exposure.port": 7_101 },
     field: "spec.exposure.port",

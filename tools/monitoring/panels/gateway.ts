@@ -64,5 +64,19 @@ export const gateway: Dashboard = {
       unit: "ops",
       queries: [{ expr: rate(of("gateway_deliveries_total"), "kind"), legend: "{{kind}}" }],
     },
+    {
+      title: "Documents over gRPC",
+      description: "By outcome. busy, unavailable: the client has to resend the document later.",
+      view: "lines",
+      unit: "ops",
+      queries: [{ expr: rate(of("gateway_grpc_documents_total"), "outcome"), legend: "{{outcome}}" }],
+    },
+    {
+      title: "Ended gRPC calls",
+      description: "By status code. unavailable is expected while gateways are replaced.",
+      view: "lines",
+      unit: "ops",
+      queries: [{ expr: rate(of("gateway_grpc_calls_total"), "code"), legend: "{{code}}" }],
+    },
   ],
 };

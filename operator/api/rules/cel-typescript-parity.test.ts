@@ -121,6 +121,8 @@ const anyEdits = fc.record({
     seatOwner: optional(fc.constant("a1".repeat(32))),
   }),
   "spec.exposure.port": fc.constantFrom(7_100, 7_101, 7_102),
+  "spec.gateway.port": optional(fc.constantFrom(9_000, 9_001, 8_444, 7_102)),
+  "spec.gateway.grpcPort": optional(fc.constantFrom(9_000, 9_002, 8_443, 7_102)),
   "spec.exposure.announce": fc
     .uniqueArray(fc.constantFrom(0, 1, 2, 3), { maxLength: 4 })
     .map((all) => all.map((i) => ({ seat: `seat-${i}`, addresses: member.addresses }))),

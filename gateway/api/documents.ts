@@ -1,5 +1,5 @@
 /** Parses an ISO 20022 document and answers it, for both transports. */
-import { hash } from "node:crypto";
+import { createHash, hash } from "node:crypto";
 import type { Logger } from "pino";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
 import { type CreditTransferParser, createCreditTransferParser } from "../iso20022/pacs008-parser.ts";
@@ -51,7 +51,13 @@ export function* parseSlices(parser: CreditTransferParser, bytes: Uint8Array): G
 export function* parseDocument(config: GatewayConfig, bytes: Uint8Array): Generator<void, ParsedDocument> {
   const parser = createParser(config);
   yield* parseSlices(parser, bytes);
-  return { parsed: parser.end(), digest: hash("sha256", bytes) };
+  if (bytes.length <= SLICE_BYTES) return { parsed: parser.end(), digest: hash("sha256", bytes) };
+  const digest = createHash("sha256");
+  for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
+    digest.update(bytes.subarray(at, at + SLICE_BYTES));
+    yield;
+  }
+  return { parsed: parser.end(), digest: digest.digest("hex") };
 }
 
 /** Submits a payment order, or answers a status request. The exchange must hold the document's slot. */

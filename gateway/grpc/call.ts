@@ -47,24 +47,34 @@ export interface Pacer {
   /** Takes a cost, in documents; false if this iteration's budget is spent. */
   tryTake(cost: number): boolean;
   take(cost: number): Promise<void>;
+  /** Adds a cost that became known afterwards. Later iterations pay it off. */
+  charge(cost: number): void;
 }
 
 const DOCUMENTS_PER_ITERATION = 64;
+const MAX_DEBT = 16 * DOCUMENTS_PER_ITERATION;
+/** Further cost of an empty message or a rejected document. They never wait for validators, so no quota slows them. */
+export const WASTE_COST = 16;
 
 export function createPacer(): Pacer {
   let spent = 0;
-  let renewed = Promise.resolve();
+  let renewed: Promise<void> | undefined;
+  function renew(): void {
+    spent = Math.max(0, spent - DOCUMENTS_PER_ITERATION);
+    renewed = spent > 0 ? yieldToEventLoop().then(renew) : undefined;
+  }
+  function charge(cost: number): void {
+    spent = Math.min(spent + cost, MAX_DEBT);
+    renewed ??= yieldToEventLoop().then(renew);
+  }
   function tryTake(cost: number): boolean {
-    if (spent >= DOCUMENTS_PER_ITERATION) return false;
-    if (spent === 0)
-      renewed = yieldToEventLoop().then(() => {
-        spent = 0;
-      });
-    spent += cost;
-    return true;
+    const hasBudget = spent < DOCUMENTS_PER_ITERATION;
+    if (hasBudget) charge(cost);
+    return hasBudget;
   }
   return {
     tryTake,
+    charge,
     async take(cost) {
       while (!tryTake(cost)) await renewed;
     },

@@ -50,7 +50,7 @@ export async function* readMessages(
     }
     let message = Buffer.allocUnsafe(PREFIX_BYTES + length);
     await fill(message, prefix.copy(message));
-    await call.pacer.take(2 + (length >> 13));
+    await call.pacer.take(2 + (length >> 16));
     const fields = countFields(schema, message.subarray(PREFIX_BYTES));
     if (fields >= 16) await call.pacer.take(fields >> 4);
     yield message;

@@ -13,7 +13,7 @@ import { answerDocument, answerFailure, parseDocument, TOO_MANY_FILES } from "..
 import { Exchange } from "../api/exchange.ts";
 import { runAsInstitution, runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
-import { type Call, errorOf, RESPONSE_BYTES } from "./call.ts";
+import { type Call, errorOf, RESPONSE_BYTES, WASTE_COST } from "./call.ts";
 
 const MAX_ID_LENGTH = 128;
 const ID_TOO_LONG = problem(400, `nothing was executed: an id has at most ${MAX_ID_LENGTH} characters`);
@@ -91,7 +91,10 @@ export class DocumentStream {
     const timer = setInterval(() => this.checkCaller(), REAUTHENTICATE_MS);
     try {
       for await (const { documents } of requests) {
-        if (documents.length === 0) continue;
+        if (documents.length === 0) {
+          this.call.pacer.charge(WASTE_COST);
+          continue;
+        }
         const deadline = performance.now() + MAX_WAIT_MS;
         await this.turns(exchange.caller.index, () => this.admit(documents, deadline));
         while (this.unsent.length >= MAX_UNSENT && !intake.signal.aborted) await this.changed.wait();
@@ -143,8 +146,9 @@ export class DocumentStream {
   }
 
   private start(exchange: Exchange, { id, xml, dryRun, atomic }: Document): void {
-    // A copy, because the document outlives the quota of its message.
-    runCooperatively(parseDocument(exchange.gateway.config, Buffer.from(xml)))
+    // The document outlives the quota of its message, and must not keep the rest of it in memory.
+    const own = xml.length > 0.9 * xml.buffer.byteLength ? xml : Buffer.from(xml);
+    runCooperatively(parseDocument(exchange.gateway.config, own))
       .then((parsed) => answerDocument(exchange, parsed, { isDryRun: dryRun, atomic, xml: true }))
       .then(
         (answer) => this.complete(exchange, id, answer),
@@ -154,6 +158,7 @@ export class DocumentStream {
 
   private complete(exchange: Exchange, id: string, answer: HttpResponse): void {
     this.unanswered -= 1;
+    if (answer.status === 400 || answer.status === 422) this.call.pacer.charge(WASTE_COST);
     if (this.call.closed.aborted) exchange.release();
     else this.unsent.push({ exchange, result: resultOf(id, answer) });
     this.changed.notify();

@@ -12,7 +12,7 @@ function sendOne() {
     listeners.push(listener);
     return { submit, close() {} };
   });
-  banks.send(done);
+  banks.send(0, done);
   const [uetr, xml] = submit.mock.calls[0]!;
   return {
     banks,

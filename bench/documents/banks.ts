@@ -10,7 +10,7 @@ export type BankState = Bank & Endpoint & { readonly cursors: Record<Feed, strin
 export interface Banks {
   readonly count: number;
   /** Calls `done` once the document is accepted, its sender has read ACSC, and its creditor has read the pacs.008. */
-  readonly send: (done: () => void) => void;
+  readonly send: (bank: number, done: () => void) => void;
   readonly inFlight: () => number;
   /** Number of times that a document was refused for lack of room, and sent again. */
   readonly throttled: () => number;
@@ -82,10 +82,9 @@ export function connectBanks(banks: readonly BankState[], transport: Transport):
 
   return {
     count: banks.length,
-    send(done) {
-      const at = sent++ % banks.length;
+    send(at, done) {
       const { bic: from, currency } = banks[at]!;
-      const to = creditors[at]![Math.floor(sent / banks.length) % creditors[at]!.length]!.bic;
+      const to = creditors[at]![sent++ % creditors[at]!.length]!.bic;
       const uetr = randomUUID();
       const xml = documentOf({ id: uetr.slice(4), uetr, from, to, currency });
       payments.set(uetr, { xml, done, awaited: { answer: from, reports: from, deliveries: to } });

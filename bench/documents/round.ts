@@ -45,13 +45,15 @@ export async function runRound(banks: Banks, pods: readonly Pod[], options: Roun
   const latencies: number[] = [];
   let phase: "ramp" | "measure" | "drain" = "ramp";
   let completed = 0;
-  function send(dueAt: number): void {
+  let started = 0;
+  // Each bank keeps its share of a window. Otherwise the whole window would end up waiting at the slowest one.
+  function send(dueAt: number, bank = started++ % banks.count): void {
     const isMeasured = phase === "measure";
-    banks.send(() => {
+    banks.send(bank, () => {
       const now = performance.now();
       completed += 1;
       if (isMeasured) latencies.push(now - dueAt);
-      if ("window" in load && phase !== "drain") send(now);
+      if ("window" in load && phase !== "drain") send(now, bank);
     });
   }
   async function generate(): Promise<void> {
@@ -74,7 +76,7 @@ export async function runRound(banks: Banks, pods: readonly Pod[], options: Roun
   // A closed loop completes in waves, so the measurement covers a whole number of its windows.
   const cycle = "window" in load ? load.window : 1;
   // A payment of each bank opens its connections.
-  for (let bank = 0; bank < banks.count; bank++) banks.send(() => {});
+  for (let bank = 0; bank < banks.count; bank++) banks.send(bank, () => {});
   for (const deadline = performance.now() + drainMs; banks.inFlight() > 0 && performance.now() < deadline; )
     await wait(20);
   void generate();

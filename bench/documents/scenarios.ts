@@ -16,7 +16,7 @@ export type ScenarioName = "post" | "grpc" | "production" | "production-grpc" | 
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   post: { setup: "quickstart", transport: "http", window: 1_500, peerWindow: 800 },
   grpc: { setup: "quickstart", transport: "grpc", window: 3_000 },
-  production: { setup: "production", transport: "http", window: 1_500, peerWindow: 400 },
+  production: { setup: "production", transport: "http", window: 1_500, peerWindow: 800 },
   "production-grpc": { setup: "production", transport: "grpc", window: 3_000 },
   replica: { setup: "replicated", transport: "http", window: 800 },
 };

@@ -2,6 +2,7 @@
  * Validators pay by the bundle and the block. A gateway whose CPU is saturated has payments waiting anyway, so it sends
  * them in fewer, larger bundles. With spare CPU or few payments, it never waits.
  */
+import { performance } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 
 /** Longest time from one bundle to the next, and between two checks, ms. */

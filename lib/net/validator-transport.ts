@@ -64,6 +64,8 @@ function readResponse(stream: ClientHttp2Stream, maxBytes: number) {
     stream.close(constants.NGHTTP2_CANCEL);
   };
   let size = 0;
+  // Saves each call an error with its stack trace.
+  let isAnswered = false;
   let headers: ResponseHeaders = {};
   stream.once("response", (received) => {
     headers = received;
@@ -77,7 +79,8 @@ function readResponse(stream: ClientHttp2Stream, maxBytes: number) {
     const body = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
     // A stream that was cut ends, too, and a part of an answer may read like a whole one.
     if (body.length < Number(headers["content-length"] ?? 0)) return;
-    if (headers[":status"] === 200 && headers["content-type"] === "application/proto") resolve(body);
+    isAnswered = headers[":status"] === 200 && headers["content-type"] === "application/proto";
+    if (isAnswered) resolve(body);
     else if (headers[":status"] !== undefined) reject(decodeError(headers, body));
   });
   stream.on("error", (error) => {
@@ -85,7 +88,7 @@ function readResponse(stream: ClientHttp2Stream, maxBytes: number) {
     const isBusy = stream.rstCode === constants.NGHTTP2_ENHANCE_YOUR_CALM;
     reject(ConnectError.from(error, isBusy ? Code.ResourceExhausted : Code.Unavailable));
   });
-  stream.once("close", () => reject(new ConnectError("the connection was lost", Code.Unavailable)));
+  stream.once("close", () => isAnswered || reject(new ConnectError("the connection was lost", Code.Unavailable)));
   return { answer, giveUp };
 }
 

@@ -163,13 +163,14 @@ spec:
         key: "95e7e01539fbf1978553e9ad81cdc701d50555b7459a81e893969564a7d0e5ab"
         certificateSubject: CN=payments,O=Example Bank Singapore,C=SG
     # The gateways' own key, `delegate.hex` in that Secret. It signs single payments in bundles, which `capacity` relies on.
-    # Beyond these limits the bank's key signs each payment, at several times the cost, so let `day` cover a bank's peak.
+    # Beyond these limits the bank's key signs each payment, at several times the cost, so `day` equals the accounts'
+    # `dayLimit`. Raise both together: at a quarter of `capacity`, they last a bank's day only if payments average 46.00.
     # Each bank can change or revoke its limits later (docs/operations/governance.md#bundle-single-payments).
     delegate:
       key: "fbc391998ee6cf6b1bdbc890f2d11be8c12ff06945b1297112401a7d8365f219"
       limits:
-        - { currency: EUR, payment: "100000.00", day: "500000000.00" }
-        - { currency: USD, payment: "100000.00", day: "500000000.00" }
+        - { currency: EUR, payment: "100000.00", day: "1000000000.00" }
+        - { currency: USD, payment: "100000.00", day: "1000000000.00" }
     accounts:
       - { institution: QSWADEFFXXX, currency: EUR, balance: "500000000.00", paymentLimit: "50000000.00", dayLimit: "1000000000.00" }
       - { institution: QSWDSESSXXX, currency: EUR, balance: "500000000.00", paymentLimit: "50000000.00", dayLimit: "1000000000.00" }

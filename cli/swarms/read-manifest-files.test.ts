@@ -63,6 +63,12 @@ test.each(["production.yaml", "quickstart.yaml", "trial.yaml"])(
   },
 );
 
+test("the production sample's delegate may sign all that an account may pay in a day", () => {
+  const { accounts, delegate } = read("production.yaml").spec.genesis;
+  for (const { currency, dayLimit } of accounts)
+    expect(delegate?.limits).toContainEqual(expect.objectContaining({ currency, day: dayLimit }));
+});
+
 test("autoscalers stay within what their swarm allows", () => {
   const { name, spec } = read("production.yaml");
   const [gateways, seats] = parseAllDocuments(readFileSync(join(directory, scalers), "utf8")).map((each) =>

@@ -17,6 +17,7 @@ import { utcDayOf } from "../../lib/utc-day.ts";
 import { configMaps, persistentVolumeClaims, secrets } from "../../operator/kube/kinds.ts";
 import { replaceAnnotation } from "../../operator/objects/names.ts";
 import { decodeSignedDay } from "../../protocol/audit/signed-day.ts";
+import { creditBundle } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
 import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
@@ -254,7 +255,8 @@ scenario("status, proof and pacs.008 of the first payment come within 2 s", asyn
 });
 
 scenario("no validator has the first payment any more", async () => {
-  const { height } = unwrap(decodeProof(await banks.proofOf(first)));
+  const { height, kind } = unwrap(decodeProof(await banks.proofOf(first)));
+  expect(kind, "the sample bundles single payments").toBe(creditBundle);
   const [validators] = await banks.connect(frankfurt);
   expect(validators).toHaveLength(4);
   for (const validator of validators) {

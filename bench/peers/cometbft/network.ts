@@ -112,8 +112,9 @@ async function startNetwork(
   { directory, portBase, signal }: StartOptions,
 ): Promise<Chain> {
   const own = mkdtempSync(join(resolve(directory), "cometbft-"));
+  // Without `--home`, a command writes a default configuration into its working directory.
   const run = (...args: string[]) =>
-    execFileSync(binary, args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
+    execFileSync(resolve(binary), args, { cwd: own, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
   run("testnet", "--v", String(nodes), "--o", own);
   const homes = Array.from({ length: nodes }, (_, node) => join(own, `node${node}`));
   const ids = homes.map((home) => run("show-node-id", "--home", home).trim());

@@ -15,22 +15,33 @@ export function createSharedDecoding(): (transport: Transport) => Transport {
     ({ size }) => size,
   );
 
-  async function* decodeAll<Schema extends DescMessage>(schema: Schema, undecoded: AsyncIterable<Empty>) {
-    for await (const fields of undecoded) {
-      const bytes = toBinary(EmptySchema, fields);
-      const key = schema.typeName + hash("sha256", bytes, "base64");
-      const message = cache.get(key)?.message ?? fromBinary(schema, bytes);
-      cache.set(key, { message, size: bytes.length + 1_024 });
-      yield message as MessageShape<Schema>;
+  async function* decodeAll<Schema extends DescMessage>(
+    schema: Schema,
+    undecoded: AsyncIterable<Empty>,
+    call: AbortController,
+  ) {
+    try {
+      for await (const fields of undecoded) {
+        const bytes = toBinary(EmptySchema, fields);
+        const key = schema.typeName + hash("sha256", bytes, "base64");
+        const message = cache.get(key)?.message ?? fromBinary(schema, bytes);
+        cache.set(key, { message, size: bytes.length + 1_024 });
+        yield message as MessageShape<Schema>;
+      }
+    } finally {
+      // Leaving the loop does not end a call of Connect, so each malformed message would leak its stream.
+      call.abort();
     }
   }
 
   return (transport) => ({
     ...transport,
-    async stream(method, ...call) {
+    async stream(method, signal, ...rest) {
+      const call = new AbortController();
+      const either = signal ? AbortSignal.any([signal, call.signal]) : call.signal;
       // Connect does not expose a message's bytes, but `Empty` keeps them all as unknown fields.
-      const response = await transport.stream({ ...method, output: EmptySchema }, ...call);
-      return { ...response, method, message: decodeAll(method.output, response.message) };
+      const response = await transport.stream({ ...method, output: EmptySchema }, either, ...rest);
+      return { ...response, method, message: decodeAll(method.output, response.message, call) };
     },
   });
 }

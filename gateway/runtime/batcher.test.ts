@@ -48,3 +48,10 @@ test("a batch respects the byte limit, but always has at least one item", async 
   await Promise.all(all);
   expect(sent).toEqual([[40], [6, 4], [1]]);
 });
+
+test("a failed batch rejects each of its items, and the next batch is still sent", async () => {
+  const reason = new Error("disk full");
+  const send = async (items: readonly number[]) => (items.includes(1) ? Promise.reject(reason) : items);
+  const { add } = createBatcher<number, number>({ maxItems: 2, maxBytes: 0, sizeOf: () => 0, send });
+  expect(await Promise.allSettled([1, 2, 3].map(add))).toMatchObject([{ reason }, { reason }, { value: 3 }]);
+});

@@ -140,8 +140,8 @@ class TrackedSignedMessage extends Tracked {
 
   constructor(sender: Sender, { key, paid, hash }: MessageIdentity) {
     super(sender, toHex(key));
-    // The key may be a view of a large buffer.
-    this.identity = { key: new Uint8Array(key), paid, hash };
+    // Views would each retain a slab of Node's pool, with other payments' private data.
+    this.identity = { key: new Uint8Array(key), paid, hash: new Uint8Array(hash) };
   }
 }
 

@@ -83,6 +83,31 @@ test("many banks' payments share one signature, and each is settled, delivered a
   expect(submitted()).toHaveLength(bundles.length);
 });
 
+test("a gateway delivers from its own bundle without fetching, and gives the same entries as a replica that fetches", async () => {
+  const served = vi.fn((content: Uint8Array) => content);
+  it.swarm.forgePrivate = served;
+  // Keeps the bundle tracked, however slow the machine is.
+  vi.spyOn(it.gateway.store, "isPending").mockReturnValue(true);
+  await Promise.all(files.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
+  await it.settle((_, message) => (message === 1 ? receiptCode("insufficient-funds") : 0));
+  const own = await it.feedOf("QSWDSESSXXX");
+  expect(own).toHaveLength(2);
+  expect(await it.feedOf("QSWBUS33XXX")).toEqual([]);
+  expect(served).not.toHaveBeenCalled();
+
+  await it.restart({ dataDir: join(it.folder, "replica") });
+  await until(() => it.settledHeight() === 1);
+  expect(await it.feedOf("QSWDSESSXXX", "?from=0")).toEqual(own);
+  expect(served).toHaveBeenCalled();
+});
+
+test("a settled bundle's private data is released", async () => {
+  await it.post(writeFile());
+  expect(it.gateway.sentEntries.size).toBe(1);
+  await it.settle();
+  await expect.poll(() => it.gateway.sentEntries.size, { timeout: 4_000 }).toBe(0);
+});
+
 test("hundreds of concurrent single payments are accepted, and sent in few bundles", async () => {
   const many = Array.from({ length: 400 }, (_, i) => {
     const bank = files[i % files.length]!;

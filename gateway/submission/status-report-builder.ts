@@ -24,12 +24,16 @@ export function* buildStatusReport(
   // The state is copied, so that changes during the work do not mix into this report.
   const state = { parts: [...file.parts] };
   const transactions: TransactionStatus[] = [];
+  let statuses = "";
   for (const transaction of transactionsOf(record, state, moment, isOrdered)) {
     transactions.push(transaction);
+    statuses += transaction.status;
+    // Hashing those of a large file at once would take many time slices.
+    if (statuses.length > 4_096) statuses = hash("sha256", statuses);
     yield;
   }
   return {
-    messageId: reportId(record, moment === "accepted" ? undefined : transactions),
+    messageId: reportId(record, moment === "accepted" ? moment : statuses),
     time: moment === "accepted" ? record.received : lastChange(record, state),
     version: record.version,
     original: originalOf(record),
@@ -117,8 +121,7 @@ function originalOf({ messageId, original }: FileRecord): StatusReport["original
 }
 
 /** Derives the id from the file and, where they may change, its payments' statuses: equal reports have equal ids. */
-function reportId({ institution, messageId, digest }: FileRecord, transactions?: readonly TransactionStatus[]): string {
-  const statuses = transactions?.map(({ status }) => status).join("") ?? "accepted";
+function reportId({ institution, messageId, digest }: FileRecord, statuses: string): string {
   return `S${hash("sha256", `${institution}/${digest}/${statuses}/${messageId}`).slice(0, 34)}`;
 }
 

@@ -96,3 +96,29 @@ test("however many requests come, the earlier ones are not overtaken", async () 
   await run();
   expect(Math.max(...(await Promise.all(first)))).toBeLessThanOrEqual(Math.min(...(await Promise.all(later))));
 });
+
+test("short slices share a reading of the CPU time, and a preempted slice is not charged for its wait", async () => {
+  let [elapsed, worked, readings] = [0, 0, 0];
+  const runCooperatively = createCooperativeScheduler({
+    now: () => ({ monotonic: elapsed }),
+    worked() {
+      readings += 1;
+      return worked;
+    },
+    yield: async () => {},
+  });
+  function* work(cpuMs: number, waitMs: number) {
+    worked += cpuMs;
+    elapsed += cpuMs + waitMs;
+    yield;
+  }
+  async function chargeFor(cpuMs: number, waitMs = 0) {
+    const request = { sender: "a", spent: 0 };
+    await runCooperatively(request, work(cpuMs, waitMs));
+    return request.spent;
+  }
+  for (let i = 0; i < 10; i++) expect(await chargeFor(0.01)).toBeCloseTo(0.01);
+  expect(readings).toBe(1);
+  expect(await chargeFor(0.1, 50)).toBeLessThan(0.1 + 0.5);
+  expect(await chargeFor(3, 50)).toBeCloseTo(3);
+});

@@ -56,7 +56,7 @@ spec:
     matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway] }]
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: clients, protocol: TCP }, { port: metrics, protocol: TCP }]
+    - ports: [{ port: clients, protocol: TCP }, { port: grpc, protocol: TCP }, { port: metrics, protocol: TCP }]
 ---
 # A separate policy, because kube-router (and so k3s) mixes up incoming and outgoing rules within one policy.
 apiVersion: networking.k8s.io/v1

@@ -105,7 +105,7 @@ export async function testNetworkAccess({ suite, isLocal }: ScenarioContext): Pr
     p2p: portOf("p2p"),
     rpc: portOf("rpc"),
     metrics: portOf("metrics"),
-    clients: [`${gatewayName(swarm)}.${namespace}.svc.cluster.local:8443`],
+    clients: [8443, 8444].map((port) => `${gatewayName(swarm)}.${namespace}.svc.cluster.local:${port}`),
     health: [`${operatorApp}.${operatorNamespace}.svc.cluster.local:8081`],
   };
   for (const name of [untrustedNamespace, guestNamespace]) await suite.kubectl(["create", "namespace", name]);

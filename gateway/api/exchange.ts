@@ -11,6 +11,7 @@ export class Exchange {
   readonly caller: Caller;
   private units = 0;
   private bytes = 0;
+  private messageBytes = 0;
   private payments = 0;
   private streams = 0;
 
@@ -40,6 +41,22 @@ export class Exchange {
     return isTaken;
   }
 
+  /** Takes memory for a stream's next message. */
+  takeMessage(bytes: number): boolean {
+    const { bic, zone } = this.caller.institution;
+    const isTaken = this.quotas.messages.tryAcquire(bic, bytes, zone);
+    if (isTaken) this.messageBytes += bytes;
+    return isTaken;
+  }
+
+  releaseMessage(): void {
+    if (this.messageBytes === 0) return;
+    const { bic, zone } = this.caller.institution;
+    this.quotas.messages.release(bic, this.messageBytes, zone);
+    this.messageBytes = 0;
+    this.quotas.released.notify();
+  }
+
   /** Takes the place of a long poll or a stream. */
   takeStream(): boolean {
     const isTaken = this.quotas.waiting.tryAcquire(this.caller.institution.bic, 1);
@@ -64,6 +81,7 @@ export class Exchange {
     const { files, waiting, responsePayments, released } = this.quotas;
     const { bic, zone } = this.caller.institution;
     this.releaseBytes();
+    this.releaseMessage();
     if (this.units > 0) files.release(bic, this.units, zone);
     if (this.streams > 0) waiting.release(bic, this.streams);
     if (this.payments > 0) responsePayments.release(bic, this.payments);

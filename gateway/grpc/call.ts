@@ -1,7 +1,7 @@
 /** What the parts of the gRPC transport share about one call. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { Logger } from "pino";
-import type { Refusal } from "../api/authentication.ts";
+import { type Refusal, reauthenticate } from "../api/authentication.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 
@@ -24,6 +24,12 @@ const CODES = {
 } as const;
 
 export const errorOf = ({ status, reason }: Refusal): ConnectError => new ConnectError(reason, CODES[status]);
+
+/** Ends the intake if the caller may no longer act for its institution. */
+export function checkCaller({ exchange, intake }: Call): void {
+  const refusal = reauthenticate(exchange.gateway, exchange.caller);
+  if (refusal) intake.abort(errorOf(refusal));
+}
 
 export const STOPPING = new ConnectError("this gateway is stopping: continue at another", Code.Unavailable);
 

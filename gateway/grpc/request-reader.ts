@@ -15,26 +15,16 @@ const MAX_DOCUMENT_FIELDS = 16;
 
 const malformed = () => new ConnectError("the message is truncated or malformed", Code.InvalidArgument);
 
-/** Yields whole messages with their prefix. Each counts against the institution's quota until the next is requested. */
+/** Yields whole messages with their prefix. Each counts against the quota until the next is requested or the call ends. */
 export async function* readMessages(
   stream: ServerHttp2Stream,
   schema: DescMessage,
   call: Call,
 ): AsyncGenerator<Uint8Array> {
-  const { quotas, caller } = call.exchange;
-  const { bic, zone } = caller.institution;
+  const { exchange } = call;
   const { signal } = call.intake;
   const fill = createFiller(stream, signal);
   const prefix = Buffer.alloc(PREFIX_BYTES);
-  let held = 0;
-  const release = () => {
-    if (held === 0) return;
-    quotas.messages.release(bic, held, zone);
-    held = 0;
-    quotas.released.notify();
-  };
-  // A consumer that fails does not resume this generator.
-  call.closed.addEventListener("abort", release);
   while (await fill(prefix, 0)) {
     const length = prefix.readUInt32BE(1);
     if (prefix[0] !== 0) throw new ConnectError("messages must not be compressed", Code.Unimplemented);
@@ -43,10 +33,10 @@ export async function* readMessages(
         `a message has at most ${MAX_MESSAGE_BYTES} bytes: send larger files over HTTP`,
         Code.ResourceExhausted,
       );
-    while (length > SMALL_BYTES && held === 0) {
+    const isLarge = length > SMALL_BYTES;
+    while (isLarge && !exchange.takeMessage(length)) {
       signal.throwIfAborted();
-      if (quotas.messages.tryAcquire(bic, length, zone)) held = length;
-      else await quotas.released.wait();
+      await exchange.quotas.released.wait();
     }
     let message = Buffer.allocUnsafe(PREFIX_BYTES + length);
     await fill(message, prefix.copy(message));
@@ -55,8 +45,8 @@ export async function* readMessages(
     if (fields >= 16) await call.pacer.take(fields >> 4);
     yield message;
     message = EMPTY_MESSAGE;
-    if (held > 0) yield message;
-    release();
+    if (isLarge) yield message;
+    exchange.releaseMessage();
   }
 }
 

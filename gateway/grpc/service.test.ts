@@ -129,16 +129,62 @@ test("a client that reads no results is not read either, and holds nothing once 
   }
   expect(received.mock.calls.length).toBeLessThan(300);
   expect(usedQuotas()).toEqual([24, 0, 206_000, 2]);
+  expect(call.stream.writableLength).toBeGreaterThan(0);
   session.destroy();
   await expect.poll(usedQuotas).toEqual([0, 0, 0, 0]);
 });
 
-test("an idle call keeps neither its last request nor its last response in memory", async () => {
+function measure() {
   setFlagsFromString("--expose-gc");
-  const measure = () => {
-    runInNewContext("gc(), gc()");
-    return process.memoryUsage().arrayBuffers;
-  };
+  runInNewContext("gc(), gc()");
+  return process.memoryUsage().arrayBuffers;
+}
+
+test("unread one-byte frames do not keep the packets that they came in", async () => {
+  const { messages, released } = it.served.quotas;
+  messages.tryAcquire("others", 48 * 2 ** 20);
+  const session = open();
+  const [call, padding] = [openSubmission(session, asSender), openSubmission(session, asSender)];
+  const message = frameDocuments([{ xml: payment(1).xml.padEnd(70_000) }]);
+  const unknownField = encodeEnvelope(0, Buffer.concat([Buffer.from("7a807d", "hex"), Buffer.alloc(16_000)]));
+  const before = measure();
+  for (let at = 0; at < 400; at++) {
+    call.stream.write(message.subarray(at, at + 1));
+    await new Promise((resolve) => padding.stream.write(unknownField, resolve));
+  }
+  expect(measure() - before).toBeLessThan(2_000_000);
+  call.stream.end(message.subarray(400));
+  messages.release("others", 48 * 2 ** 20);
+  released.notify();
+  expect(await call.read(1)).toMatchObject([{ outcome: Outcome.ACCEPTED }]);
+});
+
+test("a cancelled call's message counts against the quota while it waits for its turn", async () => {
+  await it.restart({ limits: { maxConcurrentFiles: 1 } });
+  const [files, session] = [holdFiles(), open()];
+  openSubmission(session, asSender).send(payments(25));
+  await until(() => files.taken() === 24);
+  const { stream } = openSubmission(session, asSender);
+  await new Promise((resolve) => stream.write(frameDocuments([{ xml: " ".repeat(70_000) }]), resolve));
+  await it.get("/healthz");
+  stream.destroy(new Error("cancelled"));
+  for (let n = 0; n < 3; n++) await it.get("/healthz");
+  expect(it.served.quotas.messages.used).toBeGreaterThan(70_000);
+  files.release();
+  await expect.poll(() => it.served.quotas.messages.used).toBe(0);
+});
+
+test("a feed call that never sends its request ends when its caller loses access", async () => {
+  const headers = { ":method": "POST", "content-type": "application/grpc", ...asSender };
+  const stream = open().request({ ":path": "/gateway.v1.DocumentService/WatchFeed", ...headers });
+  await once(stream.resume(), "response");
+  vi.spyOn(it.gateway, "directory").mockReturnValue({ ...it.gateway.directory()!, institutions: new Map() });
+  const [trailers] = await once(stream, "trailers");
+  expect(Number(trailers["grpc-status"])).toBe(Code.PermissionDenied);
+  await expect.poll(usedQuotas).toEqual([0, 0, 0, 0]);
+});
+
+test("an idle call keeps neither its last request nor its last response in memory", async () => {
   const [session, large] = [open(), frameDocuments([{ xml: "<<".repeat(500_000) }])];
   const feeds = Array.from({ length: 8 }, () => openFeed(session, Feed.DELIVERIES, "", asReceiver));
   let received = 0;

@@ -15,8 +15,9 @@ import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { setTrailerStatus } from "@connectrpc/connect/protocol-grpc";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
+import { coalesceUnreadChunks } from "../../lib/net/coalesce-unread-chunks.ts";
 import { DocumentService } from "../../protocol/proto/gateway/v1/gateway_pb.js";
-import { authenticateCaller, certificateOf } from "../api/authentication.ts";
+import { authenticateCaller, certificateOf, REAUTHENTICATE_MS } from "../api/authentication.ts";
 import { answerFailure } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import { TOO_MANY_STREAMS } from "../api/feeds.ts";
@@ -25,6 +26,7 @@ import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import { awaitDrain } from "../runtime/http-responses.ts";
 import {
   type Call,
+  checkCaller,
   createPacer,
   EMPTY_MESSAGE,
   errorOf,
@@ -148,7 +150,9 @@ function createHandlers(stopWaiting: AbortSignal): ReadonlyMap<string, Universal
 
 /** Resolves with the call's status code when its stream has closed. */
 async function runCall(handler: UniversalHandler, stream: ServerHttp2Stream, call: Call) {
-  const closed = new Promise((resolve) => stream.once("close", resolve));
+  const recheck = setInterval(checkCaller, REAUTHENTICATE_MS, call);
+  const closed = new Promise((resolve) => stream.once("close", resolve)).then(() => clearInterval(recheck));
+  coalesceUnreadChunks(stream);
   stream.respond(HEADERS, { waitForTrailers: true });
   await call.pacer.take(CALL_COST);
   if (stream.destroyed) return Code.Canceled;

@@ -8,12 +8,11 @@ import {
   Outcome,
   type SubmitDocumentsRequest,
 } from "../../protocol/proto/gateway/v1/gateway_pb.js";
-import { REAUTHENTICATE_MS, reauthenticate } from "../api/authentication.ts";
 import { answerDocument, answerFailure, parseDocument, TOO_MANY_FILES } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import { runAsInstitution, runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
-import { type Call, errorOf, RESPONSE_BYTES, WASTE_COST } from "./call.ts";
+import { type Call, checkCaller, RESPONSE_BYTES, WASTE_COST } from "./call.ts";
 
 const MAX_ID_LENGTH = 128;
 const ID_TOO_LONG = problem(400, `nothing was executed: an id has at most ${MAX_ID_LENGTH} characters`);
@@ -88,7 +87,6 @@ export class DocumentStream {
 
   private async read(requests: AsyncIterable<SubmitDocumentsRequest>): Promise<void> {
     const { intake, exchange } = this.call;
-    const timer = setInterval(() => this.checkCaller(), REAUTHENTICATE_MS);
     try {
       for await (const { documents } of requests) {
         if (documents.length === 0) {
@@ -102,14 +100,8 @@ export class DocumentStream {
     } catch (error) {
       intake.abort(ConnectError.from(error, Code.Internal));
     }
-    clearInterval(timer);
     this.isReading = false;
     this.changed.notify();
-  }
-
-  private checkCaller(): void {
-    const refusal = reauthenticate(this.call.exchange.gateway, this.call.exchange.caller);
-    if (refusal) this.call.intake.abort(errorOf(refusal));
   }
 
   private async admit(documents: readonly Document[], deadline: number): Promise<void> {
@@ -122,7 +114,7 @@ export class DocumentStream {
       isLate = true;
       quotas.released.notify();
     };
-    this.checkCaller();
+    checkCaller(this.call);
     for (const document of documents) {
       if (!pacer.tryTake(1)) await pacer.take(1);
       const exchange = new Exchange(gateway, quotas, caller);

@@ -1,5 +1,7 @@
 /** The configuration that a cluster's pods get is valid for the programs in them. */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
 import { parseConfig as parseGatewayConfig } from "../../gateway/runtime/config.ts";
 import { parseConfig } from "../../validator/config.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
@@ -133,6 +135,14 @@ test("a gateway accepts its configuration, with certificates for clients and val
     config: { listen: { tls: { cert: "var/lib/swarm/server-tls/tls.crt", ca: "var/lib/swarm/client-ca/ca.crt" } } },
   });
   expect(arrayAt(template.spec, "volumes").map((each) => textAt(each, "name"))).toContain("tls");
+});
+
+test("the policies for a closed namespace open every port of a gateway", () => {
+  const text = readFileSync(new URL("../../manifests/network-policies.yaml", import.meta.url), "utf8");
+  const policy = parseAllDocuments(text).find((one) => one.getIn(["metadata", "name"]) === "swarm-gateway-clients");
+  const opened = arrayAt(policy?.toJS().spec.ingress[0], "ports").map((each) => textAt(each, "port"));
+  const served = arrayAt(gatewaysOf(spec).template.spec.containers[0], "ports").map((each) => textAt(each, "name"));
+  expect(opened.sort()).toEqual(served.sort());
 });
 
 test("a gateway is configured with the seats' powers where they differ", () => {

@@ -60,7 +60,7 @@ export const usage = `npm run bench -- [options]
 npm run bench -- --figure documents [options]
 
   What a bank gets: from its pacs.008 to the final pacs.002 and the delivery, with mTLS. Each swarm starts once
-  (defaults: 3 runs of 6 s after 35 s). --peer takes a commit.
+  (defaults: 3 runs of 5 s after 20 s). --peer takes a commit.
 
   --scenario NAME,… post, grpc, production, replica (the default: these four), production-grpc
   --window N        documents in flight for this build, instead of each scenario's number
@@ -80,8 +80,8 @@ const withOtherSystems: Defaults = { ...withoutPeer, figures: ["files", "singles
 /** Many short runs, because the ratio of each pair counts; all together take 15 minutes. */
 const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, warmup: 4 };
 
-const withDocuments: Defaults = { figures: ["documents"], runs: 3, seconds: 6, warmup: 35 };
-const withSweep: Defaults = { ...withDocuments, seconds: 3, warmup: 20 };
+const withDocuments: Defaults = { figures: ["documents"], runs: 3, seconds: 5, warmup: 20 };
+const withSweep: Defaults = { ...withDocuments, seconds: 3 };
 const withAge: Defaults = { figures: [], runs: 3, seconds: 5, warmup: 2 };
 const unitSeconds: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400 };
 

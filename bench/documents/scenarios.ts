@@ -14,7 +14,7 @@ export type ScenarioName = "post" | "grpc" | "production" | "production-grpc" | 
 
 /** A larger window gives larger blocks and more latency. That of `post` is bounded by the target for its p50. */
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
-  post: { setup: "quickstart", transport: "http", window: 1_200, peerWindow: 800 },
+  post: { setup: "quickstart", transport: "http", window: 1_400, peerWindow: 800 },
   grpc: { setup: "quickstart", transport: "grpc", window: 3_000 },
   production: { setup: "production", transport: "http", window: 2_400, peerWindow: 800 },
   "production-grpc": { setup: "production", transport: "grpc", window: 3_000 },

@@ -42,7 +42,7 @@ export const allSuites: readonly Suite[] = [
   { name: "bundles", npm: script("e2e:bundles"), minutes: 2 },
   { name: "webhooks", npm: script("e2e:webhooks"), minutes: 1 },
   { name: "idempotency", npm: script("e2e:idempotency"), minutes: 6 },
-  { name: "attacks", npm: script("e2e:attacks"), minutes: 6 },
+  { name: "attacks", npm: script("e2e:attacks"), minutes: 9 },
   { name: "grpc-clients", npm: script("e2e:grpc-clients"), minutes: 1 },
   { name: "stores", npm: script("e2e:stores"), minutes: 5, needsPrograms: true },
   { name: "age", npm: script("e2e:age"), minutes: 8, needsPrograms: true },

@@ -2,6 +2,7 @@
 import { type Condition, createCondition } from "../../lib/async/condition.ts";
 import { createGroupedQuota, createQuota, type GroupedQuota, type Quota } from "../../lib/async/quota.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
+import { type BulkThrottle, createBulkThrottle } from "./bulk-throttle.ts";
 
 /**
  * Quota units per file slot. A file declared as small, like an instant payment, takes one unit; any other takes all.
@@ -26,6 +27,7 @@ export interface Quotas {
   readonly waiting: Quota;
   /** Payments in other responses, from before these are built until they have been read. */
   readonly responsePayments: Quota;
+  readonly bulk: BulkThrottle;
   /** Wakes the streams that wait for capacity. */
   readonly released: Condition;
 }
@@ -43,6 +45,7 @@ export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
     files: shared(UNITS_PER_FILE * maxConcurrentFiles),
     bytes: createGroupedQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
     messages: createGroupedQuota(12 * MAX_MESSAGE_BYTES, 2 * MAX_MESSAGE_BYTES),
+    bulk: createBulkThrottle(),
     released: createCondition(),
     waiting: shared(maxWaiting),
     responsePayments: createQuota(2 * maxTransactions, maxTransactions),

@@ -1,4 +1,5 @@
 /** What the parts of the gRPC transport share about one call. */
+import { setTimeout as delay } from "node:timers/promises";
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { Logger } from "pino";
 import { type Refusal, reauthenticate } from "../api/authentication.ts";
@@ -58,16 +59,18 @@ export interface Pacer {
 }
 
 const DOCUMENTS_PER_ITERATION = 64;
-const MAX_DEBT = 16 * DOCUMENTS_PER_ITERATION;
+const MAX_DEBT = 64 * DOCUMENTS_PER_ITERATION;
 /** Further cost of an empty message or a rejected document. They never wait for validators, so no quota slows them. */
-export const WASTE_COST = 16;
+export const WASTE_COST = 64;
 
 export function createPacer(): Pacer {
   let spent = 0;
   let renewed: Promise<void> | undefined;
   function renew(): void {
     spent = Math.max(0, spent - DOCUMENTS_PER_ITERATION);
-    renewed = spent > 0 ? yieldToEventLoop().then(renew) : undefined;
+    // Debt is paid off in real time: an idle event loop iterates so fast that a flood would still take a whole core.
+    if (spent >= DOCUMENTS_PER_ITERATION) renewed = delay(1).then(renew);
+    else renewed = spent > 0 ? yieldToEventLoop().then(renew) : undefined;
   }
   function charge(cost: number): void {
     spent = Math.min(spent + cost, MAX_DEBT);

@@ -10,7 +10,7 @@ import {
 } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { answerDocument, answerFailure, parseDocument, TOO_MANY_FILES } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
-import { runAsInstitution, runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
+import { runAsInstitution, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem } from "../runtime/http-responses.ts";
 import { type Call, checkCaller, RESPONSE_BYTES, WASTE_COST } from "./call.ts";
 
@@ -140,7 +140,7 @@ export class DocumentStream {
   private start(exchange: Exchange, { id, xml, dryRun, atomic }: Document): void {
     // The document outlives the quota of its message, and must not keep the rest of it in memory.
     const own = xml.length > 0.9 * xml.buffer.byteLength ? xml : Buffer.from(xml);
-    runCooperatively(parseDocument(exchange.gateway.config, own))
+    parseDocument(exchange, own)
       .then((parsed) => answerDocument(exchange, parsed, { isDryRun: dryRun, atomic, xml: true }))
       .then(
         (answer) => this.complete(exchange, id, answer),

@@ -1,18 +1,14 @@
-/** Receives an ISO 20022 file over HTTP, within the sender's quota. A large one is parsed as it arrives. */
-import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import {
   answerDocument,
-  createParser,
+  createLargeDocumentReader,
   type DocumentOptions,
   type ParsedDocument,
   parseDocument,
-  parseSlices,
   TOO_MANY_FILES,
 } from "../api/documents.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { SMALL_BYTES } from "../api/quotas.ts";
-import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem, retryLater } from "../runtime/http-responses.ts";
 
 const ENDED_EARLY = withConnectionClose(problem(400, "the body ended early"));
@@ -35,7 +31,7 @@ export async function handleFileUpload(
   if (isSmall) {
     const body = await readSmallBody(request, size);
     if (body === undefined) return ENDED_EARLY;
-    return await answerDocument(exchange, await runCooperatively(parseDocument(config, body)), options);
+    return await answerDocument(exchange, await parseDocument(exchange, body), options);
   }
   const read = await readFile(exchange, request);
   if (read === "aborted") return ENDED_EARLY;
@@ -69,24 +65,22 @@ function readSmallBody(request: IncomingMessage, size: number): Promise<Buffer |
 /** Parses the body as it arrives. */
 async function readFile(exchange: Exchange, request: IncomingMessage): Promise<ParsedDocument | "busy" | "aborted"> {
   const { config } = exchange.gateway;
-  const parser = createParser(config);
-  const digest = createHash("sha256");
+  const reader = createLargeDocumentReader(exchange);
   let held = 0;
   let open = true;
   try {
     for await (const chunk of request.iterator({ destroyOnReturn: false })) {
       const bytes = chunk as Buffer;
       held += bytes.length;
-      if (open) {
-        if (!exchange.takeBytes(bytes.length)) return "busy";
-        digest.update(bytes);
-        open = await runCooperatively(parseSlices(parser, bytes));
-        // The rest after a fault is read and dropped, up to a limit, so that the sender gets to see the answer.
-      } else if (held > config.limits.maxFileBytes * 2) break;
+      if (open && !exchange.takeBytes(bytes.length)) return "busy";
+      // The rest after a fault is read and dropped, up to a limit, so that the sender gets to see the answer.
+      if (!open && held > config.limits.maxFileBytes * 2) break;
+      open = await reader.push(bytes);
     }
-    return { parsed: parser.end(), digest: digest.digest("hex") };
+    return reader.end();
   } catch {
     // The client disconnected in the middle of its body.
+    reader.abandon();
     return "aborted";
   }
 }

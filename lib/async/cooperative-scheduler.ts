@@ -72,6 +72,8 @@ export function createCooperativeScheduler(clock: SchedulerClock, busyMs = TIME_
   let isScheduled = false;
   /** When the scheduler last yielded. */
   let yieldedAt = 0;
+  /** Moving average of other work per iteration, ms. Matching each iteration would double a lone request's latency. */
+  let otherWorkMs = 0;
   const now = () => clock.now().monotonic;
   const meter = createSliceMeter(clock);
   const shareOf = (request: Request) => ((request.spent ?? 0) < LONG_MS ? undefined : request);
@@ -111,7 +113,8 @@ export function createCooperativeScheduler(clock: SchedulerClock, busyMs = TIME_
 
   function runQueued(): void {
     const began = now();
-    const budgetMs = Math.min(Math.max(TIME_SLICE_MS, began - yieldedAt), busyMs);
+    otherWorkMs += (began - yieldedAt - otherWorkMs) / 16;
+    const budgetMs = Math.max(TIME_SLICE_MS, Math.min(otherWorkMs, began - yieldedAt, busyMs));
     do {
       const work = senders.next()?.next();
       if (work === undefined) {

@@ -122,7 +122,7 @@ test("a client that reads no results is not read either, and holds nothing once 
   const call = openSubmission(session, asSender);
   for (let n = 0; n < 5; n++) call.send(Array(1_000).fill({ xml: "x".repeat(200) }));
   openFeed(session, Feed.REPORTS, "", asSender);
-  await until(() => received.mock.calls.length > 0);
+  await expect.poll(usedQuotas).toEqual([24, 0, 206_000, 2]);
   for (let before = 0; before !== received.mock.calls.length; ) {
     before = received.mock.calls.length;
     for (let n = 0; n < 5; n++) await it.get("/healthz");
@@ -145,7 +145,7 @@ test("unread one-byte frames do not keep the packets that they came in", async (
   messages.tryAcquire("others", 48 * 2 ** 20);
   const session = open();
   const [call, padding] = [openSubmission(session, asSender), openSubmission(session, asSender)];
-  const message = frameDocuments([{ xml: payment(1).xml.padEnd(70_000) }]);
+  const message = frameDocuments([{ xml: payment(1).xml.padEnd(66_000) }]);
   const unknownField = encodeEnvelope(0, Buffer.concat([Buffer.from("7a807d", "hex"), Buffer.alloc(16_000)]));
   const before = measure();
   for (let at = 0; at < 400; at++) {
@@ -214,11 +214,11 @@ test("a connection whose calls are refused again and again is closed", async () 
 test("cancelling a call does not free the quota of documents that are still being submitted", async () => {
   const files = holdFiles();
   const call = openSubmission(open(), asSender);
-  call.send([payment(1), { xml: payment(2).xml.padEnd(70_000) }]);
+  call.send([payment(1), { xml: payment(2).xml.padEnd(66_000) }]);
   await until(() => files.taken() === 2);
   await new Promise<void>((resolve) => call.stream.resume().close(constants.NGHTTP2_CANCEL, resolve));
   await it.get("/healthz");
-  expect(usedQuotas().slice(0, 2)).toEqual([33, Buffer.byteLength(payment(2).xml.padEnd(70_000))]);
+  expect(usedQuotas().slice(0, 2)).toEqual([33, Buffer.byteLength(payment(2).xml.padEnd(66_000))]);
   files.release();
   await expect.poll(usedQuotas).toEqual([0, 0, 0, 0]);
 });

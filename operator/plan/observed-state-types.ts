@@ -112,6 +112,8 @@ export interface SetMember {
   readonly peerKey: string;
   /** Whether the operator is the member's delegate. Members of other institutions are counted, never managed. */
   readonly managed: boolean;
+  /** Name of the site that runs it. */
+  readonly site?: string | undefined;
   /** True if it equivocated and keeps its power, because the others could not lose a seat without it. */
   readonly offender?: boolean;
 }

@@ -9,6 +9,7 @@ import { isRotatable } from "../consensus/voting-power.ts";
 import { currencyOf } from "./currencies.ts";
 import { dayMs, duplicateWindowDays } from "./duplicate-window.ts";
 import { protocolSchema } from "./protocol-version.ts";
+import { maxSites, siteSchema } from "./site.ts";
 
 const hex = (bytes: number) =>
   z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `must be ${bytes} bytes as lower-case hexadecimal`);
@@ -153,6 +154,7 @@ const governanceSchema = z.strictObject({
   /** ed25519 public keys. Any `threshold` of them together may request any action. Empty: no governance over money. */
   keys: z.array(hex(32)).max(maxGovernanceKeys),
   operators: operatorsSchema.optional(),
+  sites: z.array(siteSchema).max(maxSites).optional(),
 });
 
 export const genesisSchema = z

@@ -28,6 +28,7 @@ import {
   partySchema,
 } from "./genesis.ts";
 import type { Protocol } from "./protocol-version.ts";
+import type { Site } from "./site.ts";
 
 const bic = institutionSchema.shape.bic;
 const hexKey = institutionSchema.shape.key;
@@ -160,6 +161,8 @@ export interface Governance {
   /** Number that the next transaction must carry. It counts executed transactions, granted or refused. */
   readonly sequence: number;
   readonly protocol: Protocol;
+  /** In the order of their names. Absent if no operator runs a seat. */
+  readonly sites?: readonly Site[] | undefined;
 }
 
 /** The authority that a transaction claims. */

@@ -3146,14 +3146,6 @@ spec:
                         type: string
                         maxLength: 64
                       x-kubernetes-list-type: atomic
-                    operators:
-                      description: "Ed25519 public keys of operators, each of which governs validators, but no money. Unset: none."
-                      type: array
-                      maxItems: 8
-                      items:
-                        type: string
-                        maxLength: 64
-                      x-kubernetes-list-type: atomic
                     sequence:
                       description: Number of governance transactions executed so far. The next transaction carries this number.
                       type: integer

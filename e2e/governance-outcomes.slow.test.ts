@@ -35,10 +35,9 @@ test("a refused or superseded request shows its reason within seconds, and a gra
     expect(code).toBe(out.includes("granted") ? 0 : 4);
   }
 
-  const seat = "quickstart-eu-west-0";
   // Refused by pools, by the operator, and in a block.
-  await expectOutcome(governor, { kind: "delegate-seat", seat, delegate: key }, /refused: .* has no owner/);
-  await expectOutcome(bank, { kind: "delegate-seat", seat }, /refused: .* not a good signature/);
+  await expectOutcome(governor, { kind: "expel-site", site: "quickstart" }, /refused: .* too little to take over/);
+  await expectOutcome(bank, { kind: "set-site-operator", site: "quickstart" }, /refused: .* not a good signature/);
   const exemption = { kind: "relimit", institution: bic, currency: "EUR", exemptToday: "0.01" };
   await expectOutcome(governor, exemption, /refused: less than that/);
 

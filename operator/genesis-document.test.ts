@@ -77,19 +77,10 @@ test("matches the spec, with the keys generated on the volumes", () => {
   for (const { delegate } of genesis.institutions) expect(delegate).toEqual({ key: ed25519(0xdd), limits });
 });
 
-test("the operator governs validators alone; with an owner of its seats it is their delegate", () => {
-  const alone = genesisOf(input);
-  expect(alone.governance).toEqual({ threshold: 1, keys: [], operators: [input.operatorKey] });
-  expect(alone.members.every(({ owner, delegate }) => owner === undefined && delegate === undefined)).toBe(true);
-
-  const governance = { threshold: 2, keys: [ed25519(0xb1), ed25519(0xb2)] };
-  const owned = { ...spec, genesis: { ...spec.genesis, governance }, authority: { seatOwner: ed25519(0xcc) } };
-  const genesis = genesisOf({ ...input, spec: owned, managed: new Set([members[0]!.id]) });
-  expect(genesis.governance).toEqual(governance);
-  expect(genesis.members.map(({ owner, delegate }) => [owner, delegate])).toEqual([
-    [ed25519(0xcc), input.operatorKey],
-    ...members.slice(1).map(() => [undefined, undefined]),
-  ]);
+test("a single cluster is a chain with one site", () => {
+  const { governance, members } = genesisOf(input);
+  expect(governance).toMatchObject({ keys: [], sites: [{ name: input.name, operator: input.operatorKey }] });
+  expect(members.every(({ site }) => site === input.name)).toBe(true);
 });
 
 test("a chain begins with the protocol version of its spec", () => {

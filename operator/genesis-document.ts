@@ -11,6 +11,7 @@ import {
   parseGenesis,
   type Recovery,
 } from "../protocol/ledger/genesis.ts";
+import { regionsOf } from "../protocol/ledger/site.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
@@ -56,20 +57,22 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
   const delegate = delegateOf(genesis.delegate, institutionKeys);
   if (delegate?.kind === "invalid") return delegate;
   const { threshold } = genesis.governance;
-  // Seats with an owner belong to it, and the operator may rotate and repair them as its delegate; seats without one
-  // are governed by the governance set.
-  const { seatOwner } = authority;
-  const ownership = seatOwner === undefined ? {} : { owner: seatOwner, delegate: operatorKey };
+  const regions = regionsOf(members.filter(({ id }) => managed.has(id)));
+  const site = {
+    name,
+    owner: authority.seatOwner,
+    operator: operatorKey,
+    regions,
+    institutions: genesis.institutions.map(({ bic }) => bic),
+  };
 
   const { coverage, gossip: _, ...parameters } = consensus;
   const { requiredRegions } = coverage;
-  const owners = new Map(spec.members.map(({ id, owner }) => [id, owner]));
   const document: GenesisDocument = {
     chainName: name,
     time,
     faultModel,
     members: members.map((member) => {
-      const owner = owners.get(member.id);
       return {
         id: member.id,
         power: member.power,
@@ -78,13 +81,13 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
         blsKey: member.keys.blsKey,
         peerKey: member.keys.peerKey,
         proofOfPossession: member.proofOfPossession ?? "",
-        ...(managed.has(member.id) ? ownership : owner === undefined ? {} : { owner }),
+        ...(managed.has(member.id) && { site: name }),
       };
     }),
     ...(requiredRegions === undefined ? {} : { requiredRegions }),
     parameters,
     protocolVersion: spec.protocolVersion,
-    governance: { threshold, ...governorsOf(spec, operatorKey) },
+    governance: { threshold, keys: [...genesis.governance.keys], sites: [site] },
     zones: [...new Set([...spec.regions, ...spec.members].flatMap(({ zones }) => zones))].sort(),
     ...(restored
       ? { restored }
@@ -106,14 +109,6 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
   const parsed = parseGenesis(document);
   if (parsed.kind === "refused") return invalid(parsed.reasons.join(" "));
   return { kind: "ok", bytes: encodeGenesis(parsed.genesis), chainId: parsed.chainId };
-}
-
-/** Public keys that govern everything, and those that govern validators alone. */
-function governorsOf({ genesis, authority }: ValidatorSwarmSpec, operatorKey: string) {
-  const keys = [...genesis.governance.keys];
-  // Where seats have several owners, the operator is the delegate of one of them, and nothing more.
-  const isDelegate = authority.seatOwner !== undefined && keys.length > 0;
-  return isDelegate ? { keys } : { keys, operators: [operatorKey] };
 }
 
 /**

@@ -7,6 +7,7 @@ import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import { actionSchema, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { testChain } from "../../protocol/ledger/testing/chain.ts";
 import { outputSchemas } from "../output/schemas.ts";
 import {
   type Cluster,
@@ -69,7 +70,7 @@ test("one key of one: signed, submitted, answered", async () => {
   expect(parsed.value).toMatchObject({ chainId, sequence: 5, action: { kind: "fund", amount: 100_050 } });
   const governance = { threshold: 1, keys, sequence: 5 };
   expect(
-    checkAuthorization({ governance, set: { members: [], owners: {} } }, chainId, parsed.value, verifyEd25519),
+    checkAuthorization({ governance, set: testChain().ledger.state.set }, chainId, parsed.value, verifyEd25519),
   ).toBe("");
 });
 
@@ -103,7 +104,7 @@ test("an institution names a delegate with its limits, and says when it did", as
   const state = { bic: "QSWADEFFXXX", key: own, certificateSubject: "", suspended: false };
   const now = {
     governance: { threshold: 1, keys, sequence: 5 },
-    set: { members: [], owners: {} },
+    set: testChain().ledger.state.set,
     institutions: [state],
   };
   expect(checkAuthorization(now, chainId, parsed.value, verifyEd25519)).toBe("");
@@ -116,28 +117,6 @@ test("an institution names a delegate with its limits, and says when it did", as
       ],
     },
   });
-});
-
-test("a bank without a validator signs for its seat, and another submits that without a key", async () => {
-  const [, owner = "", peerKey = ""] = keys;
-  const seat = "quickstart-eu-west-0";
-  const admit = `[{ seat: ${seat}, learner: ${seat}-g2, peerKey: "${peerKey}" }]`;
-  writeFileSync(file("admit.yaml"), `{ kind: change-learners, epoch: 7, admit: ${admit}, dismiss: [] }`);
-  // The bank's operator has reached no validator that could prove the governance set.
-  cluster.put(swarmResource, "quickstart", { status: healthyStatus({ governance: null }) });
-  const signed = await govern("--as-owner", "--print", "--sign", file("1.hex"), "-f", file("admit.yaml"));
-  expect([signed.code, signed.err]).toEqual([0, expect.stringContaining(`learner: ${seat}-g2`)]);
-  expect(cluster.server.requests.some(({ verb }) => verb === "patch")).toBe(false);
-
-  setGovernance(2);
-  writeFileSync(file("admission.txt"), signed.out);
-  const submitted = respondAsOperator("Granted", "");
-  expect(await govern("--transaction", file("admission.txt"))).toMatchObject({ code: 0 });
-  const parsed = parseTransaction(await submitted);
-  if (parsed.kind !== "ok") throw new Error("no transaction");
-  expect(parsed.value.action).toMatchObject({ epoch: 7, admit: [{ seat, peerKey }] });
-  const now = { governance: { threshold: 2, keys, sequence: 5 }, set: { members: [], owners: { [seat]: { owner } } } };
-  expect(checkAuthorization(now, chainId, parsed.value, verifyEd25519)).toBe("");
 });
 
 test("a refusal is reported, in JSON too", async () => {

@@ -11,13 +11,11 @@ import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts"
 import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
-import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import {
   type ActionDocument,
   buildInstitutionTransaction,
-  buildSeatTransaction,
+  buildSiteTransaction,
   buildTransaction,
-  ownerKey,
   parseTransaction,
   signAlso,
 } from "../../protocol/ledger/governance-transaction.ts";
@@ -51,6 +49,7 @@ export interface GovernOptions {
 interface Chain {
   readonly id: string;
   readonly epoch: number;
+  readonly site: string;
   readonly governance: GovernanceStatus;
 }
 
@@ -108,7 +107,9 @@ function chainOf(swarm: StoredObject, fallback?: GovernanceStatus): Chain | unde
   const read = readStatus(swarm["status"]);
   const status = read.kind === "ok" ? read.status : undefined;
   const governance = status?.governance ?? fallback;
-  return status?.chainId && governance ? { id: status.chainId, epoch: status.epoch, governance } : undefined;
+  return status?.chainId && governance
+    ? { id: status.chainId, epoch: status.epoch, site: swarm.metadata.name, governance }
+    : undefined;
 }
 
 interface GoverningKey {
@@ -119,7 +120,7 @@ interface GoverningKey {
 
 /** Prints the change before signing, because a co-signer has not seen it yet. */
 async function makeTransaction(
-  { id, epoch, governance }: Chain,
+  { id, epoch, site, governance }: Chain,
   options: GovernOptions,
   keyring: Keyring,
   output: Output,
@@ -146,7 +147,7 @@ async function makeTransaction(
       return failed(exitCodes.usage, "An owner has only one key. Name only one with --sign.");
     unsigned =
       asOwner && only
-        ? buildOwnerTransaction(chainId, change.action, only.signer.publicKey)
+        ? buildOwnerTransaction(chainId, epoch, site, change.action, only.signer.publicKey)
         : buildTransaction(chainId, governance.sequence, change.action, []).bytes;
   }
   const parsed = parseTransaction(unsigned);
@@ -173,8 +174,10 @@ function validateSignatures(
   if (parsed.kind !== "ok") throw new Error("the signed transaction does not parse");
   const { authority, signatures } = parsed.value;
   if (authority !== "governance") return { kind: "made", bytes, missing: 0 };
-  const state = { governance, set: { members: [], owners: {} } };
-  const fault = checkAuthorization(state, chainId, parsed.value, verifyEd25519);
+  const isGood = signatures.every(({ key, signature }) =>
+    verifyEd25519(Buffer.from(governance.keys[key] ?? "", "hex"), parsed.value.signedBytes, signature),
+  );
+  const fault = isGood && parsed.value.chainId === chainId ? "" : "one of its signatures is bad";
   const missing = governance.threshold - signatures.length;
   if (fault !== "" && missing <= 0)
     return failed(exitCodes.refused, `The chain would refuse the transaction: ${fault}.`);
@@ -191,7 +194,7 @@ async function openKeys(
     const opened = await keyring.openArgument(name);
     if (opened.kind === "failed") return failed(exitCodes.usage, `The key cannot be used: ${opened.reason}.`);
     const { signer } = opened;
-    const key = asOwner ? ownerKey : governing.indexOf(bytesToHex(signer.publicKey));
+    const key = asOwner ? 0 : governing.indexOf(bytesToHex(signer.publicKey));
     if (key < 0)
       return failed(
         exitCodes.usage,
@@ -219,7 +222,13 @@ async function addSignatures(
 }
 
 /** A transaction in the name of the institution, or the seat, that it changes; without a signature yet. */
-function buildOwnerTransaction(chainId: Digest, action: ActionDocument, publicKey: Uint8Array): Uint8Array {
+function buildOwnerTransaction(
+  chainId: Digest,
+  epoch: number,
+  site: string,
+  action: ActionDocument,
+  publicKey: Uint8Array,
+): Uint8Array {
   const sign = () => new Uint8Array(64);
   switch (action.kind) {
     case "rotate-institution":
@@ -227,7 +236,7 @@ function buildOwnerTransaction(chainId: Digest, action: ActionDocument, publicKe
     case "delegate-institution":
       return buildInstitutionTransaction(chainId, { signedAt: Date.now(), ...action }, sign).bytes;
     default:
-      return buildSeatTransaction(chainId, action, { key: ownerKey, sign }).bytes;
+      return buildSiteTransaction(chainId, epoch, action, { site, role: "owner", sign }).bytes;
   }
 }
 

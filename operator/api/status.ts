@@ -337,9 +337,6 @@ const governance = z.strictObject({
     description:
       "Ed25519 public keys that govern everything, hexadecimal. Empty: no key can change money or institutions.",
   }),
-  operators: z.array(digest()).max(8).optional().meta({
-    description: "Ed25519 public keys of operators, each of which governs validators, but no money. Unset: none.",
-  }),
   sequence: count().meta({
     description: "Number of governance transactions executed so far. The next transaction carries this number.",
   }),

@@ -9,6 +9,7 @@ import { parseGenesis } from "../../protocol/ledger/genesis.ts";
 import { executedReason, supersededReason } from "../../protocol/ledger/governance-admission.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
 import { buildTransaction, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { inSites, type SiteKeys } from "../../protocol/ledger/testing/sites.ts";
 import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
 import { invalid } from "../../validator/rpc/errors.ts";
 import { systemClock } from "../kube/clock.ts";
@@ -30,7 +31,8 @@ const operator = 1;
 const unauthorized = 9;
 
 interface ChainOptions {
-  readonly owners?: readonly Partial<Pick<GenesisDocument["members"][number], "owner" | "delegate">>[];
+  /** By seat. Absent: the operator's site. */
+  readonly sites?: readonly (SiteKeys | undefined)[];
   readonly learners?: GenesisDocument["learners"];
   readonly governance?: GenesisDocument["governance"];
   readonly sequence?: number;
@@ -41,17 +43,19 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
   const parsed = parseGenesis({
     chainName: "test",
     time: 1,
-    members: [0, 1, 2, 3].map((i) => ({
-      id: `seat-${i}`,
-      power: 1,
-      region: `region-${i}`,
-      blsKey: hexOf(i + 1, 48),
-      peerKey: hexOf(i + 1, 32),
-      proofOfPossession: hexOf(i + 1, 96),
-      ...options.owners?.[i],
-    })),
+    ...inSites(
+      [0, 1, 2, 3].map((i) => ({
+        id: `${options.sites?.[i]?.name ?? "seat"}-${i}`,
+        power: 1,
+        region: `region-${i}`,
+        blsKey: hexOf(i + 1, 48),
+        peerKey: hexOf(i + 1, 32),
+        proofOfPossession: hexOf(i + 1, 96),
+      })),
+      options.governance ?? { threshold: 1, keys: [keyOf(8), keyOf(operator)] },
+      (i) => options.sites?.[i] ?? { name: "seat", operator: keyOf(operator) },
+    ),
     learners: options.learners ?? [],
-    governance: options.governance ?? { threshold: 1, keys: [keyOf(8), keyOf(operator)] },
   });
   if (parsed.kind === "refused") throw new Error(parsed.reasons.join());
   const { genesis, chainId } = parsed;
@@ -105,45 +109,29 @@ function read(known: LightClient & { readonly genesis: Genesis }, signed: Signed
 }
 
 describe("signing authority", () => {
-  const cases = [
-    { name: "as the seat's delegate", owner: { owner: keyOf(3), delegate: keyOf(operator) }, authority: "seat" },
-    { name: "as the seat's owner", owner: { owner: keyOf(operator) }, authority: "seat" },
-    { name: "for the governance set, for a foreign seat", owner: { owner: keyOf(3) }, authority: "governance" },
-    { name: "for the governance set, when the seat has no owner", owner: {}, authority: "governance" },
-  ];
-  test.each(cases)("$name", ({ owner, authority }) => {
-    const known = chain({ owners: [{}, owner] });
-    const found = read(known, sign(known, rotation));
-    expect(found).toMatchObject({ authority, sequence: authority === "seat" ? 0 : 5, refusal: "" });
-    expect(found.action).toMatchObject({ kind: "rotate-seat", epoch: 0, seat: "seat-1", blsKey: keys.blsKey });
+  test("signs as its site's operator", () => {
+    expect(read(chain(), sign(chain(), rotation))).toMatchObject({
+      authority: "site",
+      refusal: "",
+      action: { seat: "seat-1", ...keys },
+    });
   });
 
   test("refuses to sign without a sufficient key", () => {
     expect(sign(chain(), rotation, unauthorized)).toMatchObject({ kind: "no-authority" });
-    const two = chain({ governance: { threshold: 2, keys: [keyOf(8), keyOf(operator)] } });
-    expect(sign(two, rotation)).toEqual({
-      kind: "no-authority",
-      message: '"0 rotate-seat" needs 2 keys of the governance set; the operator holds one.',
-    });
     expect(sign({ ...chain(), governance: () => undefined }, rotation)).toMatchObject({ kind: "unknown-chain" });
   });
 });
 
 describe("transaction contents", () => {
-  test("a learner of an existing seat is admitted by the seat; one of a future seat is added to the learner list", () => {
-    const learners = [{ id: "other", peerKey: hexOf(66, 32) }];
-    const known = chain({ learners });
-    expect(read(known, sign(known, transactionOf(admit("seat-2")))).action).toMatchObject({
-      kind: "change-learners",
-      admit: [{ seat: "seat-2", learner: "seat-2-g2" }],
-    });
-    expect(read(known, sign(known, transactionOf(admit("seat-4")))).action).toEqual({
-      kind: "set-learners",
-      learners: [...learners, { id: "seat-4-g2", peerKey: hexOf(77, 32) }],
+  test.each(["seat-2", "seat-4"])("a learner is admitted for a present or a future seat: %s", (seat) => {
+    expect(read(chain(), sign(chain(), transactionOf(admit(seat))))).toMatchObject({
+      refusal: "",
+      action: { admit: [{ seat }] },
     });
   });
 
-  test("a learner is dismissed the way it was admitted, and only if it exists", () => {
+  test("only the site's own learners are dismissed", () => {
     const learners = [
       { id: "free", peerKey: hexOf(66, 32) },
       { id: "seat-0-g2", peerKey: hexOf(67, 32), seat: "seat-0" },
@@ -151,12 +139,11 @@ describe("transaction contents", () => {
     const known = chain({ learners });
     const dismiss = (learner: string) =>
       sign(known, transactionOf({ kind: "change-learners", admit: [], dismiss: [learner] }));
-    expect(read(known, dismiss("free")).action).toEqual({ kind: "set-learners", learners: [learners[1]] });
     expect(read(known, dismiss("seat-0-g2")).action).toMatchObject({
       kind: "change-learners",
       dismiss: [{ seat: "seat-0", learner: "seat-0-g2" }],
     });
-    expect(dismiss("unknown")).toMatchObject({ kind: "not-possible" });
+    expect(dismiss("free")).toMatchObject({ kind: "not-possible" });
   });
 
   test("remaining members keep their proof of possession, and a new member supplies its own", () => {
@@ -171,17 +158,14 @@ describe("transaction contents", () => {
       requiredRegions: { "region-0": 1 },
     });
     const { action } = read(known, sign(known, transactionOf(body(keys.proofOfPossession))));
-    if (action.kind !== "set-members") throw new Error(action.kind);
+    if (action.kind !== "set-seats") throw new Error(action.kind);
     expect(action.members.map((member) => member.proofOfPossession)).toEqual([1, 2, 3, 4, 55].map((i) => hexOf(i, 96)));
     expect(action.requiredRegions).toEqual({ "region-0": 1 });
     expect(sign(known, transactionOf(body(undefined)))).toMatchObject({ kind: "not-possible" });
   });
 
-  test("nothing is signed outside the transaction's epoch", () => {
+  test("nothing is signed before the transaction's epoch", () => {
     expect(sign(chain(), transactionOf(rotate, 1))).toMatchObject({ kind: "other-epoch" });
-    const { newest } = chain();
-    const later = { ...chain(), newest: { ...newest, config: { ...newest.config, epoch: epoch(1) } } };
-    expect(sign(later, rotation)).toMatchObject({ kind: "other-epoch" });
   });
 });
 
@@ -239,16 +223,16 @@ describe("the governance client", () => {
   });
 
   test("reports a refusal to the planner only while it lacks the keys to sign", async () => {
-    let threshold = 2;
-    const { governor } = createClient(() => chain({ governance: { threshold, keys: [keyOf(8), keyOf(operator)] } }), 1);
+    let key = unauthorized;
+    const { governor } = createClient(() => chain({ sites: Array(4).fill({ name: "seat", operator: keyOf(key) }) }), 1);
     const outcomes = () =>
       governor.withLocalOutcomes([{ outcomes: { kind: "verified", value: [] } } as unknown as Report]);
     await governor.submit(rotation);
-    const reason = expect.stringMatching(/ needs 2 keys of the governance set; the operator holds one$/);
+    const reason = expect.stringMatching(/ as this site's operator$/);
     expect(outcomes()).toEqual([
       { outcomes: { kind: "verified", value: [{ id: "0 rotate-seat", outcome: "refused", reason }] } },
     ]);
-    threshold = 1;
+    key = operator;
     await governor.submit(rotation);
     expect(outcomes()).toEqual([{ outcomes: { kind: "verified", value: [] } }]);
   });
@@ -268,7 +252,7 @@ describe("the governance client", () => {
   });
 
   test("keeps a seat's request pending when another owner ends its epoch, until its own turn has passed", async () => {
-    const first = chain({ owners: [{}, { owner: keyOf(3), delegate: keyOf(operator) }] });
+    const first = chain({ sites: [{ name: "other" }] });
     const endedBy = (role: string) => {
       const set = {
         ...first.newest.set,
@@ -281,10 +265,10 @@ describe("the governance client", () => {
     const client = createClient(() => known);
     client.governor.follow(rotation);
     const submitted = await client.governor.submit(rotation);
-    known = endedBy("owner seat-2");
+    known = endedBy("owner other");
     expect(await client.governor.submit(rotation)).toEqual(submitted);
     expect(localOutcomes(client)).toMatchObject({ value: [{ outcome: "pending" }] });
-    known = endedBy("delegate seat-1");
+    known = endedBy("operator seat");
     expect(localOutcomes(client)).toMatchObject({ value: [] });
   });
 

@@ -1,20 +1,12 @@
 /**
- * Turns the planner's request into a signed governance transaction and submits it to validators. The epoch, the seats'
- * owners and the governance sequence come only from certified state.
+ * Turns the planner's request into a signed governance transaction and submits it to validators. The set and the
+ * sites come only from certified state.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { isStaleTransaction } from "../../protocol/ledger/governance-authorization.ts";
-import {
-  type ActionDocument,
-  buildOperatorTransaction,
-  buildSeatTransaction,
-  buildTransaction,
-  delegateKey,
-  ownerKey,
-  parseTransaction,
-} from "../../protocol/ledger/governance-transaction.ts";
-import { seatsOf } from "../../protocol/ledger/requester-roles.ts";
+import { type ActionDocument, buildSiteTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { type Site, siteOfSeat, soleSite } from "../../protocol/ledger/site.ts";
 import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
@@ -22,7 +14,6 @@ import type { Report, TransactionOutcome } from "../plan/observed-state-types.ts
 import { createGovernanceRelay, type GovernanceRelay } from "./governance-relay.ts";
 import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
 import type { ReportCollector } from "./reports/report-collector.ts";
-import { managedLearners } from "./reports/validator-set-for-planner.ts";
 
 /** Why a transaction was not signed; `message` is human-readable. */
 export type SigningFailure =
@@ -85,7 +76,7 @@ export function createGovernanceClient(
   const followAll = () => collector.follow([...followed, ...userRelay.followed()]);
   const userRelay = createGovernanceRelay(collector, clock, followAll);
 
-  /** There are only a few candidates, because sequences grow only with executed transactions. */
+  /** There are only a few candidates, because the bytes change only with the set. */
   function add(signed: TrackedTransaction): void {
     const others = followed.filter(({ id, hash }) => id === signed.id && Buffer.compare(hash, signed.hash) !== 0);
     followed = [...others.slice(-maxTracked + 1), { id: signed.id, hash: signed.hash }];
@@ -125,11 +116,10 @@ export function createGovernanceClient(
       }
       if (followed.some(({ id }) => id === transaction.id)) return;
       const known = collector.lightClient();
-      // The transaction carries the chain's sequence at its signing, and a transaction may have been executed since.
-      for (const back of [0, 1]) {
-        const signed = known && signTransaction(transaction, known, publicKey, sign, back);
-        if (signed?.kind === "signed") add(signed);
-      }
+      // It may have been executed since, so it is signed as in its own epoch.
+      const trusted = known?.setOf(transaction.epoch) ?? known?.newest;
+      const signed = known && trusted && signUnder(trusted, transaction, known, publicKey, sign);
+      if (signed?.kind === "signed") add(signed);
     },
     relay: userRelay.relay,
   };
@@ -166,114 +156,80 @@ function withOutcomes(report: Report, more: readonly TransactionOutcome[]): Repo
   return { ...report, outcomes: { kind: "verified", value: [...more, ...outcomes.value] } };
 }
 
-/**
- * Signs a transaction; its bytes depend only on the request and certified state. The operator signs an action on a seat
- * as the seat's owner or delegate, if it is that; anything else as one of the chain's operators, or for the governance
- * set if its key alone suffices. `back` is the number of governance transactions executed since the first signing; 0
- * for a transaction that is still to be granted.
- */
+/** Signs a transaction as its site's operator. Its bytes depend only on the request and certified state. */
 export function signTransaction(
   transaction: Transaction,
   known: KnownChain,
   publicKey: string,
   sign: Sign,
-  back = 0,
 ): SignedTransaction | SigningFailure {
   const { id, epoch } = transaction;
   const newest = known.newest.config.epoch;
   const otherEpoch = refuse("other-epoch", `"${id}" is for epoch ${epoch}, the chain is in ${newest}.`);
-  const trusted = back > 0 ? known.setOf(epoch) : known.newest;
-  if (!trusted || newest < epoch) return otherEpoch;
-  const signed = signUnder(trusted, transaction, known, publicKey, sign, back);
-  if (back > 0 || newest === epoch) return signed;
-  return signed.kind === "signed" && outlivesEpoch(signed.bytes, known) ? signed : otherEpoch;
-}
-
-/** For the governance set the operator signs with the newest sequence number, which says nothing of the request's age. */
-function outlivesEpoch(bytes: Uint8Array, known: KnownChain): boolean {
-  const parsed = parseTransaction(bytes);
+  if (newest < epoch) return otherEpoch;
+  const signed = signUnder(known.newest, transaction, known, publicKey, sign);
+  if (newest === epoch) return signed;
   const governance = known.governance()?.governance;
-  if (parsed.kind === "refused" || parsed.value.authority === "governance" || !governance) return false;
-  return !isStaleTransaction(bytes, { governance, set: known.newest.set });
+  if (signed.kind !== "signed" || !governance) return otherEpoch;
+  return isStaleTransaction(signed.bytes, { governance, set: known.newest.set }) ? otherEpoch : signed;
 }
 
 function signUnder(
-  trusted: TrustedSet,
+  { set }: TrustedSet,
   { id, epoch, body }: Transaction,
   known: KnownChain,
   publicKey: string,
   sign: Sign,
-  back: number,
 ): SignedTransaction | SigningFailure {
-  const action = actionOf(body, epoch, trusted, publicKey);
-  if (action.kind === "not-possible") return action;
-
-  const owners = seatsOf(action)?.map((seat) => trusted.set.owners[seat]) ?? [];
-  const all = (as: "owner" | "delegate") => owners.length > 0 && owners.every((seat) => seat?.[as] === publicKey);
-  const key = all("owner") ? ownerKey : all("delegate") ? delegateKey : undefined;
-  const signed = (bytes: Uint8Array): SignedTransaction => ({ kind: "signed", id, bytes, hash: sha256(bytes) });
-  if (key !== undefined) return signed(buildSeatTransaction(known.chainId, action, { key, sign }).bytes);
-
   const proven = known.governance();
-  if (!proven) return refuse("unknown-chain", "No validator has proven the governance set yet.");
-  const { threshold, keys, sequence, operators = [] } = proven.governance;
-  const operator = operators.indexOf(publicKey);
-  if (operator >= 0)
-    return signed(buildOperatorTransaction(known.chainId, epoch, action, { key: operator, sign }).bytes);
-  const own = keys.indexOf(publicKey);
-  if (own < 0) return refuse("no-authority", `"${id}" needs the governance set, and the operator's key is not in it.`);
-  if (threshold > 1)
-    return refuse("no-authority", `"${id}" needs ${threshold} keys of the governance set; the operator holds one.`);
-  if (sequence < back) return refuse("not-possible", "No transaction was executed before it.");
-  return signed(buildTransaction(known.chainId, sequence - back, action, [{ key: own, sign }]).bytes);
+  if (!proven) return refuse("unknown-chain", "No validator has proven the chain's sites yet.");
+  const { sites = [] } = proven.governance;
+  const site = sites.find(({ operator }) => operator === publicKey);
+  if (!site) return refuse("no-authority", `"${id}" needs the key that the chain names as this site's operator.`);
+  const action = actionOf(body, set, sites, site);
+  if (action.kind === "not-possible") return action;
+  const { bytes } = buildSiteTransaction(known.chainId, epoch, action, { site: site.name, role: "operator", sign });
+  return { kind: "signed", id, bytes, hash: sha256(bytes) };
 }
 
-/**
- * Builds the chain's action. Actions on a seat name the epoch; those of the governance set are valid until another
- * transaction has taken their sequence.
- */
+/** Builds the chain's action. The planner describes the whole next set, of which the site signs its own seats. */
 function actionOf(
   body: TransactionBody,
-  epoch: number,
-  { set }: TrustedSet,
-  publicKey: string,
+  set: TrustedSet["set"],
+  sites: readonly Site[],
+  site: Site,
 ): ActionDocument | Extract<SigningFailure, { kind: "not-possible" }> {
   switch (body.kind) {
     case "set-members": {
-      const members = body.members.map((member) => memberOf(member, set));
+      const members = body.members
+        .filter(({ id }) => siteOfSeat(sites, set, id) === site)
+        .map((member) => memberOf(member, set));
       const unproven = members.find(({ proofOfPossession }) => proofOfPossession === "");
       if (unproven) return refuse("not-possible", `${unproven.id} brings a new key without a proof of possession.`);
-      return { kind: "set-members", members, requiredRegions: { ...body.requiredRegions } };
+      const requiredRegions = soleSite(sites, set) && { ...body.requiredRegions };
+      return { kind: "set-seats", site: site.name, members, requiredRegions };
     }
     case "rotate-seat": {
       const { seat, currentKey, keys, keepAs } = body;
       const kept = keepAs === undefined ? {} : { keepAs };
-      return { kind: "rotate-seat", epoch, seat, currentKey, ...keys, ...kept };
+      return { kind: "rotate-seat", seat, currentKey, ...keys, ...kept };
     }
     case "change-learners": {
-      const dismissed = body.dismiss.map((id) => managedLearners(set, publicKey).find((learner) => learner.id === id));
+      const dismissed = body.dismiss.map((id) =>
+        set.learners.find((each) => each.id === id && each.site === site.name),
+      );
       const unknown = body.dismiss.find((_, i) => dismissed[i] === undefined);
       if (unknown !== undefined) return refuse("not-possible", `The chain has no learner ${unknown}.`);
       const admit = body.admit.map((each) => ({ ...each }));
       const dismiss = dismissed.flatMap((each) =>
         each?.seat === undefined ? [] : [{ seat: each.seat, learner: each.id }],
       );
-      const seats = new Set(set.members.map(({ id }) => id));
-      if (admit.every(({ seat }) => seats.has(seat)) && dismiss.length === dismissed.length)
-        return { kind: "change-learners", epoch, admit, dismiss };
-      // A future seat has no name on the chain yet, so only the governance set can admit its learner.
-      const remaining = set.learners.filter((learner) => !dismissed.includes(learner));
-      const admitted = admit.map(({ seat, learner: id, peerKey }) => ({
-        id,
-        peerKey,
-        ...(seats.has(seat) ? { seat } : {}),
-      }));
-      return { kind: "set-learners", learners: [...remaining, ...admitted] };
+      return { kind: "change-learners", admit, dismiss };
     }
     case "set-parameters":
       return { kind: "set-parameters", parameters: { ...body.parameters } };
     case "activate-protocol":
-      return { ...body };
+      return { kind: body.kind, version: body.version };
   }
 }
 

@@ -133,12 +133,11 @@ export async function reconcileGovernance(
   const governed = await validators.govern(keyOf(swarm), hasOutcome ? undefined : given);
   const effective = governed.governance ?? before;
   if (!effective) return undefined;
-  const { threshold, keys, operators, sequence } = effective;
+  const { threshold, keys, sequence } = effective;
   const transaction = hasOutcome ? last : governed.transaction;
   return {
     threshold,
     keys: [...keys],
-    ...(operators ? { operators: [...operators] } : {}),
     sequence,
     ...(transaction ? { transaction } : {}),
   };

@@ -8,10 +8,9 @@ export const governanceMagic = Uint8Array.of(0x56, 0x53, 0x47, 0x31);
 /** "VSE1" */
 export const evidenceMagic = Uint8Array.of(0x56, 0x53, 0x45, 0x31);
 /**
- * The authority that a transaction claims, by its code: the governance set, the seats that its action names, an
- * operator of the whole set, or the institution that it names.
+ * The authority that a transaction claims, by its code: the governance set, a site, or the institution that it names.
  */
-export const authorities = ["governance", "seat", "operator", "institution"] as const;
+export const authorities = ["governance", "site", "institution"] as const;
 
 /** Magic, version u16, authority u16, chainId 32, sequence u64. */
 const headBytes = 48;

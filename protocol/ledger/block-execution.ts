@@ -24,6 +24,7 @@ import { keysDigest, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
 import { createRecentStates } from "./recent-states.ts";
 import { type RuleBook, type Rules, ruleBook } from "./rules-by-version.ts";
 import type { Parties, PartiesProof, StateProof } from "./settlement-proof-codec.ts";
+import { forfeitSlashedWeight } from "./site-changes.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot-codec.ts";
 import type { ExecutedBlock, ExecutedKeys, Ledger } from "./types.ts";
 import { pruneFormerKeys, slashAndTrackRotations } from "./validator-set-changes.ts";
@@ -95,7 +96,7 @@ export function restoreLedger(
 
 /** Opens a ledger at the point of a snapshot. The keys must be of the same point. */
 export function openLedger(
-  { chainId, keys, crypto, rules: book = ruleBook }: LedgerOptions,
+  { genesis: { chainName }, chainId, keys, crypto, rules: book = ruleBook }: LedgerOptions,
   content: SnapshotContent,
 ): SettlementLedger {
   const accounts = createAccounts(content.accounts);
@@ -147,7 +148,7 @@ export function openLedger(
     const { header, body, hash } = block;
     const { sources, outcomes } = payments;
     const { set } = state;
-    const context = { chainId, accounts, rules, crypto, header, before: set };
+    const context = { chainId, chainName, accounts, rules, crypto, header, before: set };
     const governance = body.governance.map((transaction) => {
       const executed = executeGovernance(state, transaction, context);
       ({ state } = executed);
@@ -158,7 +159,12 @@ export function openLedger(
     if (header.closing) {
       const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
       const next = pruneFormerKeys(slashAndTrackRotations(state.set, set, header.height));
-      state = { ...state, beacon, set: { ...next, epoch: set.epoch + 1 } };
+      state = {
+        ...state,
+        beacon,
+        governance: forfeitSlashedWeight(state, next),
+        set: { ...next, epoch: set.epoch + 1 },
+      };
     }
     state = withDeclaration(state, header, set);
     state = { ...state, settledPayments: outcomes.reduce((sum, { settled }) => sum + settled, state.settledPayments) };
@@ -180,7 +186,14 @@ export function openLedger(
   }
 
   return {
-    ...createGovernanceAdmission({ book, accounts, crypto, state: () => state, position: () => ({ height, time }) }),
+    ...createGovernanceAdmission({
+      chainName,
+      book,
+      accounts,
+      crypto,
+      state: () => state,
+      position: () => ({ height, time }),
+    }),
     get executed() {
       return executed;
     },
@@ -225,7 +238,7 @@ function addReceiptsRoot(keys: ExecutedKeys, root: Uint8Array, height: number): 
 }
 
 function withDeclaration(state: ChainState, header: Block["header"], before: ChainState["set"]): ChainState {
-  const protocol = recordDeclaration(state.governance.protocol, header, before, state.set);
+  const protocol = recordDeclaration(state, header, before);
   return protocol === state.governance.protocol ? state : { ...state, governance: { ...state.governance, protocol } };
 }
 

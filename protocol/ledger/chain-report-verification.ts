@@ -4,15 +4,13 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { z } from "zod";
 import { bytesEqual, createReader, createWriter } from "../codec/binary-reader-writer.ts";
 import { decodeHeader } from "../codec/block.ts";
 import { decodeCertificate } from "../codec/certificate.ts";
 import { buildMerkleTree, merklePath, mixedRoot, rootFromPath, verifyMerklePath } from "../codec/merkle.ts";
 import type { Certificate, CoverageState, Header } from "../consensus/types.ts";
-import { genesisSchema, parseCanonicalJson } from "./genesis.ts";
+import { parseCanonicalJson } from "./genesis.ts";
 import type { Governance } from "./governance-transaction.ts";
-import { protocolSchema } from "./protocol-version.ts";
 import { type HistoryPath, historyLeaf, historyRootOf } from "./receipt-history-tree.ts";
 import {
   type GovernanceReceipt,
@@ -31,6 +29,7 @@ import {
   writePath,
 } from "./settlement-proof-codec.ts";
 import { type Component, componentPathLength, coverageLeaf, decodeCoverage, provesComponent } from "./state-root.ts";
+import { governanceState } from "./state-schema.ts";
 import {
   finalizes,
   type Refused,
@@ -111,12 +110,6 @@ export function readFinalHeader(
     return refuse("the certificate does not finalize the header's block");
   return { kind: "read", header: header.value, finalization: certificate.value };
 }
-
-const governanceState = z.strictObject({
-  ...genesisSchema.shape.governance.shape,
-  sequence: z.int().nonnegative(),
-  protocol: protocolSchema,
-});
 
 /** Returns the governance set under the header's root; undefined if the root does not commit to these bytes. */
 export function provenGovernance(

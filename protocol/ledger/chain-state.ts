@@ -2,8 +2,10 @@
 import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../consensus/types.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
-import type { Governance, SeatOwner } from "./governance-transaction.ts";
+import type { Governance } from "./governance-transaction.ts";
 import { type BeaconState, firstBeacon } from "./leader-election-beacon.ts";
+import { sortSites } from "./site.ts";
+import { cardId } from "./site-card.ts";
 
 export interface InstitutionState {
   readonly bic: string;
@@ -24,7 +26,7 @@ export interface InstitutionState {
   readonly notBefore?: number | undefined;
 }
 
-/** What the chain remembers of a seat's owner, a seat's delegate or an operator (`requester-roles.ts`). */
+/** What the chain remembers of a site's owner or operator (`requester-roles.ts`). */
 export interface Requester {
   /** Requests that name an earlier epoch are void. */
   readonly minEpoch: number;
@@ -42,6 +44,8 @@ export interface Learner {
   readonly id: string;
   readonly peerKey: string;
   readonly seat?: string | undefined;
+  /** The site of that seat. */
+  readonly site?: string | undefined;
 }
 
 /**
@@ -66,9 +70,9 @@ export interface ValidatorSet {
   readonly offenders: readonly string[];
   /** Processes without a vote that may connect to the members. */
   readonly learners: readonly Learner[];
-  /** Owners and delegates by seat name. Only the governance set acts for a seat without an owner. */
-  readonly owners: Readonly<Record<string, SeatOwner>>;
-  /** By `owner SEAT`, `delegate SEAT` or `operator KEY`. A role is absent until it acts or gets another key. */
+  /** Sites' names by seat name. Only the governance set acts for a seat without a site. */
+  readonly siteOf: Readonly<Record<string, string>>;
+  /** By `owner SITE` or `operator SITE`. A role is absent until it acts or gets another key. */
   readonly requesters?: Readonly<Record<string, Requester>> | undefined;
   /** Keys that each seat had before its last rotation, to which a rollback may return. */
   readonly predecessors: Readonly<Record<string, { readonly blsKey: string; readonly peerKey: string }>>;
@@ -100,21 +104,29 @@ export interface ChainState {
 
 type MemberDocument = Genesis["members"][number];
 
-export function memberOf({ proofOfPossession: _, owner: __, delegate: ___, ...member }: MemberDocument): Member {
+export function memberOf({ proofOfPossession: _, site: __, ...member }: MemberDocument): Member {
   return member;
 }
 
-/** Returns the owners of the seats. `known`: owners of seats whose document names none. */
-export function ownersOf(
+/** Returns the sites of the seats. `known`: sites of seats whose document names none. */
+export function sitesBySeat(
   members: readonly MemberDocument[],
-  known: ValidatorSet["owners"] = {},
-): Readonly<Record<string, SeatOwner>> {
-  const owners = members.flatMap(({ id, owner, delegate }) => {
-    const before = Object.hasOwn(known, id) ? known[id] : undefined;
-    const seat = owner === undefined ? before : { owner, ...(delegate !== undefined && { delegate }) };
-    return seat ? [[id, seat] as const] : [];
-  });
-  return Object.fromEntries(owners);
+  known: ValidatorSet["siteOf"] = {},
+): ValidatorSet["siteOf"] {
+  return Object.fromEntries(
+    members.flatMap(({ id, site = Object.hasOwn(known, id) ? known[id] : undefined }) => (site ? [[id, site]] : [])),
+  );
+}
+
+function foundingSites({ governance: { sites }, members }: Genesis): Pick<Governance, "sites" | "usedCards"> {
+  if (!sites) return {};
+  const usedCards = sites.map(({ name }) =>
+    cardId(
+      name,
+      members.filter(({ site }) => site === name),
+    ),
+  );
+  return { sites: sortSites(sites), usedCards };
 }
 
 export function initialChainState(genesis: Genesis, chainId: Digest): ChainState {
@@ -135,13 +147,21 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
       requiredRegions: genesis.requiredRegions ?? Object.fromEntries(members.map((member) => [member.region, 1])),
       parameters: genesis.parameters,
       epoch: 0,
-      owners: ownersOf(genesis.members),
+      siteOf: sitesBySeat(genesis.members),
       usedKeys: members.flatMap((member) => [member.blsKey, member.peerKey]),
       offenders: [],
-      learners: genesis.learners ?? [],
+      learners: (genesis.learners ?? []).map((learner) => ({
+        ...learner,
+        site: genesis.members.find(({ id }) => id === learner.seat)?.site,
+      })),
       predecessors: {},
     },
-    governance: { ...genesis.governance, sequence: 0, protocol: { version: genesis.protocolVersion } },
+    governance: {
+      ...genesis.governance,
+      ...foundingSites(genesis),
+      sequence: 0,
+      protocol: { version: genesis.protocolVersion },
+    },
     coverage: { modeSeq: 0, degraded: [] },
     beacon: firstBeacon(chainId),
     issued,

@@ -27,11 +27,11 @@ export function recoveryBytes(statement: Recovery["statement"]): Uint8Array {
  */
 export function checkRecoveryStatement(
   { statement, signatures }: Recovery,
-  { keys, threshold, operators = [] }: Pick<Governance, "keys" | "threshold" | "operators">,
+  { keys, threshold, sites = [] }: Pick<Governance, "keys" | "threshold" | "sites">,
   verify: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean,
 ): string {
   const bytes = recoveryBytes(statement);
-  const [signers, needed] = keys.length > 0 ? [keys, threshold] : [operators, 1];
+  const [signers, needed] = keys.length > 0 ? [keys, threshold] : [sites.map(({ operator }) => operator), 1];
   const good = new Set(
     signatures.flatMap(({ key, signature }) => {
       const publicKey = signers[key];
@@ -74,7 +74,7 @@ export function restoredState(content: SnapshotContent, genesis: Genesis, chainI
     expiryWindow,
     duplicateWindow,
     institutions,
-    governance,
+    governance: { ...governance, sites: first.governance.sites, usedCards: first.governance.usedCards },
     issued,
     settledPayments,
   };

@@ -10,9 +10,10 @@ import { blsSigner, verifyBls, verifyPossession } from "../crypto/bls.ts";
 import { sha256 } from "../crypto/hash.ts";
 import { restoreLedger } from "./block-execution.ts";
 import { encodeEvidence, evidenceTransaction, parseEvidence } from "./equivocation-evidence.ts";
-import { buildSeatTransaction, buildTransaction } from "./governance-transaction.ts";
+import { buildSiteTransaction, buildTransaction } from "./governance-transaction.ts";
 import { createMemoryKeys } from "./in-memory-executed-keys.ts";
 import { type TestChain, testChain } from "./testing/chain.ts";
+import { inSites, type SiteKeys } from "./testing/sites.ts";
 import { slashOffenders } from "./validator-set-changes.ts";
 
 const seeded = (name: string) => sha256(new TextEncoder().encode(name));
@@ -22,7 +23,7 @@ const seats = Array.from({ length: 5 }, (_, i) => ({
 }));
 const governor = ed25519Signer(seeded("governance"));
 
-function chainOf(powers: readonly number[] = [1, 1, 1, 1], ownership = {}): TestChain {
+function chainOf(powers: readonly number[] = [1, 1, 1, 1], site?: SiteKeys): TestChain {
   const changes = {
     members: seats.slice(0, powers.length).map(({ bls, peer }, i) => ({
       id: `seat-${i}`,
@@ -31,11 +32,13 @@ function chainOf(powers: readonly number[] = [1, 1, 1, 1], ownership = {}): Test
       blsKey: bytesToHex(bls.publicKey),
       peerKey: bytesToHex(peer.publicKey),
       proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
-      ...ownership,
     })),
     governance: { threshold: 1, keys: [bytesToHex(governor.publicKey)] },
   };
-  return testChain(changes, { crypto: { verifyEd25519, verifyBls, provesPossession: verifyPossession } });
+  return testChain(
+    inSites(changes.members, changes.governance, () => site),
+    { crypto: { verifyEd25519, verifyBls, provesPossession: verifyPossession } },
+  );
 }
 
 const [a, b] = [digest("a".repeat(64)), digest("b".repeat(64))];
@@ -213,7 +216,7 @@ describe("a convicted seat", () => {
 });
 
 const owner = ed25519Signer(seeded("owner"));
-const ownedChain = () => chainOf(undefined, { owner: bytesToHex(owner.publicKey) });
+const ownedChain = () => chainOf(undefined, { name: "seat", owner: bytesToHex(owner.publicKey) });
 
 /** Gives seat 3 the keys with this name; "3" are its first. Returns why that is refused. */
 function rotateSeat3(chain: TestChain, name: string, by: "owner" | "governance") {
@@ -222,10 +225,10 @@ function rotateSeat3(chain: TestChain, name: string, by: "owner" | "governance")
   const keys = { blsKey: bytesToHex(bls.publicKey), peerKey: bytesToHex(peer.publicKey) };
   const proofOfPossession = bytesToHex(bls.provePossession(peer.publicKey));
   const { epoch } = chain.ledger.epochConfig;
-  const action = { kind: "rotate-seat", epoch, seat: "seat-3", currentKey, ...keys, proofOfPossession } as const;
+  const action = { kind: "rotate-seat", seat: "seat-3", currentKey, ...keys, proofOfPossession } as const;
   const transaction =
     by === "owner"
-      ? buildSeatTransaction(chain.chainId, action, { key: 0, sign: owner.sign })
+      ? buildSiteTransaction(chain.chainId, epoch, action, { site: "seat", role: "owner", sign: owner.sign })
       : buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [
           { key: 0, sign: governor.sign },
         ]);

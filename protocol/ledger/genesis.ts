@@ -9,7 +9,7 @@ import { isRotatable } from "../consensus/voting-power.ts";
 import { currencyOf } from "./currencies.ts";
 import { dayMs, duplicateWindowDays } from "./duplicate-window.ts";
 import { protocolSchema } from "./protocol-version.ts";
-import { maxSites, siteSchema } from "./site.ts";
+import { checkSeatsAsGranted, checkSitesDisjoint, hasPrefixOf, maxSites, type Site, siteSchema } from "./site.ts";
 
 const hex = (bytes: number) =>
   z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `must be ${bytes} bytes as lower-case hexadecimal`);
@@ -29,7 +29,8 @@ export const maxReachableParties = 65_535;
 /** Number for each institution. Older ones are forgotten. */
 export const maxRetiredKeys = 256;
 export const maxGovernanceKeys = 32;
-const maxOperators = 8;
+export const maxMembers = 1_024;
+export const maxZones = 32;
 
 export const memberSchema = z.strictObject({
   id: name,
@@ -39,14 +40,17 @@ export const memberSchema = z.strictObject({
   blsKey: hex(48),
   peerKey: hex(32),
   proofOfPossession: hex(96),
-  /** ed25519 key of the institution that owns the seat. Absent: only the governance set acts for the seat. */
-  owner: hex(32).optional(),
-  /** ed25519 key of an operator that may rotate and repair the seat for its owner. */
-  delegate: hex(32).optional(),
+  /** Absent: the seat is run by hand, and only the governance set acts for it. */
+  site: name.optional(),
 });
 
-/** A process that follows without a vote. `seat`: the seat that it may take over later. */
-export const learnerSchema = z.strictObject({ id: name, peerKey: hex(32), seat: name.optional() });
+/** A process that follows without a vote. `seat`: the seat that it may take over later. `site`: that seat's. */
+export const learnerSchema = z.strictObject({
+  id: name,
+  peerKey: hex(32),
+  seat: name.optional(),
+  site: name.optional(),
+});
 /** Maximum in one document or action, and so of learners without a seat. Every seat has room for its own besides. */
 export const maxLearners = 64;
 /** Two: a seat's next identity, and one that failed and is being removed. */
@@ -146,14 +150,10 @@ export const recoverySchema = z.strictObject({
 });
 export type Recovery = z.output<typeof recoverySchema>;
 
-/** ed25519 public keys of operators. Each alone may ask for changes of validators, and for nothing else. */
-export const operatorsSchema = z.array(hex(32)).max(maxOperators);
-
 const governanceSchema = z.strictObject({
   threshold: z.int().min(1),
   /** ed25519 public keys. Any `threshold` of them together may request any action. Empty: no governance over money. */
   keys: z.array(hex(32)).max(maxGovernanceKeys),
-  operators: operatorsSchema.optional(),
   sites: z.array(siteSchema).max(maxSites).optional(),
 });
 
@@ -163,7 +163,7 @@ export const genesisSchema = z
     /** Milliseconds since the Unix epoch. The first block's time must be above it. */
     time: z.int().positive(),
     faultModel: z.enum(["Byzantine", "Crash"]).default("Byzantine"),
-    members: z.array(memberSchema).min(1).max(1_024),
+    members: z.array(memberSchema).min(1).max(maxMembers),
     /** Processes that may connect to the members and follow without a vote. */
     learners: z.array(learnerSchema).max(maxLearners).optional(),
     /** Minimum power that must sign from each region; regions not named are not required. Absent: every region, 1. */
@@ -172,7 +172,7 @@ export const genesisSchema = z
     governance: governanceSchema,
     /** Protocol version that the chain begins with. */
     protocolVersion: protocolSchema.shape.version.default(1),
-    zones: z.array(name).max(32).default([]),
+    zones: z.array(name).max(maxZones).default([]),
     institutions: z.array(institutionSchema).max(maxInstitutions).default([]),
     accounts: z.array(accountSchema).max(maxAccounts).default([]),
     /** Longest life of a payment message, milliseconds of block time. */
@@ -218,8 +218,7 @@ export const genesisSchema = z
     const seats = new Set(genesis.members.map(({ id }) => id));
     for (const [i, { seat }] of (genesis.learners ?? []).entries())
       if (seat !== undefined && !seats.has(seat)) issue(["learners", i, "seat"], "is not among the members");
-    for (const field of ["keys", "operators"] as const)
-      unique(genesis.governance[field] ?? [], (i) => ["governance", field, i], "is used twice");
+    unique(genesis.governance.keys, (i) => ["governance", "keys", i], "is used twice");
     unique(genesis.zones, (i) => ["zones", i], "is used twice");
     const accounts = genesis.accounts.map((account) => `${account.institution} ${account.currency}`);
     unique(accounts, (i) => ["accounts", i], "is a second account of its institution in its currency");
@@ -235,8 +234,6 @@ export const genesisSchema = z
       }
     }
     for (const [i, member] of genesis.members.entries()) {
-      if (member.delegate !== undefined && member.owner === undefined)
-        issue(["members", i, "delegate"], "acts for an owner, and the seat has none");
       for (const zone of member.zones)
         if (!genesis.zones.includes(zone))
           issue(["members", i, "zones"], `names ${zone}, which is not among the zones`);
@@ -246,15 +243,32 @@ export const genesisSchema = z
       if (held < minPower)
         issue(["requiredRegions", region], `holds ${held} power, less than required: settlement would wait for ever`);
     }
-    const { keys, threshold, operators = [] } = genesis.governance;
+    const { keys, threshold, sites = [] } = genesis.governance;
+    for (const fault of checkSites(sites, genesis.members)) issue(["governance", "sites"], fault);
     if (keys.length > 0 && threshold > keys.length) issue(["governance", "threshold"], "is above the number of keys");
-    if (keys.length + operators.length === 0) issue(["governance"], "needs a key or an operator");
+    if (keys.length === 0 && (sites.length !== 1 || !sites[0]?.operator))
+      issue(["governance"], "needs a key, or a single site with an operator");
     const { restored } = genesis;
     if (restored && restored.statement.chainName !== genesis.chainName)
       issue(["restored", "statement", "chainName"], `allows another chain than ${genesis.chainName}`);
     if (restored && genesis.institutions.length + genesis.accounts.length > 0)
       issue(["restored"], "brings institutions and accounts of its own: the document has none");
   });
+
+function checkSites(sites: readonly Site[], members: readonly z.output<typeof memberSchema>[]): readonly string[] {
+  const ofSeats = members.map(({ id, site }) => {
+    if (site !== undefined && !sites.some((each) => each.name === site)) return `${id} names the unknown site ${site}`;
+    const other = site && sites.find((each) => each.name !== site && hasPrefixOf(each, id));
+    return other ? `the name ${id} belongs to site ${other.name}` : "";
+  });
+  const ofSites = sites.map((site) =>
+    checkSeatsAsGranted(
+      site,
+      members.filter((member) => member.site === site.name),
+    ),
+  );
+  return [checkSitesDisjoint(sites), ...ofSeats, ...ofSites].filter((fault) => fault !== "");
+}
 
 /** A genesis document as written, with optional fields left out. */
 export type GenesisDocument = z.input<typeof genesisSchema>;

@@ -48,17 +48,17 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
       "leaf": "26465ee6ff3390a9c98a6663977c8cc1e820037b8419f23b168965b3c72f7ba6",
       "receipts": [
         "f529634072a23bc54942655d6d81ee68f954544c8121397d04e20684b596b5a3",
-        "6bdd18d5d11107a42c91f0b9d7c1aab773058ad505c97ba87c42b0aeea142efb",
+        "390789a3467d3f62d228cac869614a7ca1f165b6fe7b3539af8dc3828bf6b06e",
       ],
       "roots": [
-        "aacbb0e746413a9128ba76de0664b1c55f8334967fe2053182beb8a982070e69",
-        "54d177f72a5aa3ec008639b5fa87a16cc687c591199a485823d2f3f178293cc4",
-        "96787c6ebf6daec1b87f3e92965db80324cb2afc95d30609099baee66d6801ff",
+        "b0cacf3bb5c420fcef146ea746096a88179aaa8fcfd52efec763a25d86ff1787",
+        "ed548c438fa8060fe52770cddf67c2d894d28fe7a52e3fd5817e1efe5bb95bbf",
+        "3f0f5f38875cf4b180df2871fe128c0d1e370eaf7b46663f0852b4ede71fae74",
       ],
       "snapshot": [
-        "74ce6592c834667f37d620a066b34dd4127bcb690a10e0919fac2f4c6a1399db",
+        "dcef51c08825473c0a0391554399268bd09f8497580e946ab292f158607c5b07",
       ],
-      "transaction": "9a7698a5119f87e3ee7c8d094400ada9a3e14187cc3eda4d292d27bc6fc99111",
+      "transaction": "53e05290472ed114b005d04761b218a40ff93e437fccd29bea824634468a04f4",
     }
   `);
 });

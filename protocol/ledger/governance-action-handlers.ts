@@ -1,57 +1,42 @@
 /** Executes governance actions. Each is granted, or refused with a reason; both give a receipt. */
-import { type Accounts, maxBalance } from "./accounts.ts";
+import { type AccountFields, type Accounts, maxBalance } from "./accounts.ts";
 import type { ChainState, InstitutionState, ValidatorSet } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import { dayMs } from "./duplicate-window.ts";
 import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, parametersSchema } from "./genesis.ts";
-import type { Action, Authority } from "./governance-transaction.ts";
+import type { LedgerCrypto } from "./governance-execution.ts";
+import type { Action, ActionOf, Authority } from "./governance-transaction.ts";
 import { changeInstitutionKeys, type KeyChange } from "./institution-keys.ts";
-import { checkDeclared } from "./protocol-version.ts";
+import { approveVersion } from "./protocol-version.ts";
+import { admitSite } from "./site-admission.ts";
+import { checkCard } from "./site-card.ts";
+import { changeSite, expelSite, setMembersAndWeights, setSeats, updateSite } from "./site-changes.ts";
 import { dayOf } from "./transfers.ts";
-import {
-  type ActionResult,
-  changeLearners,
-  delegateSeat,
-  grant,
-  type ProvesPossession,
-  refuse,
-  rotateSeat,
-  setLearners,
-  setMembers,
-  setSeatOwner,
-} from "./validator-set-changes.ts";
+import { type ActionResult, changeLearners, grant, refuse, rotateSeat, setLearners } from "./validator-set-changes.ts";
 
-/** Minimum blocks between granting a version and its first block. Releases without its rules warn meanwhile. */
-export const minActivationDelayBlocks = 64;
-
-/** The block's height and time (ms), and the authority that asks. */
+/** The block's time (ms), and the authority that asks. */
 interface ActionContext {
-  readonly height: number;
+  readonly chainName: string;
   readonly time: number;
   readonly authority: Authority;
 }
 
 /**
- * Executes an action whose signatures were verified. Changes `accounts` only if it grants the action. `before` is the
- * current epoch's validator set: all changes of one block together may move at most F power from it.
+ * Executes an action whose signatures were verified. Changes `accounts` only if it grants an action that does not close
+ * the epoch. `before` is the current epoch's validator set: all changes of one block together may move at most F power from it.
  */
 export function applyGovernanceAction(
   state: ChainState,
   accounts: Accounts,
   action: Action,
   before: ValidatorSet,
-  possesses: ProvesPossession,
+  crypto: LedgerCrypto,
   now: ActionContext,
 ): ActionResult {
+  const possesses = crypto.provesPossession;
   switch (action.kind) {
-    case "add-institution": {
-      if (findInstitution(state, action.institution.bic) >= 0)
-        return refuse(`${action.institution.bic} is already on the chain`);
-      if (state.institutions.length >= maxInstitutions) return refuse("the chain's table of institutions is full");
-      // A bank that was reached through another institution now takes part itself.
-      const others = withoutParties(state.institutions, new Set([action.institution.bic]));
-      return grant({ ...state, institutions: [...others, { ...action.institution, suspended: false }] });
-    }
+    case "add-institution":
+      return addInstitution(state, action.institution);
     case "route-parties":
       return routeParties(state, action);
     case "suspend-institution":
@@ -65,19 +50,8 @@ export function applyGovernanceAction(
     case "rotate-institution":
     case "delegate-institution":
       return changeKeys(state, accounts, action, now);
-    case "open-account": {
-      const { account } = action;
-      const institution = findInstitution(state, account.institution);
-      const currency = currencyOf(account.currency);
-      if (institution < 0 || !currency) return refuse(`${account.institution} is not on the chain`);
-      if (findAccount(state, accounts, account.institution, account.currency) >= 0)
-        return refuse("the institution has an account in this currency");
-      if (accounts.count >= maxAccounts) return refuse("the chain's table of accounts is full");
-      const funded = adjustIssued(state, account.currency, account.openingBalance);
-      if (!funded) return refuse("the money in this currency would not fit");
-      accounts.open(buildAccountFields(account, institution, currency.numeric));
-      return grant(funded);
-    }
+    case "open-account":
+      return openAccounts(state, accounts, [action.account]);
     case "fund":
     case "withdraw": {
       const index = findAccount(state, accounts, action.institution, action.currency);
@@ -98,13 +72,23 @@ export function applyGovernanceAction(
     case "set-duplicate-window":
       return grant({ ...state, duplicateWindow: action.days * dayMs });
     case "set-members":
-      return setMembers(state, action, before, possesses);
+      return setMembersAndWeights(state, action, before, possesses);
     case "rotate-seat":
       return rotateSeat(state, action, before, possesses, now.authority);
-    case "delegate-seat":
-      return delegateSeat(state, action);
-    case "set-seat-owner":
-      return setSeatOwner(state, action);
+    case "set-seats":
+      return setSeats(state, action, before, possesses, now.authority);
+    case "set-site-profile":
+      return updateSite(state, action.site, { profile: action.profile });
+    case "set-site-operator":
+      return updateSite(state, action.site, { operator: action.operator });
+    case "admit-site": {
+      const invalid = checkCard(action.card, now, crypto);
+      return invalid === "" ? admitWithAccounts(state, accounts, action) : refuse(invalid);
+    }
+    case "expel-site":
+      return expelSite(state, action, before);
+    case "change-site":
+      return changeSite(state, action);
     case "change-learners":
       return changeLearners(state, action);
     case "set-learners":
@@ -116,24 +100,64 @@ export function applyGovernanceAction(
       return refuse(`parameters: ${issues.join("; ")}`);
     }
     case "activate-protocol": {
-      const protocol = state.governance.protocol;
-      const { version } = protocol;
-      if (action.version !== version + 1) return refuse(`version ${version} is in force, and ${version + 1} the next`);
-      const earliest = now.height + minActivationDelayBlocks;
-      if (action.height < earliest) return refuse(`at height ${now.height} the first possible one is ${earliest}`);
-      const undeclared = checkDeclared(protocol, state.set);
-      if (undeclared !== "") return refuse(undeclared);
-      const next = { version: action.version, height: action.height };
-      return grant({ ...state, governance: { ...state.governance, protocol: { ...protocol, next } } });
+      const protocol = approveVersion(state, action);
+      return typeof protocol === "string"
+        ? refuse(protocol)
+        : grant({ ...state, governance: { ...state.governance, protocol } });
     }
     case "set-governance": {
       if (action.threshold > action.keys.length) return refuse("the threshold is above the number of keys");
-      const { threshold, keys, operators = state.governance.operators } = action;
-      if ([keys, operators ?? []].some((all) => new Set(all).size !== all.length))
-        return refuse("a key is named twice");
-      return grant({ ...state, governance: { ...state.governance, threshold, keys, operators } });
+      const { threshold, keys } = action;
+      if (new Set(keys).size !== keys.length) return refuse("a key is named twice");
+      return grant({ ...state, governance: { ...state.governance, threshold, keys } });
     }
   }
+}
+
+function addInstitution(
+  state: ChainState,
+  { reachableParties: parties = [], ...institution }: Genesis["institutions"][number],
+): ActionResult {
+  if (findInstitution(state, institution.bic) >= 0) return refuse(`${institution.bic} is already on the chain`);
+  if (state.institutions.length >= maxInstitutions) return refuse("the chain's table of institutions is full");
+  const rival = state.institutions.find(({ reachableParties }) =>
+    reachableParties?.some((each) => parties.includes(each)),
+  );
+  if (rival) return refuse(`${institution.bic} names a party that is routed through ${rival.bic}`);
+  // A bank that was reached through another institution now takes part itself.
+  const others = withoutParties(state.institutions, new Set([institution.bic]));
+  const next = { ...state, institutions: [...others, { ...institution, suspended: false }] };
+  return parties.length > 0
+    ? routeParties(next, { kind: "route-parties", parties, through: institution.bic })
+    : grant(next);
+}
+
+function openAccounts(state: ChainState, accounts: Accounts, documents: Genesis["accounts"]): ActionResult {
+  if (accounts.count + documents.length > maxAccounts) return refuse("the chain's table of accounts is full");
+  const opened: AccountFields[] = [];
+  let funded: ChainState | undefined = state;
+  for (const account of documents) {
+    const institution = findInstitution(state, account.institution);
+    const currency = currencyOf(account.currency)?.numeric;
+    if (institution < 0 || currency === undefined) return refuse(`${account.institution} is not on the chain`);
+    const isRepeated = opened.some((each) => each.institution === institution && each.currency === currency);
+    if (isRepeated || findAccount(state, accounts, account.institution, account.currency) >= 0)
+      return refuse("the institution has an account in this currency");
+    funded = adjustIssued(funded, account.currency, account.openingBalance);
+    if (!funded) return refuse("the money in this currency would not fit");
+    opened.push(buildAccountFields(account, institution, currency));
+  }
+  return { kind: "granted", state: funded, opened };
+}
+
+/** An institution that is already on the chain keeps its key, whatever the card says. */
+function admitWithAccounts(state: ChainState, accounts: Accounts, action: ActionOf<"admit-site">): ActionResult {
+  let result = grant(state);
+  for (const institution of action.card.content.institutions)
+    if (result.kind === "granted" && findInstitution(state, institution.bic) < 0)
+      result = addInstitution(result.state, institution);
+  if (result.kind === "granted") result = admitSite(result.state, action);
+  return result.kind === "granted" ? openAccounts(result.state, accounts, action.accounts ?? []) : result;
 }
 
 function changeKeys(state: ChainState, accounts: Accounts, action: KeyChange, now: ActionContext): ActionResult {

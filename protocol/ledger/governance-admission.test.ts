@@ -1,20 +1,21 @@
 import { describe, expect, test } from "vitest";
-import { type ActionDocument, buildSeatTransaction } from "./governance-transaction.ts";
+import { type ActionDocument, buildSiteTransaction } from "./governance-transaction.ts";
 import { governor, signAction, type TestChain, testChain } from "./testing/chain.ts";
+import { inSites } from "./testing/sites.ts";
 
 const close: ActionDocument = { kind: "set-parameters", parameters: { idleInterval: 60 } };
 const fund: ActionDocument = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 };
 
 const ownedChain = () => {
   const { genesis } = testChain();
-  const members = genesis.members.map((member) => ({ ...member, zones: [...member.zones], owner: "ab".repeat(32) }));
-  return testChain({ members });
+  return testChain(inSites(genesis.members, genesis.governance, () => ({ name: "test", owner: "ab".repeat(32) })));
 };
-const delegate = ({ chainId, genesis }: TestChain, epoch: number, key: string) =>
-  buildSeatTransaction(
+const naming = ({ chainId }: TestChain, epoch: number, operator: string) =>
+  buildSiteTransaction(
     chainId,
-    { kind: "delegate-seat", epoch, seat: genesis.members[0]!.id, delegate: key },
-    governor,
+    epoch,
+    { kind: "set-site-operator", site: "test", operator },
+    { site: "test", role: "owner", sign: governor.sign },
   );
 
 describe("admission of a governance transaction", () => {
@@ -28,16 +29,16 @@ describe("admission of a governance transaction", () => {
     expect([first, later].map((each) => chain.ledger.isAdmissibleInBlock(each))).toEqual([true, true]);
   });
 
-  test("a seat's is early before its epoch, and void once a request of its signer was executed in or after it", () => {
+  test("a site's is early before its epoch, and void once a request of its signer was executed in or after it", () => {
     const chain = ownedChain();
-    const of = [0, 1].map((epoch) => delegate(chain, epoch, `c${epoch}`.repeat(32)));
+    const of = [0, 1].map((epoch) => naming(chain, epoch, `c${epoch}`.repeat(32)));
     const seen = () =>
       of.map((each) => [chain.ledger.admissionStatus(each).kind, chain.ledger.isAdmissibleInBlock(each)]);
     expect(seen()).toEqual([
       ["waits", true],
       ["early", false],
     ]);
-    chain.execute([], { governance: [delegate(chain, 0, "ef".repeat(32))] }, { closing: true });
+    chain.execute([], { governance: [naming(chain, 0, "ef".repeat(32))] }, { closing: true });
     chain.execute([]);
     expect(seen()).toEqual([
       ["void", false],
@@ -62,7 +63,7 @@ test("only a transaction that changes something may end an epoch", () => {
   expect(idle.map((each) => chain.ledger.admissionStatus(each).kind)).toEqual(["void", "void"]);
   expect(idle.map((each) => chain.ledger.isAdmissibleInBlock(each))).toEqual([false, false]);
   expect(chain.ledger.isAdmissibleInBlock(signAction(chain, close, 0))).toBe(true);
-  const [named, again] = [0, 1].map((epoch) => delegate(chain, epoch, key));
+  const [named, again] = [0, 1].map((epoch) => naming(chain, epoch, key));
   expect(chain.ledger.isAdmissibleInBlock(named!)).toBe(true);
   chain.execute([], { governance: [named!] }, { closing: true });
   expect(chain.ledger.admissionStatus(again!)).toEqual({ kind: "void", reason: "it changes nothing" });

@@ -1,6 +1,6 @@
 /**
  * Admission of governance transactions before they execute. Blocks are validated against state that is fixed for the
- * epoch: keys, seats and owners change only with its last block, so all members agree, however far they have executed.
+ * epoch: keys, seats and sites change only with its last block, so all members agree, however far they have executed.
  * For pools and clients the executed state also shows what no block can grant any more.
  */
 import { hexToBytes } from "@noble/hashes/utils.js";
@@ -13,7 +13,7 @@ import { canonicalJson } from "./genesis.ts";
 import { checkAuthorization, checkTurn, epochOf, isStaleTransaction, requesterOf } from "./governance-authorization.ts";
 import { closesEpoch, type ParsedTransaction, parseTransaction } from "./governance-transaction.ts";
 import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "./institution-keys.ts";
-import { checkDeclared, versionAt } from "./protocol-version.ts";
+import { versionAt } from "./protocol-version.ts";
 import { limitsOf } from "./requester-roles.ts";
 import type { RuleBook } from "./rules-by-version.ts";
 import {
@@ -50,6 +50,7 @@ export interface GovernanceAdmission {
 }
 
 export interface GovernanceAdmissionOptions {
+  readonly chainName: string;
   readonly book: RuleBook;
   readonly accounts: Accounts;
   readonly crypto: EvidenceCrypto & { readonly provesPossession: ProvesPossession };
@@ -64,7 +65,7 @@ export function createGovernanceAdmission(options: GovernanceAdmissionOptions): 
       if (isUnsignedOrder(transaction, options.state(), options.crypto)) return false;
       const { height, time } = options.position();
       const version = versionAt(options.state().governance.protocol, block?.height ?? height + 1);
-      return checkAdmissible(options, transaction, version, block?.time ?? time + 1).kind === "granted";
+      return checkAdmissible(options, transaction, version, block?.time ?? time + 1, "block").kind === "granted";
     },
     admissionStatus: (transaction) => admissionStatus(options, transaction),
   };
@@ -101,8 +102,9 @@ function checkAdmissible(
   transaction: GovernanceTransaction,
   version: number,
   time: number,
+  judged: "block" | "pool",
 ): ActionResult {
-  const { book, accounts, crypto } = options;
+  const { chainName, book, accounts, crypto } = options;
   const now = options.state();
   const { chainId, governance, set } = now;
   const unless = (reason: string) => (reason === "" ? grant(now) : refuse(reason));
@@ -116,10 +118,11 @@ function checkAdmissible(
   const reason =
     checkTurn(now, parsed.value, time) ||
     checkAuthorization({ governance, set }, chainId, parsed.value, crypto.verifyEd25519);
-  // An activation depends on heights and declarations, which only execution knows.
-  if (reason !== "" || !rules || !transaction.closesEpoch || action.kind === "activate-protocol") return unless(reason);
+  // The version in force and the institutions change within an epoch, so no block is judged by them.
+  const isUndecided = judged === "block" && (action.kind === "activate-protocol" || action.kind === "admit-site");
+  if (reason !== "" || !rules || !transaction.closesEpoch || isUndecided) return unless(reason);
   // No epoch ends for an action that would be refused or change nothing.
-  const result = rules.govern(now, accounts, action, set, crypto.provesPossession, { height: 0, time: 0, authority });
+  const result = rules.govern(now, accounts, action, set, crypto, { chainName, time, authority });
   const fixed = (state: ChainState) => canonicalJson([state.set, state.governance]);
   return result.kind === "granted" && fixed(result.state) === fixed(now) ? refuse("it changes nothing") : result;
 }
@@ -136,7 +139,7 @@ function admissionStatus(options: GovernanceAdmissionOptions, transaction: Gover
   const now = options.state();
   if (isObsoleteTransaction(transaction.bytes, now)) return { kind: "void", reason: supersededReason };
   const parsed = parseTransaction(transaction.bytes);
-  const chargedTo = parsed.kind === "ok" ? requesterOf(now, parsed.value) : offenderOf(transaction.bytes);
+  const chargedTo = parsed.kind === "ok" ? requesterOf(parsed.value) : offenderOf(transaction.bytes);
   const { height, time } = options.position();
   const late = isEvidence(transaction.bytes) ? checkStillAccountable(chargedTo, now.set, height + 1) : "";
   if (late !== "") return { kind: "void", reason: late };
@@ -145,9 +148,9 @@ function admissionStatus(options: GovernanceAdmissionOptions, transaction: Gover
   if (notBefore === Number.POSITIVE_INFINITY) return { kind: "early", chargedTo, notBefore };
   // The transaction may have to wait until the next rules are in force, so those must permit it too.
   const { version, next } = now.governance.protocol;
-  let result = checkAdmissible(options, transaction, version, notBefore);
+  let result = checkAdmissible(options, transaction, version, Math.max(time, notBefore), "pool");
   if (next && options.book.has(next.version) && result.kind === "granted")
-    result = checkAdmissible(options, transaction, next.version, notBefore);
+    result = checkAdmissible(options, transaction, next.version, Math.max(time, notBefore), "pool");
   if (result.kind === "refused") return { kind: "void", reason: result.reason };
   if (notBefore > time) return { kind: "early", chargedTo, notBefore };
   return { kind: "waits", chargedTo, next: transaction.closesEpoch ? result.state.set : undefined };
@@ -174,9 +177,7 @@ function earliestTime(
   }
   if (unauthorized !== "") return unauthorized;
   if ((epochOf(transaction) ?? 0) > now.set.epoch) return Number.POSITIVE_INFINITY;
-  const { protocol } = now.governance;
-  const activates = action.kind === "activate-protocol" && action.version === protocol.version + 1;
-  return (activates && checkDeclared(protocol, now.set)) || limitsOf(now, transaction).notBefore;
+  return limitsOf(now, transaction).notBefore;
 }
 
 const malformedReason = "not a governance transaction";

@@ -7,12 +7,13 @@ import {
   type ActionDocument,
   actionSchema,
   buildInstitutionTransaction,
-  buildOperatorTransaction,
+  buildSiteTransaction,
   buildTransaction,
   closesEpoch,
 } from "./governance-transaction.ts";
 import { ruleBook } from "./rules-by-version.ts";
-import { type TestChain, testChain } from "./testing/chain.ts";
+import { type TestChain, testChain, testGenesis } from "./testing/chain.ts";
+import { inSites } from "./testing/sites.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
 const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
@@ -20,12 +21,13 @@ const signAs = (key: number, fill: number) => ({ key, sign: (bytes: Uint8Array) 
 const [governor, operator, outsider] = [1, 2, 3];
 const bic = "QSWADEFFXXX";
 const crypto = { verifyEd25519, verifyBls: () => true, provesPossession: () => true };
-const governance = { threshold: 1, keys: [keyOf(governor)], operators: [keyOf(operator)] };
+const governance = { threshold: 1, keys: [keyOf(governor)] };
 const institutions = [{ bic, key: keyOf(11) }];
 const accounts = [{ institution: bic, currency: "EUR", openingBalance: 100 }];
 
-const chainOf = (changes: Partial<GenesisDocument> = {}): TestChain =>
-  testChain({ governance, institutions, accounts, ...changes }, { crypto });
+const site = { name: "test", operator: keyOf(operator) };
+const chainOf = (governors = governance): TestChain =>
+  testChain({ ...inSites(testGenesis().genesis.members, governors, () => site), institutions, accounts }, { crypto });
 
 type Transaction = ReturnType<typeof buildTransaction>;
 
@@ -39,30 +41,25 @@ const byGovernance = (chain: TestChain, action: ActionDocument) =>
 const byBank = (chain: TestChain, action: ActionDocument, key = 11) =>
   buildInstitutionTransaction(chain.chainId, action, (bytes) => signerOf(key).sign(bytes));
 
-describe("an operator", () => {
+describe("the operator of the only site", () => {
   const executeAsOperator = (
     chain: TestChain,
     action: ActionDocument,
     epoch: number = chain.ledger.state.set.epoch,
     who = operator,
-  ) => execute(chain, buildOperatorTransaction(chain.chainId, epoch, action, signAs(0, who)));
+  ) =>
+    execute(
+      chain,
+      buildSiteTransaction(chain.chainId, epoch, action, { site: "test", role: "operator", sign: signerOf(who).sign }),
+    );
   const slower: ActionDocument = { kind: "set-parameters", parameters: { minTimeout: 400 } };
-  const membersOf = ({ ledger }: TestChain) => {
-    const { members, possession } = ledger.state.set;
-    return members.map((member, i) => ({
-      ...member,
-      power: Number(member.power),
-      zones: [...member.zones],
-      proofOfPossession: possession[i]!,
-    }));
-  };
 
   test("may change validators, once per epoch, but never money or the governance set", () => {
     const chain = chainOf();
     expect(executeAsOperator(chain, slower)).toBe("");
     expect(executeAsOperator(chain, slower, 0)).toBe("it is for epoch 0, the chain is in 1");
     expect(executeAsOperator(chain, slower, chain.ledger.state.set.epoch, outsider)).toBe(
-      "not a good signature of an operator",
+      "not a good signature of the operator of test",
     );
     const money: readonly ActionDocument[] = [
       { kind: "fund", institution: bic, currency: "EUR", amount: 1 },
@@ -77,7 +74,10 @@ describe("an operator", () => {
       { kind: "route-parties", parties: ["KLNBDE33XXX"], through: bic },
       { kind: "delegate-institution", bic, signedAt: 1 },
       { kind: "set-governance", threshold: 1, keys: [keyOf(operator)] },
-      { kind: "set-seat-owner", seat: "test-eu-west", owner: keyOf(operator) },
+      { kind: "change-site", site: "test", owner: keyOf(operator) },
+      { kind: "expel-site", site: "test" },
+      { kind: "set-members", members: chain.genesis.members },
+      { kind: "set-learners", learners: [] },
     ];
     const { state } = chain.ledger;
     expect(money.map((action) => executeAsOperator(chain, action))).toEqual(
@@ -85,45 +85,28 @@ describe("an operator", () => {
     );
     expect(chain.ledger.state.issued).toEqual(state.issued);
     // A new action has to be added to one of these lists, which decides who may ask for it.
-    const validators = ["set-members", "rotate-seat", "delegate-seat", "change-learners", "set-learners"];
-    const others = [...validators, "set-parameters", "activate-protocol"];
+    const validators = ["set-seats", "rotate-seat", "change-learners", "set-site-profile", "set-site-operator"];
+    const others = [...validators, "set-parameters", "activate-protocol", "admit-site"];
     const kinds = actionSchema.options.map(({ shape }) => shape.kind.value);
     expect(new Set([...money.map(({ kind }) => kind), ...others])).toEqual(new Set(kinds));
   });
 
-  test("moves no seat of another institution", () => {
-    const members = membersOf(chainOf()).map((member, i) => (i === 0 ? { ...member, owner: keyOf(21) } : member));
-    const chain = chainOf({ members });
-    const [foreign, own, ...rest] = membersOf(chain);
-    const set = (...changed: (typeof members)[number][]): ActionDocument => ({
-      kind: "set-members",
-      members: [...changed, ...rest],
-    });
-    const power = { power: 2 };
-    expect(executeAsOperator(chain, set({ ...foreign!, ...power }, own!))).toBe(`${foreign!.id} is another's seat`);
-    expect(executeAsOperator(chain, set({ ...foreign!, owner: keyOf(operator) }, own!))).toBe(
-      `${foreign!.id} is another's seat`,
+  test("changes weights and zones, which the chain records as granted, but empties no zone", () => {
+    const chain = chainOf();
+    const { members } = chain.genesis;
+    const setSeats = (seats: GenesisDocument["members"]) =>
+      executeAsOperator(chain, { kind: "set-seats", site: "test", members: seats });
+    expect(setSeats(members.map((member) => ({ ...member, zones: [] })))).toBe(
+      "only the governance set takes the last seat from zone EU",
     );
-    expect(executeAsOperator(chain, set(own!))).toBe(`${foreign!.id} is another's seat`);
-    expect(executeAsOperator(chain, set(foreign!, { ...own!, region: "ap-south" }))).not.toContain("another's seat");
-  });
-
-  test("is named by the governance set, and stays until that says otherwise", () => {
-    const chain = chainOf({ governance: { threshold: 1, keys: [keyOf(governor)] } });
-    expect(executeAsOperator(chain, slower)).toBe("not a good signature of an operator");
-    const name = (more: Partial<Extract<Action, { kind: "set-governance" }>>) =>
-      execute(chain, byGovernance(chain, { kind: "set-governance", threshold: 1, keys: [keyOf(governor)], ...more }));
-    expect(name({ operators: [keyOf(operator)] })).toBe("");
-    expect(name({ keys: [keyOf(governor), keyOf(outsider)] })).toBe("");
-    expect(executeAsOperator(chain, slower)).toBe("");
-    expect(name({ operators: [] })).toBe("");
-    expect(executeAsOperator(chain, { ...slower, parameters: { minTimeout: 500 } })).toBe(
-      "not a good signature of an operator",
-    );
+    expect(
+      setSeats([...members, { ...members[0]!, id: "test-more", blsKey: "ab".repeat(48), peerKey: keyOf(9) }]),
+    ).toBe("");
+    expect(chain.ledger.state.governance.sites?.[0]?.regions[0]).toEqual({ name: "eu-west", weight: 2, zones: ["EU"] });
   });
 
   test("governs a chain that has no governance keys for money", () => {
-    const chain = chainOf({ governance: { threshold: 1, keys: [], operators: [keyOf(operator)] } });
+    const chain = chainOf({ threshold: 1, keys: [] });
     const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1 };
     expect(execute(chain, byGovernance(chain, fund))).toBe("too few good signatures of the governance set");
     expect(executeAsOperator(chain, slower)).toBe("");

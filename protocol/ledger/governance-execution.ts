@@ -23,6 +23,7 @@ export interface LedgerCrypto {
 
 export interface GovernanceContext {
   readonly chainId: Digest;
+  readonly chainName: string;
   readonly accounts: Accounts;
   readonly rules: Rules;
   readonly crypto: LedgerCrypto;
@@ -38,7 +39,7 @@ export function executeGovernance(
   transaction: GovernanceTransaction,
   context: GovernanceContext,
 ): { readonly state: ChainState; readonly receipt: GovernanceReceipt } {
-  const { chainId, accounts, rules, crypto, header, before } = context;
+  const { chainId, chainName, accounts, rules, crypto, header, before } = context;
   const hash = sha256(transaction.bytes);
   const toResult = (reason: string, next = state) => ({
     state: next,
@@ -64,7 +65,8 @@ export function executeGovernance(
   // its epoch for nothing.
   const advanced =
     authority === "governance" ? { ...state, governance: { ...governance, sequence: governance.sequence + 1 } } : state;
-  const result = rules.govern(advanced, accounts, action, before, crypto.provesPossession, { ...header, authority });
+  const result = rules.govern(advanced, accounts, action, before, crypto, { chainName, time: header.time, authority });
+  if (result.kind === "granted") for (const account of result.opened ?? []) accounts.open(account);
   const [reason, next] = result.kind === "refused" ? [result.reason, advanced] : ["", result.state];
   return {
     state: closesEpoch(action) ? updateRoles(state, next, parsed.value, header.time) : next,

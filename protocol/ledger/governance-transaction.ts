@@ -1,7 +1,7 @@
 /**
  * Governance transactions: canonical bytes, signatures, and the actions that they request. The governance set may
- * request anything with k of its n keys, an operator changes of validators, a seat's owner or delegate changes of the
- * seat's own processes, and an institution changes of its key and delegate. Whether an action is granted is decided
+ * request anything with k of its n keys, a site's owner or operator changes of its own seats and profile,
+ * and an institution changes of its key and delegate. Whether an action is granted is decided
  * when it executes (`governance-action-handlers.ts`).
  */
 import { sha256 } from "@noble/hashes/sha2.js";
@@ -23,18 +23,21 @@ import {
   maxGovernanceKeys,
   maxLearners,
   memberSchema,
-  operatorsSchema,
   parseCanonicalJson,
   partySchema,
 } from "./genesis.ts";
 import type { Protocol } from "./protocol-version.ts";
-import type { Site } from "./site.ts";
+import { maxSeatsOfSite, maxSites, type Site, siteProfileSchema, siteSchema } from "./site.ts";
+import { cardSchema } from "./site-card.ts";
 
 const bic = institutionSchema.shape.bic;
 const hexKey = institutionSchema.shape.key;
-/** Fields of an action on one seat: the epoch in which it is signed, which prevents replays, and the seat's name. */
-const seatFields = { epoch: z.int().nonnegative(), seat: memberSchema.shape.id };
-const learnerFields = { seat: seatFields.seat, learner: memberSchema.shape.id };
+const seat = memberSchema.shape.id;
+const site = siteSchema.shape.name;
+const learnerFields = { seat, learner: memberSchema.shape.id };
+const requiredRegions = z.record(memberSchema.shape.region, z.int().min(1)).optional();
+/** The governance set's next threshold. Absent: see `resizeGovernance`. */
+const threshold = z.int().min(1).optional();
 const currency = accountSchema.shape.currency;
 /** Without the default of 0, which would also fill in the optional limits that an action leaves alone. */
 const amount = accountSchema.shape.debitCap.unwrap();
@@ -100,11 +103,11 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({
     kind: z.literal("set-members"),
     members: z.array(memberSchema).min(1).max(1_024),
-    requiredRegions: z.record(memberSchema.shape.region, z.int().min(1)).optional(),
+    requiredRegions,
   }),
   z.strictObject({
     kind: z.literal("rotate-seat"),
-    ...seatFields,
+    seat,
     currentKey: memberSchema.shape.blsKey,
     blsKey: memberSchema.shape.blsKey,
     peerKey: memberSchema.shape.peerKey,
@@ -112,21 +115,39 @@ export const actionSchema = z.discriminatedUnion("kind", [
     /** Name under which the seat's previous holder continues as a learner. Absent: it does not. */
     keepAs: memberSchema.shape.id.optional(),
   }),
-  /** Names the delegate that may act for the seat beside its owner. Absent: none. */
-  z.strictObject({ kind: z.literal("delegate-seat"), ...seatFields, delegate: hexKey.optional() }),
-  /**
-   * Replaces a seat's owner, and ends the earlier one's delegate and learners. It names nothing that an owner can change.
-   */
+  /** Replaces all seats of one site. */
   z.strictObject({
-    kind: z.literal("set-seat-owner"),
-    seat: seatFields.seat,
-    owner: hexKey,
-    delegate: hexKey.optional(),
+    kind: z.literal("set-seats"),
+    site,
+    members: z.array(memberSchema).max(maxSeatsOfSite),
+    requiredRegions,
+  }),
+  z.strictObject({ kind: z.literal("set-site-profile"), site, profile: siteProfileSchema }),
+  /** Names the site's operator. Absent: none. */
+  z.strictObject({ kind: z.literal("set-site-operator"), site, operator: hexKey.optional() }),
+  z.strictObject({
+    kind: z.literal("admit-site"),
+    card: cardSchema,
+    accounts: z.array(accountSchema).max(256).optional(),
+    threshold,
+    /** Added once the site has taken its weight. Absent: its regions, if the chain requires all of its own. */
+    requiredRegions,
+  }),
+  z.strictObject({ kind: z.literal("expel-site"), site, threshold }),
+  /** Absent fields stay, except that a new owner ends the operator. It names nothing that the site can change. */
+  z.strictObject({
+    kind: z.literal("change-site"),
+    site,
+    owner: hexKey.optional(),
+    /** null: none. */
+    operator: hexKey.nullable().optional(),
+    regions: siteSchema.shape.regions.optional(),
+    institutions: siteSchema.shape.institutions.unwrap().optional(),
+    maxSeats: siteSchema.shape.maxSeats,
   }),
   /** Admits learners for seats, which may take these over later, and dismisses others. All changes, or none. */
   z.strictObject({
     kind: z.literal("change-learners"),
-    epoch: seatFields.epoch,
     admit: z.array(z.strictObject({ ...learnerFields, peerKey: memberSchema.shape.peerKey })).max(maxLearners),
     dismiss: z.array(z.strictObject(learnerFields)).max(maxLearners),
   }),
@@ -135,52 +156,55 @@ export const actionSchema = z.discriminatedUnion("kind", [
     kind: z.literal("set-parameters"),
     parameters: z.partialRecord(z.enum(governed as [string, ...string[]]), z.union([z.number(), z.string()])),
   }),
-  /** Puts the rules of this version into force from the height on. Asking again before that height changes it. */
-  z.strictObject({ kind: z.literal("activate-protocol"), version: z.int().min(2), height: z.int().min(1) }),
+  /** Approves the next version (`protocol-version.ts`). Naming the version in force withdraws the approval. */
+  z.strictObject({
+    kind: z.literal("activate-protocol"),
+    version: z.int().min(1),
+    /** Sites, with at most F power, that need not know the version. */
+    leaveBehind: z.array(site).max(maxSites).optional(),
+  }),
   z.strictObject({
     kind: z.literal("set-governance"),
     threshold: z.int().min(1),
     keys: z.array(hexKey).min(1).max(maxGovernanceKeys),
-    /** Absent: the operators stay as they are. */
-    operators: operatorsSchema.optional(),
   }),
 ]);
 
 export type ActionDocument = z.input<typeof actionSchema>;
 export type Action = z.output<typeof actionSchema>;
+export type ActionOf<Kind extends Action["kind"]> = Extract<Action, { kind: Kind }>;
 
 export interface Governance {
   readonly threshold: number;
   /** ed25519 public keys, hexadecimal. */
   readonly keys: readonly string[];
-  /**
-   * ed25519 public keys (hexadecimal) of operators, each of which may ask alone for changes of validators. Absent if
-   * there are none.
-   */
-  readonly operators?: readonly string[] | undefined;
   /** Number that the next transaction must carry. It counts executed transactions, granted or refused. */
   readonly sequence: number;
   readonly protocol: Protocol;
   /** In the order of their names. Absent if no operator runs a seat. */
   readonly sites?: readonly Site[] | undefined;
+  /** `cardId` of the cards with which sites have joined. */
+  readonly usedCards?: readonly string[] | undefined;
 }
 
 /** The authority that a transaction claims. */
 export type Authority = (typeof authorities)[number];
 
-/** ed25519 public keys (hexadecimal) that may act for a seat. */
-export interface SeatOwner {
-  readonly owner: string;
-  readonly delegate?: string | undefined;
-}
+export const siteRoles = ["owner", "operator"] as const;
+export type SiteRole = (typeof siteRoles)[number];
 
-export interface ParsedTransaction {
+const plainBody = z.strictObject({ action: actionSchema });
+const siteBody = plainBody.extend({ site, role: z.enum(siteRoles) });
+
+export type ParsedTransaction = Signed &
+  (
+    | { readonly authority: "governance" | "institution" }
+    | { readonly authority: "site"; readonly site: string; readonly role: SiteRole }
+  );
+
+interface Signed {
   readonly chainId: Digest;
-  readonly authority: Authority;
-  /**
-   * Prevents repetition: the governance set's own counter, or for an operator the epoch in which it signs.
-   * Otherwise 0, because the action itself names the epoch or the key that it ends.
-   */
+  /** Prevents repetition: the governance set's own counter, or for a site the epoch in which it signs. Otherwise 0. */
   readonly sequence: number;
   readonly action: Action;
   readonly signatures: readonly { readonly key: number; readonly signature: Uint8Array }[];
@@ -191,8 +215,12 @@ export interface ParsedTransaction {
 const epochClosingActions: ReadonlySet<Action["kind"]> = new Set([
   "set-members",
   "rotate-seat",
-  "delegate-seat",
-  "set-seat-owner",
+  "set-seats",
+  "set-site-profile",
+  "set-site-operator",
+  "admit-site",
+  "expel-site",
+  "change-site",
   "change-learners",
   "set-learners",
   "set-parameters",
@@ -214,8 +242,8 @@ const signatureBytes = 2 + 64;
  * Encodes the signed part: `"VSG1"`, version u16, authority u16, chainId 32, sequence u64, action length u32 and the
  * action's canonical JSON.
  */
-function encodeUnsigned(chainId: Digest, authority: Authority, sequence: number, action: ActionDocument): Uint8Array {
-  const body = utf8ToBytes(canonicalJson(action));
+function encodeUnsigned(chainId: Digest, authority: Authority, sequence: number, content: object): Uint8Array {
+  const body = utf8ToBytes(canonicalJson(content));
   const out = createWriter(64 + body.length);
   out.bytes(governanceMagic);
   out.u16(1);
@@ -232,14 +260,10 @@ function bytesToSign(unsigned: Uint8Array): Uint8Array {
 }
 
 interface Signer {
-  /** Position of the key in the governance set or among a seat's keys (`ownerKey`, `delegateKey`). */
+  /** Position of the key in the governance set. */
   readonly key: number;
   sign(bytes: Uint8Array): Uint8Array;
 }
-
-/** Positions of a seat's keys. */
-export const ownerKey = 0;
-export const delegateKey = 1;
 
 /** Builds a transaction signed by these keys of the governance set, given by position. */
 export function buildTransaction(
@@ -251,19 +275,15 @@ export function buildTransaction(
   return build(chainId, "governance", sequence, action, signers);
 }
 
-/** Builds a transaction for the seats that its action names. */
-export function buildSeatTransaction(chainId: Digest, action: ActionDocument, signer: Signer): GovernanceTransaction {
-  return build(chainId, "seat", 0, action, [signer]);
-}
-
-/** Builds an operator's transaction for the current epoch. The signer is given by its position among the operators. */
-export function buildOperatorTransaction(
+/** Builds a site's request. It is valid from `epoch` on, until a request of the same role executes. */
+export function buildSiteTransaction(
   chainId: Digest,
   epoch: number,
   action: ActionDocument,
-  signer: Signer,
+  { site, role, sign }: { readonly site: string; readonly role: SiteRole; readonly sign: Signer["sign"] },
 ): GovernanceTransaction {
-  return build(chainId, "operator", epoch, action, [signer]);
+  const unsigned = encodeUnsigned(chainId, "site", epoch, { action, site, role });
+  return { bytes: withSignatures(unsigned, [{ key: 0, sign }]), closesEpoch: closesEpoch(action) };
 }
 
 /** Builds a transaction of the institution that the action names. `sign`: signs with the institution's current key. */
@@ -282,7 +302,7 @@ function build(
   action: ActionDocument,
   signers: readonly Signer[],
 ): GovernanceTransaction {
-  const unsigned = encodeUnsigned(chainId, authority, sequence, action);
+  const unsigned = encodeUnsigned(chainId, authority, sequence, { action });
   return { bytes: withSignatures(unsigned, signers), closesEpoch: closesEpoch(action) };
 }
 
@@ -329,14 +349,17 @@ function parse(bytes: Uint8Array): Decoded<ParsedTransaction> {
   if (input.failed || input.remaining > 0) return refused("governance: invalid layout");
   if (signatures.some(({ key }, i) => i > 0 && key <= (signatures[i - 1]?.key ?? 0)))
     return refused("governance: signatures not ascending", "not-canonical");
-  const action = parseAction(body);
-  if (!action) return refused("governance: not a canonical action", "not-canonical");
-  if ((authority === "seat" || authority === "institution") && sequence !== 0)
-    return refused("governance: it has no sequence", "not-canonical");
-  return decoded({ chainId, authority, sequence, action, signatures, signedBytes: bytesToSign(unsigned) });
+  if (authority === "institution" && sequence !== 0) return refused("governance: it has no sequence", "not-canonical");
+  const content = parseBody(authority, parseCanonicalJson(body));
+  if (!content) return refused("governance: not a canonical action", "not-canonical");
+  return decoded({ ...content, chainId, sequence, signatures, signedBytes: bytesToSign(unsigned) });
 }
 
-function parseAction(body: Uint8Array): Action | undefined {
-  const parsed = actionSchema.safeParse(parseCanonicalJson(body));
-  return parsed.success ? parsed.data : undefined;
+function parseBody(authority: Authority, body: unknown) {
+  if (authority === "site") {
+    const { data } = siteBody.safeParse(body);
+    return data && { ...data, authority };
+  }
+  const { data } = plainBody.safeParse(body);
+  return data && { ...data, authority };
 }

@@ -6,13 +6,12 @@ import { maxLearners, maxRetiredKeys } from "./genesis.ts";
 import {
   type ActionDocument,
   buildInstitutionTransaction,
-  buildOperatorTransaction,
-  buildSeatTransaction,
+  buildSiteTransaction,
   buildTransaction,
-  delegateKey,
-  ownerKey,
+  type SiteRole,
 } from "./governance-transaction.ts";
 import { batchOf, bundle, ledgerOptionsOf, testChain, testGenesis } from "./testing/chain.ts";
+import { inSites } from "./testing/sites.ts";
 
 const hex = (n: number, bytes = 32) => n.toString(16).padStart(2 * bytes, "0");
 /** A test signature is the public key twice. */
@@ -28,19 +27,27 @@ const members = testGenesis().genesis.members.map((member, i) => ({
   zones: i === 3 ? ["EU"] : [],
 }));
 
-/** Seat a is Alice's, with a delegate, and b is Bob's. Blocks are a minute apart. */
-function setUp() {
-  const owners = [{ owner: hex(alice), delegate: hex(deputy) }, { owner: hex(bob) }];
-  const governance = { threshold: 1, keys: [hex(governor), hex(second)], operators: [hex(operator)] };
+const operated = { name: "c", operator: hex(operator) };
+const threeSites = [
+  { name: "a", owner: hex(alice), operator: hex(deputy) },
+  { name: "b", owner: hex(bob) },
+  operated,
+  operated,
+];
+
+/** Site a is Alice's, b is Bob's, and c has two seats and no owner. Blocks are a minute apart. */
+function setUp(sites = threeSites) {
+  const governance = { threshold: 1, keys: [hex(governor), hex(second)] };
   const chain = testChain(
-    { members: members.map((member, i) => ({ ...member, ...owners[i] })), governance },
+    inSites(members, governance, (seat) => sites[seat]),
     { verify },
   );
   const { chainId, ledger } = chain;
   const receiptOf = (transaction: GovernanceTransaction, minutes = 1) =>
     chain.execute([], { governance: [transaction] }, { closing: transaction.closesEpoch, minutes }).governance[0];
   const run = (transaction: GovernanceTransaction, minutes = 1) => receiptOf(transaction, minutes)?.reason;
-  const dated = (action: ActionDocument) => ("epoch" in action ? { ...action, epoch: ledger.state.set.epoch } : action);
+  const bySite = (who: number, action: ActionDocument, role: SiteRole = "owner", site = who === bob ? "b" : "a") =>
+    buildSiteTransaction(chainId, ledger.state.set.epoch, action, { site, role, sign: signer(who).sign });
   return {
     chain,
     ledger,
@@ -49,10 +56,8 @@ function setUp() {
     govern: (action: ActionDocument) =>
       run(buildTransaction(chainId, ledger.state.governance.sequence, action, [signer(governor)])),
     byBank: (who: number, action: ActionDocument) => buildInstitutionTransaction(chainId, action, signer(who).sign),
-    bySeat: (who: number, action: ActionDocument, key = ownerKey) =>
-      buildSeatTransaction(chainId, dated(action), signer(who, key)),
-    byOperator: (action: ActionDocument) =>
-      buildOperatorTransaction(chainId, ledger.state.set.epoch, action, signer(operator)),
+    bySite,
+    byOperator: (action: ActionDocument) => bySite(operator, action, "operator", "c"),
     now: () => chain.blocks.at(-1)?.header.time ?? chain.genesis.time,
     learners: () => ledger.state.set.learners.map(({ id }) => id),
   };
@@ -64,18 +69,13 @@ const delegation = (who: number, signedAt: number): ActionDocument => {
   const limits = [{ currency: "EUR", perPaymentLimit: 100, perDayLimit: 100 }];
   return { kind: "delegate-institution", bic, delegate: { key: hex(who), limits }, signedAt };
 };
-const naming = (seat: string, who: number): ActionDocument => ({
-  kind: "delegate-seat",
-  epoch: 0,
-  seat,
-  delegate: hex(who),
-});
+const naming = (site: string, who: number): ActionDocument => ({ kind: "set-site-operator", site, operator: hex(who) });
 const admission = (seat: string, learner: string, key: number): ActionDocument => {
-  return { kind: "change-learners", epoch: 0, admit: [{ seat, learner, peerKey: hex(key) }], dismiss: [] };
+  return { kind: "change-learners", admit: [{ seat, learner, peerKey: hex(key) }], dismiss: [] };
 };
 const newKeys = (seat: string, from: number, to: number): ActionDocument => {
   const keys = { blsKey: hex(to, 48), peerKey: hex(to), proofOfPossession: hex(to, 96) };
-  return { kind: "rotate-seat", epoch: 0, seat, currentKey: hex(from, 48), ...keys };
+  return { kind: "rotate-seat", seat, currentKey: hex(from, 48), ...keys };
 };
 
 describe("a bank's key", () => {
@@ -162,91 +162,73 @@ test("governance exempts a thief's payments from the account's limit, for that d
   expect(relimit({ exemptToday: 100 })).toBe(tooMuch);
 });
 
-describe("a seat's owner", () => {
-  test("takes its delegate, learners and open requests along, while the seat's keys stand", () => {
-    const { run, govern, bySeat, ledger, learners, chain } = setUp();
+describe("a site's owner", () => {
+  test("takes its operator, learners and open requests along, while the seat's keys stand", () => {
+    const { run, govern, bySite, ledger, learners, chain } = setUp();
     for (const action of [naming("a", thief), admission("a", "spy", 700), newKeys("a", 1, 701)])
-      expect(run(bySeat(alice, action))).toBe("");
-    expect(run(bySeat(bob, admission("b", "honest", 702)))).toBe("");
-    const open = [bySeat(alice, naming("a", 67)), bySeat(thief, newKeys("a", 701, 703), delegateKey)];
+      expect(run(bySite(alice, action))).toBe("");
+    expect(run(bySite(bob, admission("b", "honest", 702)))).toBe("");
+    const open = [bySite(alice, naming("a", 67)), bySite(thief, newKeys("a", 701, 703), "operator")];
     const kinds = () => open.map((each) => ledger.admissionStatus(each).kind);
     expect(kinds()).toEqual(["waits", "waits"]);
-    expect(govern({ kind: "set-seat-owner", seat: "a", owner: hex(next) })).toBe("");
+    expect(govern({ kind: "change-site", site: "a", owner: hex(next) })).toBe("");
     expect([kinds(), learners()]).toEqual([["void", "void"], ["honest"]]);
-    expect(run(bySeat(next, newKeys("a", 701, 704)), 0)).toBe("");
+    expect(run(bySite(next, newKeys("a", 701, 704)), 0)).toBe("");
     expect(restoreLedger(ledgerOptionsOf(chain), ledger.snapshot(), ledger.executed.root).kind).toBe("ok");
   });
 
   test("voids no request of another owner, the operator or governance; each is executed once", () => {
-    const { run, govern, bySeat, byOperator, ledger } = setUp();
-    const others = [bySeat(bob, naming("b", next)), byOperator(admission("c", "own", 700))];
-    expect(run(bySeat(alice, naming("a", thief)))).toBe("");
+    const { run, govern, bySite, byOperator, ledger } = setUp();
+    const others = [bySite(bob, naming("b", next)), byOperator(admission("c", "own", 700))];
+    expect(run(bySite(alice, naming("a", thief)))).toBe("");
     expect(others.map((each) => run(each, 0))).toEqual(["", ""]);
     expect(govern(naming("b", deputy))).toBe("");
     expect(govern({ kind: "set-learners", learners: [] })).toBe("");
     expect(others.map((each) => ledger.isAdmissibleInBlock(each))).toEqual([false, false]);
   });
 
-  test("ends one epoch in 10 s of block time, and its delegate cannot use up that turn", () => {
-    const { run, bySeat, ledger, now, learners } = setUp();
-    const revocation = bySeat(alice, naming("a", next));
-    expect(run(bySeat(deputy, admission("a", "spy", 700), delegateKey))).toBe("");
+  test("ends one epoch in 10 s of block time, and its operator cannot use up that turn", () => {
+    const { run, bySite, ledger, now, learners } = setUp();
+    const revocation = bySite(alice, naming("a", next));
+    expect(run(bySite(deputy, admission("a", "spy", 700), "operator"))).toBe("");
+    for (let n = 1; n < 8; n++)
+      expect(run(bySite(deputy, admission(`a-${n}`, "spy", 710 + n), "operator"), 0)).toBe("");
     expect([run(revocation, 0), learners()]).toEqual(["", []]);
-    for (const request of [bySeat(alice, naming("a", 67)), bySeat(next, newKeys("a", 1, 701), delegateKey)])
+    for (const request of [bySite(alice, naming("a", 67)), bySite(next, newKeys("a", 1, 701), "operator")])
       expect([9_999, 10_000].map((ms) => ledger.isAdmissibleInBlock(request, { height: 3, time: now() + ms }))).toEqual(
         [false, true],
       );
-  });
-
-  test("that is its own delegate has no request replayed in the other role", () => {
-    const { run, govern, bySeat } = setUp();
-    expect(run(bySeat(alice, naming("a", alice)))).toBe("");
-    const [request, copy] = [ownerKey, delegateKey].map((key) => bySeat(alice, admission("a", "once", 700), key));
-    expect([run(request!), govern({ kind: "set-learners", learners: [] })]).toEqual(["", ""]);
-    expect(run(copy!)).toContain("it is for epoch 1");
   });
 
   test.each([
     ["a learner", admission("a", "squatter", 700), 700],
     ["its seat", newKeys("a", 1, 700), 701],
   ])("that registers another's next peer key for %s is named, and stopped by its revocation", (_, action, key) => {
-    const { run, govern, bySeat } = setUp();
-    expect(run(bySeat(alice, action))).toBe("");
-    expect(run(bySeat(bob, admission("b", "b-g2", 700)))).toBe("b-g2: a has registered its peer key");
-    expect(govern({ kind: "set-seat-owner", seat: "a", owner: hex(next) })).toBe("");
-    expect(run(bySeat(alice, admission("a", "again", key)))).toBe("not a good signature for a");
-    expect([run(bySeat(bob, admission("b", "b-g2", key))), run(bySeat(bob, newKeys("b", 2, key)))]).toEqual(["", ""]);
+    const { run, govern, bySite } = setUp();
+    expect(run(bySite(alice, action))).toBe("");
+    expect(run(bySite(bob, admission("b", "b-g2", 700)))).toBe("b-g2: a has registered its peer key");
+    expect(govern({ kind: "change-site", site: "a", owner: hex(next) })).toBe("");
+    expect(run(bySite(alice, admission("a", "again", key)))).toBe("not a good signature of the owner of a");
+    expect([run(bySite(bob, admission("b", "b-g2", key))), run(bySite(bob, newKeys("b", 2, key)))]).toEqual(["", ""]);
   });
 
   test("takes neither the name, the key nor the room of another seat's learner", () => {
-    const { run, bySeat, byOperator } = setUp();
+    const { run, bySite, govern } = setUp();
     const learners = Array.from({ length: maxLearners }, (_, i) => ({ id: `filler-${i}`, peerKey: hex(900 + i) }));
-    expect(run(byOperator({ kind: "set-learners", learners }))).toBe("");
-    expect(run(bySeat(alice, admission("a", "b-g2", 700)))).toBe("");
-    expect(run(bySeat(bob, admission("b", "b-g2", 701)))).toBe("");
-    expect(run(bySeat(alice, newKeys("a", 1, 701)))).toBe("a: a learner of b has the peer key");
-    expect(run(bySeat(bob, newKeys("b", 2, 701)))).toBe("");
+    expect(govern({ kind: "set-learners", learners })).toBe("");
+    expect(run(bySite(alice, admission("a", "b-g2", 700)))).toBe("");
+    expect(run(bySite(bob, admission("b", "b-g2", 701)))).toBe("");
+    expect(run(bySite(alice, newKeys("a", 1, 701)))).toBe("a: a learner of b has the peer key");
+    expect(run(bySite(bob, newKeys("b", 2, 701)))).toBe("");
     // Nor the key to which that seat may roll back.
-    expect(run(bySeat(alice, admission("a", "squatter", 2)))).toBe("");
-    expect(run(bySeat(bob, newKeys("b", 701, 2)))).toBe("");
+    expect(run(bySite(alice, admission("a", "squatter", 2)))).toBe("");
+    expect(run(bySite(bob, newKeys("b", 701, 2)))).toBe("");
   });
 });
 
 describe("an operator's key", () => {
-  test("names no owner, empties no zone, and leaves the places and learners of others' seats alone", () => {
-    const { run, bySeat, byOperator } = setUp();
-    const change = (i: number, fields: object) =>
-      run(byOperator({ kind: "set-members", members: members.with(i, { ...members[i]!, ...fields }) }));
-    expect(change(2, { owner: hex(thief) })).toBe("only the governance set names owners");
-    expect(change(3, { zones: [] })).toBe("only the governance set takes the last seat from zone EU");
-    for (const fields of [{ zones: ["EU"] }, { region: "mars" }]) expect(change(1, fields)).toBe("b is another's seat");
-    expect(change(2, { zones: ["EU"] })).toBe("");
-    run(bySeat(bob, admission("b", "honest", 700)));
-    expect(run(byOperator({ kind: "set-learners", learners: [] }))).toBe("b is another's seat");
-  });
-
-  test("ends eight epochs at once, then one in 2 s", () => {
-    const { run, byOperator, ledger, now } = setUp();
+  test("ends eight epochs at once, then one in 2 s, if its site is the only one", () => {
+    const { run, byOperator, ledger, now } = setUp(Array(4).fill(operated));
     const change = (n: number) => byOperator({ kind: "set-parameters", parameters: { epochBlocks: 1_000 + n } });
     for (let n = 0; n < 8; n++) expect(run(change(n), 0)).toBe("");
     expect(ledger.admissionStatus(change(8))).toMatchObject({ kind: "early", notBefore: now() + 2_000 });
@@ -257,8 +239,8 @@ describe("an operator's key", () => {
     expect(govern(admission("c", "honest", 700))).toBe("");
     expect(run(byOperator(admission("c", "spy", 701)))).toBe("");
     const open = byOperator(admission("d", "later", 702));
-    for (const operators of [[], [hex(operator)]]) {
-      expect(govern({ kind: "set-governance", threshold: 1, keys: [hex(governor)], operators })).toBe("");
+    for (const key of [null, hex(operator)]) {
+      expect(govern({ kind: "change-site", site: "c", operator: key })).toBe("");
       expect([ledger.admissionStatus(open).kind, learners()]).toEqual(["void", ["honest"]]);
     }
   });

@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { seatIndex } from "../consensus/types.ts";
 import { restoreLedger } from "./block-execution.ts";
-import { minActivationDelayBlocks } from "./governance-action-handlers.ts";
 import type { ActionDocument } from "./governance-transaction.ts";
 import { versionAt } from "./protocol-version.ts";
 import {
@@ -15,7 +14,7 @@ import {
   testChain,
 } from "./testing/chain.ts";
 
-const activate = (version: number, height: number): ActionDocument => ({ kind: "activate-protocol", version, height });
+const activate = (version: number): ActionDocument => ({ kind: "activate-protocol", version });
 
 function executeAction(chain: TestChain, action: ActionDocument): string {
   return (
@@ -31,11 +30,10 @@ function declare(chain: TestChain, protocol: number | undefined, ...seats: reado
 test("a version needs the declarations of a quorum, and lapses if it has lost them at its height", () => {
   const chain = testChain();
   declare(chain, 2, 1, 2, 2);
-  const reason = "members with 2 power have declared version 2, a quorum is 3";
-  expect(chain.ledger.admissionStatus(signAction(chain, activate(2, 70)))).toEqual({ kind: "void", reason });
-  expect(executeAction(chain, activate(2, 70))).toBe(reason);
+  expect(executeAction(chain, activate(2))).toBe("");
+  expect(chain.ledger.unknownRules).toBeUndefined();
   declare(chain, 3, 3);
-  expect(executeAction(chain, activate(2, 70))).toBe("");
+  expect(chain.ledger.unknownRules).toEqual({ version: 2, height: 69 });
   declare(chain, undefined, 3);
   while (chain.ledger.executed.height < 71) chain.execute([]);
   expect(chain.ledger.state.governance.protocol.version).toBe(1);
@@ -49,18 +47,16 @@ test("the next rules apply on every ledger from their height on, and no sooner",
   const chains = [testChain({}, { rules: rulesOfTwo }), testChain({}, { rules: rulesOfTwo })];
   const settled = chains.map((chain) => {
     expect(chain.ledger.state.governance.protocol).toEqual({ version: 1 });
-    expect(executeAction(chain, activate(3, 500))).toBe("version 1 is in force, and 2 the next");
-    expect(executeAction(chain, activate(2, 60))).toBe("at height 2 the first possible one is 66");
+    expect(executeAction(chain, activate(3))).toBe("version 1 is in force, and 2 the next");
     declare(chain, 2, 1, 2, 3);
-    expect(executeAction(chain, activate(2, 80))).toBe("");
-    // The activation may be postponed before its height.
-    expect(executeAction(chain, activate(2, 7 + minActivationDelayBlocks))).toBe("");
+    // An approval may be withdrawn before its height.
+    for (const version of [2, 1, 2]) expect(executeAction(chain, activate(version))).toBe("");
     const outcomes: number[] = [];
     for (let height = 8; height <= 73; height++)
       outcomes.push(chain.execute([half(chain, 2 * height)], {}, { minutes: 0.1 }).messages[0]?.settled ?? -1);
     expect(outcomes).toEqual([...Array(63).fill(1), ...Array(3).fill(0)]);
     expect(chain.ledger.state.governance.protocol).toEqual({ version: 2 });
-    expect(executeAction(chain, activate(2, 500))).toBe("version 2 is in force, and 3 the next");
+    expect(executeAction(chain, activate(4))).toBe("version 2 is in force, and 3 the next");
     return chain.ledger.executed.root;
   });
   expect(settled[0]).toBe(settled[1]);
@@ -69,8 +65,8 @@ test("the next rules apply on every ledger from their height on, and no sooner",
 test("a release without the rules says so from the grant on, and computes no root of them", () => {
   const chain = testChain();
   expect(chain.ledger.unknownRules).toBeUndefined();
-  declare(chain, 2, 1, 2, 3);
-  expect(executeAction(chain, activate(2, 70))).toBe("");
+  declare(chain, 2, 1, 2, 3, 3, 3);
+  expect(executeAction(chain, activate(2))).toBe("");
   expect(chain.ledger.unknownRules).toEqual({ version: 2, height: 70 });
   while (chain.ledger.executed.height < 69) chain.execute([], {}, { minutes: 0.1 });
   const { root } = chain.ledger.executed;

@@ -4,9 +4,10 @@
  */
 
 const rates = {
-  seat: { intervalMs: 10_000, burst: 1 },
+  owner: { intervalMs: 10_000, burst: 1 },
   // A rollout rotates all seats one after the other.
-  operator: { intervalMs: 2_000, burst: 8 },
+  operator: { intervalMs: 10_000, burst: 8 },
+  soleOperator: { intervalMs: 2_000, burst: 8 },
   institution: { intervalMs: 10_000, burst: 16 },
 } as const;
 

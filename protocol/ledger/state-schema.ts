@@ -19,6 +19,7 @@ import {
   parametersSchema,
 } from "./genesis.ts";
 import { protocolSchema } from "./protocol-version.ts";
+import { maxSeatsOfSite, maxSites, maxUsedCards } from "./site.ts";
 
 const count = z.int().nonnegative();
 const digestSchema = z
@@ -52,8 +53,8 @@ const validatorSet = z
     epoch: count,
     usedKeys: z.array(z.string().regex(/^([0-9a-f]{64}|[0-9a-f]{96})$/)),
     offenders: z.array(id).max(1_024),
-    learners: z.array(learnerSchema).max(maxLearners + 1_024 * maxLearnersOfSeat),
-    owners: z.record(id, z.strictObject({ owner: key, delegate: key.optional() })),
+    learners: z.array(learnerSchema).max(maxLearners + (1_024 + maxSites * maxSeatsOfSite) * maxLearnersOfSeat),
+    siteOf: z.record(id, id),
     requesters: z
       .record(z.string().max(80), z.strictObject({ minEpoch: count, notBefore: count, admitted: z.array(peerKey) }))
       .optional(),
@@ -68,6 +69,13 @@ const anchor = z.strictObject({
   time: count,
   rootHeight: count.transform(height),
   root: digestSchema,
+});
+
+export const governanceState = z.strictObject({
+  ...governance.shape,
+  sequence: count,
+  protocol: protocolSchema,
+  usedCards: z.array(digestSchema).max(maxUsedCards).optional(),
 });
 
 const chainState = z.strictObject({
@@ -95,7 +103,7 @@ const chainState = z.strictObject({
     )
     .max(maxInstitutions),
   set: validatorSet,
-  governance: z.strictObject({ ...governance.shape, sequence: count, protocol: protocolSchema }),
+  governance: governanceState,
   coverage: z.strictObject({ modeSeq: count, degraded: z.array(region) }),
   beacon: z.strictObject({
     current: digestSchema,

@@ -1,16 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { type CoverageChange, epoch, type RegionCertificate, zeroDigest } from "../consensus/types.ts";
 import type { GenesisDocument } from "./genesis.ts";
-import {
-  type ActionDocument,
-  buildSeatTransaction,
-  buildTransaction,
-  closesEpoch,
-  delegateKey,
-  ownerKey,
-} from "./governance-transaction.ts";
+import { type ActionDocument, buildSiteTransaction, closesEpoch, type SiteRole } from "./governance-transaction.ts";
 import { minBeaconViews } from "./leader-election-beacon.ts";
 import { acceptingCrypto, signAction, type TestChain, testChain } from "./testing/chain.ts";
+import { inSites } from "./testing/sites.ts";
 import { movedPower } from "./validator-set-changes.ts";
 
 type Members = Extract<ActionDocument, { kind: "set-members" }>["members"];
@@ -42,25 +36,23 @@ function executeActions(chain: TestChain, ...actions: readonly ActionDocument[])
 }
 
 interface SeatRef {
-  readonly epoch: number;
   readonly seat: string;
 }
 type ChangeLearners = Extract<ActionDocument, { kind: "change-learners" }>;
-const learners = ({ epoch }: Pick<SeatRef, "epoch">, change: Partial<ChangeLearners>): ChangeLearners => ({
+const learners = (change: Partial<ChangeLearners>): ChangeLearners => ({
   kind: "change-learners",
-  epoch,
   admit: [],
   dismiss: [],
   ...change,
 });
-const addLearner = ({ epoch, seat }: SeatRef, n: number, learner = `next-${n}`) =>
-  learners({ epoch }, { admit: [{ seat, learner, peerKey: hex(n, 32) }] });
+const addLearner = ({ seat }: SeatRef, n: number, learner = `next-${n}`) =>
+  learners({ admit: [{ seat, learner, peerKey: hex(n, 32) }] });
 
-const rotate = (chain: TestChain, n: number, more: { readonly epoch?: number; readonly key?: number } = {}) => {
+const rotate = (chain: TestChain, n: number, more: { readonly key?: number } = {}) => {
   const seat = chain.ledger.state.set.members[n];
   if (!seat) throw new Error("no seat");
   const key = more.key ?? 700 + n;
-  const names = { epoch: more.epoch ?? chain.ledger.state.set.epoch, seat: seat.id, currentKey: seat.blsKey };
+  const names = { seat: seat.id, currentKey: seat.blsKey };
   const keys = { blsKey: hex(key, 48), peerKey: hex(key, 32), proofOfPossession: hex(key, 96) };
   return { kind: "rotate-seat", ...names, ...keys } as const;
 };
@@ -131,9 +123,8 @@ describe("a rotation", () => {
     const chain = testChain();
     const stale = rotate(chain, 0);
     expect(executeActions(chain, { ...stale, seat: "nobody" })).toEqual(["no seat nobody"]);
-    const again = { ...stale, epoch: 1 };
-    expect(executeActions(chain, again)).toEqual([""]);
-    expect(executeActions(chain, { ...again, epoch: 3 })).toEqual([`${stale.seat} has another key now`]);
+    expect(executeActions(chain, stale)).toEqual([""]);
+    expect(executeActions(chain, stale)).toEqual([`${stale.seat} has another key now`]);
   });
 
   test("may go back to the recorded predecessor, and to no other key that was used", () => {
@@ -168,94 +159,67 @@ const crypto = {
   ...acceptingCrypto,
   verifyEd25519: (key: Uint8Array, _: Uint8Array, signature: Uint8Array) => key.at(-1) === signature[0],
 };
-const signerOf = (key: number, by: string) => ({ key, sign: () => Buffer.alloc(64, Buffer.from(by, "hex").at(-1)) });
+/** Three seats are those of the site "own", and the fourth is run by hand. */
 const createOwnedChain = () => {
-  const members = membersOf(testChain());
+  const { members, governance } = testChain().genesis;
   return testChain(
-    { members: members.map((member, n) => (n < 3 ? { ...member, owner: ownerOf(n), delegate: operator } : member)) },
+    inSites(members, governance, (n) => (n < 3 ? { name: "own", owner: ownerOf(0), operator } : undefined)),
     { crypto },
   );
 };
-function executeAsSeat(
+function executeAsSite(
   chain: TestChain,
   action: ActionDocument,
-  key: number = delegateKey,
+  role: SiteRole = "operator",
   by = operator,
 ): string | undefined {
-  const governance = [buildSeatTransaction(chain.chainId, action, signerOf(key, by))];
+  const sign = () => Buffer.alloc(64, Buffer.from(by, "hex").at(-1));
+  const governance = [
+    buildSiteTransaction(chain.chainId, chain.ledger.state.set.epoch, action, { site: "own", role, sign }),
+  ];
   return chain.execute([], { governance }, { closing: true }).governance[0]?.reason;
 }
 const seatRef = ({ ledger }: TestChain, n: number) => ({
-  epoch: ledger.state.set.epoch,
   seat: ledger.state.set.members[n]?.id ?? "",
 });
 
-describe("in a seat's name", () => {
-  test("only its owner and the owner's delegate rotate it, and never more than F at once", () => {
+describe("a seat", () => {
+  const notOperator = "not a good signature of the operator of own";
+
+  test("only its site's owner and operator rotate it", () => {
     const chain = createOwnedChain();
-    const [first] = membersOf(chain);
-    expect(executeAsSeat(chain, rotate(chain, 0), ownerKey, ownerOf(0))).toBe("");
-    expect(executeAsSeat(chain, rotate(chain, 1))).toBe("");
-    const refused = `not a good signature for ${first?.id}`;
-    expect(executeAsSeat(chain, rotate(chain, 0, { key: 800 }), ownerKey, ownerOf(1))).toBe(refused);
-    expect(executeAsSeat(chain, rotate(chain, 0, { key: 800 }), delegateKey, ownerOf(0))).toBe(refused);
-    const { seat } = seatRef(chain, 3);
-    expect(executeAsSeat(chain, rotate(chain, 3), ownerKey, ownerOf(0))).toBe(`not a good signature for ${seat}`);
-    const two = [0, 1].map((n) =>
-      buildSeatTransaction(chain.chainId, rotate(chain, n, { key: 810 + n }), signerOf(ownerKey, ownerOf(n))),
+    expect(executeAsSite(chain, rotate(chain, 0), "owner", ownerOf(0))).toBe("");
+    expect(executeAsSite(chain, rotate(chain, 1))).toBe("");
+    expect(executeAsSite(chain, rotate(chain, 2), "owner", ownerOf(1))).toBe(
+      "not a good signature of the owner of own",
     );
-    const reasons = chain.execute([], { governance: two }, { closing: true }).governance.map(({ reason }) => reason);
-    expect(reasons).toEqual(["", "the change would move 2 power, above F = 1"]);
+    expect(executeAsSite(chain, rotate(chain, 2), "operator", ownerOf(0))).toBe(notOperator);
+    expect(executeAsSite(chain, rotate(chain, 3))).toBe("test-eu-north is not a seat of own");
   });
 
-  test("the owner names and revokes the delegate", () => {
+  test("the owner names and revokes the operator", () => {
     const chain = createOwnedChain();
-    const delegate = (by: string, key: number, more: { delegate?: string }) =>
-      executeAsSeat(chain, { kind: "delegate-seat", ...seatRef(chain, 0), ...more }, key, by);
-    const { seat } = seatRef(chain, 0);
-    expect(delegate(operator, delegateKey, { delegate: ownerOf(2) })).toBe(`not a good signature for ${seat}`);
-    expect(delegate(ownerOf(0), ownerKey, {})).toBe("");
-    expect(executeAsSeat(chain, rotate(chain, 0))).toBe(`not a good signature for ${seat}`);
-    expect(delegate(ownerOf(0), ownerKey, { delegate: operator })).toBe("");
-    expect(executeAsSeat(chain, rotate(chain, 0))).toBe("");
-    const old = { kind: "delegate-seat", epoch: 0, seat } as const;
-    expect(executeAsSeat(chain, old, ownerKey, ownerOf(0))).toContain("it is for epoch 0");
-  });
-
-  test("no other action is permitted", () => {
-    const chain = createOwnedChain();
-    const [first] = chain.ledger.state.institutions;
-    const reason = executeAsSeat(chain, { kind: "suspend-institution", bic: first?.bic ?? "" }, ownerKey, ownerOf(0));
-    expect(reason).toBe("suspend-institution is the governance set's to ask for");
-    expect(chain.ledger.state.governance.sequence).toBe(0);
-  });
-
-  test("the governance set may replace an owner, and a seat that is replaced takes its owner along", () => {
-    const chain = createOwnedChain();
-    const members = membersOf(chain).map((member, n) => (n === 0 ? { ...member, owner: ownerOf(5) } : member));
-    const { sequence } = chain.ledger.state.governance;
-    const transaction = buildTransaction(chain.chainId, sequence, { kind: "set-members", members }, [
-      signerOf(0, chain.ledger.state.governance.keys[0] ?? ""),
-    ]);
-    chain.execute([], { governance: [transaction] }, { closing: true });
-    const { owners, members: seats } = chain.ledger.state.set;
-    expect(seats.map(({ id }) => owners[id]?.owner)).toEqual([ownerOf(5), ownerOf(1), ownerOf(2), undefined]);
+    const revocation = { kind: "set-site-operator", site: "own" } as const;
+    expect(executeAsSite(chain, revocation)).toBe("only a site's owner names its operator");
+    expect(executeAsSite(chain, revocation, "owner", ownerOf(0))).toBe("");
+    expect(executeAsSite(chain, rotate(chain, 0))).toBe(notOperator);
+    expect(executeAsSite(chain, { ...revocation, operator }, "owner", ownerOf(0))).toBe("");
+    expect(executeAsSite(chain, rotate(chain, 0))).toBe("");
   });
 });
 
 describe("a seat's learners", () => {
   test("it has at most two learners, and one that takes the seat is no longer a learner", () => {
     const chain = createOwnedChain();
-    const add = (n: number) => executeAsSeat(chain, addLearner(seatRef(chain, 0), n));
+    const add = (n: number) => executeAsSite(chain, addLearner(seatRef(chain, 0), n));
     const { seat } = seatRef(chain, 0);
     expect([add(700), add(701), add(702)]).toEqual(["", "", `${seat} would have more than 2 learners`]);
-    expect(executeAsSeat(chain, rotate(chain, 0))).toBe("");
+    expect(executeAsSite(chain, rotate(chain, 0))).toBe("");
     expect(chain.ledger.state.set.learners.map(({ id }) => id)).toEqual(["next-701"]);
-    const remove = (n: number) =>
-      learners(seatRef(chain, n), { dismiss: [{ seat: seatRef(chain, n).seat, learner: "next-701" }] });
-    expect(executeAsSeat(chain, remove(1))).toContain("has no learner next-701");
-    expect(executeAsSeat(chain, remove(0))).toBe("");
-    expect(executeAsSeat(chain, addLearner(seatRef(chain, 0), 702, seat))).toBe(
+    const remove = (n: number) => learners({ dismiss: [{ seat: seatRef(chain, n).seat, learner: "next-701" }] });
+    expect(executeAsSite(chain, remove(1))).toContain("has no learner next-701");
+    expect(executeAsSite(chain, remove(0))).toBe("");
+    expect(executeAsSite(chain, addLearner(seatRef(chain, 0), 702, seat))).toBe(
       "two of the swarm share a name or a key",
     );
   });
@@ -265,42 +229,38 @@ describe("a seat's learners", () => {
     const [first, second, foreign] = [0, 1, 3].map((n) => seatRef(chain, n).seat);
     const admission = (seat = "", n: number) => ({ seat, learner: `next-${n}`, peerKey: hex(n, 32) });
     const ids = () => chain.ledger.state.set.learners.map(({ id }) => id);
-    const both = () => learners(seatRef(chain, 0), { admit: [admission(first, 700), admission(second, 701)] });
-    expect(executeAsSeat(chain, both(), ownerKey, ownerOf(0))).toBe(`not a good signature for ${second}`);
-    const withForeign = learners(seatRef(chain, 0), { admit: [admission(first, 700), admission(foreign, 701)] });
-    expect(executeAsSeat(chain, withForeign)).toBe(`not a good signature for ${foreign}`);
-    const twice = learners(seatRef(chain, 0), { admit: [admission(first, 700), admission(second, 700)] });
-    expect(executeAsSeat(chain, twice)).toBe("two of the swarm share a name or a key");
+    const both = () => learners({ admit: [admission(first, 700), admission(second, 701)] });
+    const withForeign = learners({ admit: [admission(first, 700), admission(foreign, 701)] });
+    expect(executeAsSite(chain, withForeign)).toBe(`${foreign} is not a seat of own`);
+    const twice = learners({ admit: [admission(first, 700), admission(second, 700)] });
+    expect(executeAsSite(chain, twice)).toBe("two of the swarm share a name or a key");
     expect(ids()).toEqual([]);
-    expect(executeAsSeat(chain, both())).toBe("");
+    expect(executeAsSite(chain, both())).toBe("");
     expect(ids()).toEqual(["next-700", "next-701"]);
-    const swap = learners(seatRef(chain, 0), {
+    const swap = learners({
       admit: [admission(first, 702)],
       dismiss: [
         { seat: first ?? "", learner: "next-700" },
         { seat: second ?? "", learner: "next-701" },
       ],
     });
-    expect(executeAsSeat(chain, swap)).toBe("");
+    expect(executeAsSite(chain, swap)).toBe("");
     expect(ids()).toEqual(["next-702"]);
-    expect(executeAsSeat(chain, learners(seatRef(chain, 0), {}))).toBe(
-      "change-learners is the governance set's to ask for",
-    );
   });
 
   test("the previous holder stays as a learner if the rotation says so", () => {
     const chain = createOwnedChain();
     const before = chain.ledger.state.set.members[0];
     const keep = (keepAs: string) => ({ ...rotate(chain, 0), keepAs });
-    expect(executeAsSeat(chain, keep(seatRef(chain, 1).seat))).toBe("two of the swarm share a name or a key");
-    expect(executeAsSeat(chain, keep("former"))).toBe("");
+    expect(executeAsSite(chain, keep(seatRef(chain, 1).seat))).toBe("two of the swarm share a name or a key");
+    expect(executeAsSite(chain, keep("former"))).toBe("");
     expect(chain.ledger.state.set.learners).toEqual([
-      { id: "former", peerKey: before?.peerKey, seat: seatRef(chain, 0).seat },
+      { id: "former", peerKey: before?.peerKey, seat: seatRef(chain, 0).seat, site: "own" },
     ]);
     // After the way back the key is the seat's again and no longer a learner's.
     const keys = { blsKey: before?.blsKey ?? "", peerKey: before?.peerKey ?? "" };
     const back = { ...rotate(chain, 0), ...keys, proofOfPossession: hex(1, 96) };
-    expect(executeAsSeat(chain, back)).toBe("");
+    expect(executeAsSite(chain, back)).toBe("");
     expect(chain.ledger.state.set.learners).toEqual([]);
   });
 });

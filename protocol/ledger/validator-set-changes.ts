@@ -2,19 +2,22 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type Member, power } from "../consensus/types.ts";
 import { computeThresholds, isRotatable } from "../consensus/voting-power.ts";
+import type { AccountFields } from "./accounts.ts";
 import {
   type ChainState,
   type Learner,
   memberOf,
-  ownersOf,
   type RotatedKeys,
+  sitesBySeat,
   type ValidatorSet,
 } from "./chain-state.ts";
-import { canonicalJson, maxLearnersOfSeat } from "./genesis.ts";
+import { canonicalJson, maxLearnersOfSeat, maxMembers } from "./genesis.ts";
 import type { Action, Authority } from "./governance-transaction.ts";
+import { powerIn, siteOfSeat } from "./site.ts";
 
 export type ActionResult =
-  | { readonly kind: "granted"; readonly state: ChainState }
+  /** `opened`: accounts that the caller has to open. */
+  | { readonly kind: "granted"; readonly state: ChainState; readonly opened?: readonly AccountFields[] }
   | { readonly kind: "refused"; readonly reason: string };
 
 export const grant = (state: ChainState): ActionResult => ({ kind: "granted", state });
@@ -42,13 +45,16 @@ export function movedPower(from: readonly Member[], to: readonly Member[]): numb
 /** Replaces the set. Members that stay keep their proofs of possession. */
 export function setMembers(
   state: ChainState,
-  action: Extract<Action, { kind: "set-members" }>,
+  action: Omit<Extract<Action, { kind: "set-members" }>, "kind">,
   before: ValidatorSet,
   possesses: ProvesPossession,
 ): ActionResult {
   const { set } = state;
   const known = new Map(set.members.map((member, i) => [member.blsKey, { member, proof: set.possession[i] ?? "" }]));
   const members = action.members.map(memberOf);
+  if (members.length > maxMembers) return refuse(`a chain has at most ${maxMembers} seats`);
+  const stray = action.members.find(({ site }) => site && !state.governance.sites?.some(({ name }) => name === site));
+  if (stray) return refuse(`no site ${stray.site}`);
   const repeered = members.find(
     ({ blsKey, peerKey }) => known.has(blsKey) && known.get(blsKey)?.member.peerKey !== peerKey,
   );
@@ -69,7 +75,7 @@ export function setMembers(
     members,
     possession: action.members.map((member) => known.get(member.blsKey)?.proof ?? member.proofOfPossession),
     requiredRegions: action.requiredRegions ?? set.requiredRegions,
-    owners: ownersOf(action.members, set.owners),
+    siteOf: sitesBySeat(action.members, set.siteOf),
     usedKeys: [...set.usedKeys, ...fresh.flatMap((member) => [member.blsKey, member.peerKey])],
     // A seat's new holder is not accountable for its former holder.
     offenders: set.offenders.filter((id) => !fresh.some((member) => member.id === id)),
@@ -120,25 +126,6 @@ export function rotateSeat(
   });
 }
 
-/** Names the delegate that may act for the seat beside its owner. */
-export function delegateSeat(state: ChainState, action: Extract<Action, { kind: "delegate-seat" }>): ActionResult {
-  const { set } = state;
-  if (!hasSeat(set.members, action.seat)) return refuse(`no seat ${action.seat}`);
-  const seat = set.owners[action.seat];
-  if (!seat) return refuse(`${action.seat} has no owner`);
-  const { owner } = seat;
-  const named = action.delegate === undefined ? { owner } : { owner, delegate: action.delegate };
-  return grant({ ...state, set: { ...set, owners: { ...set.owners, [action.seat]: named } } });
-}
-
-/** Names a seat's owner and delegate. `requester-roles.ts` ends what the earlier ones had set up. */
-export function setSeatOwner(state: ChainState, action: Extract<Action, { kind: "set-seat-owner" }>): ActionResult {
-  const { kind: _, seat, ...keys } = action;
-  const { set } = state;
-  if (!hasSeat(set.members, seat)) return refuse(`no seat ${seat}`);
-  return grant({ ...state, set: { ...set, owners: { ...set.owners, [seat]: keys } } });
-}
-
 /** Admits learners for seats and dismisses others. All changes are granted or none. */
 export function changeLearners(state: ChainState, action: Extract<Action, { kind: "change-learners" }>): ActionResult {
   const { set } = state;
@@ -153,8 +140,13 @@ export function changeLearners(state: ChainState, action: Extract<Action, { kind
   return setLearners(state, [...set.learners.filter((learner) => !named(learner)), ...admitted]);
 }
 
-export function setLearners(state: ChainState, learners: readonly Learner[]): ActionResult {
+function withSite({ governance, set }: ChainState, learner: Learner): Learner {
+  return { ...learner, site: learner.seat && siteOfSeat(governance.sites, set, learner.seat)?.name };
+}
+
+export function setLearners(state: ChainState, documents: readonly Learner[]): ActionResult {
   const { set } = state;
+  const learners = documents.map((learner) => withSite(state, learner));
   const known = new Set(set.learners.map(canonicalJson));
   const admitted = learners.filter((learner) => !known.has(canonicalJson(learner)));
   const fault = checkLearners(set.members, learners, admitted);
@@ -166,8 +158,8 @@ export function setLearners(state: ChainState, learners: readonly Learner[]): Ac
  * seat's own, so that no owner can take what another's next learner needs.
  */
 function checkLearners(members: readonly Member[], learners: readonly Learner[], admitted: readonly Learner[]): string {
-  for (const { id, peerKey, seat } of admitted) {
-    if (seat !== undefined && !hasSeat(members, seat)) return `${id}: no seat ${seat}`;
+  for (const { id, peerKey, seat, site } of admitted) {
+    if (seat !== undefined && site === undefined && !hasSeat(members, seat)) return `${id}: no seat ${seat}`;
     const siblings = learners.filter((other) => other.seat === seat);
     if (seat !== undefined && siblings.length > maxLearnersOfSeat)
       return `${seat} would have more than ${maxLearnersOfSeat} learners`;
@@ -269,7 +261,8 @@ function restoredPower(from: readonly Member[], to: readonly Member[]): number {
 function changeSet(state: ChainState, before: ValidatorSet, set: ValidatorSet): ActionResult {
   const { members, faultModel, requiredRegions } = set;
   const [was, will] = [computeThresholds(before.members, faultModel), computeThresholds(members, faultModel)];
-  const fault = Math.min(was.fault, will.fault);
+  // A set that cannot spare a seat, as after an expulsion, may grow by what the next set can spare. Its own F may be 0.
+  const fault = isRotatable(before.members, faultModel) ? Math.min(was.fault, will.fault) : will.fault;
   const restored = restoredPower(before.members, members);
   const moved = movedPower(before.members, members) - restored;
   // To a reader that knows only the old set, restored power is new. The next quorum must contain more than F of the old
@@ -279,17 +272,26 @@ function changeSet(state: ChainState, before: ValidatorSet, set: ValidatorSet): 
   if (isRotatable(before.members, faultModel) && !isRotatable(members, faultModel))
     return refuse("a member would hold more than F power: no member could be replaced any more");
   for (const [region, minPower] of Object.entries(requiredRegions)) {
-    const held = members.reduce((sum, member) => (member.region === region ? sum + member.power : sum), 0);
-    if (held < minPower) return refuse(`region ${region} would hold ${held} power, settlement requires ${minPower}`);
+    const held = powerIn(members, region);
+    // A region that slashing left short must not block other regions' changes.
+    const isWorse = held < powerIn(state.set.members, region) || minPower !== state.set.requiredRegions[region];
+    if (held < minPower && isWorse)
+      return refuse(`region ${region} would hold ${held} power, settlement requires ${minPower}`);
   }
+  return grant(withSet(state, set));
+}
+
+/** Returns the state with this set, and with the coverage and the learners that follow from it. */
+export function withSet(state: ChainState, set: ValidatorSet): ChainState {
+  const { members, requiredRegions } = set;
   const { modeSeq, degraded } = state.coverage;
   const still = degraded.filter((region) => requiredRegions[region] !== undefined);
   const coverage = still.length === degraded.length ? state.coverage : { modeSeq: modeSeq + 1, degraded: still };
   // A learner that became a member, or whose seat is gone, is no longer a learner.
-  const seats = new Set(members.map(({ id }) => id));
+  const isGone = (seat = "") => hasSeat(state.set.members, seat) && !hasSeat(members, seat);
   const seated = new Set(members.map(({ peerKey }) => peerKey));
-  const learners = set.learners.filter(
-    ({ peerKey, seat }) => !seated.has(peerKey) && (seat === undefined || seats.has(seat)),
-  );
-  return grant({ ...state, coverage, set: { ...set, learners } });
+  const learners = set.learners
+    .filter(({ peerKey, seat }) => !seated.has(peerKey) && !isGone(seat))
+    .map((learner) => withSite({ ...state, set }, learner));
+  return { ...state, coverage, set: { ...set, learners } };
 }

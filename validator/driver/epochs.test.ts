@@ -49,11 +49,8 @@ describe("epochs", () => {
   });
 });
 
-test.each([
-  ["granted", { kind: "set-parameters", parameters: { idleInterval: 60 } }],
-  // Only execution can refuse this one. Admission refuses other invalid changes before they end an epoch.
-  ["refused", { kind: "activate-protocol", version: 3, height: 1 }],
-] as const)("a transaction that was %s and comes again closes no other epoch", async (_, action) => {
+test("a transaction that comes again closes no other epoch", async () => {
+  const action = { kind: "set-parameters", parameters: { idleInterval: 60 } } as const;
   const swarm = await startSwarm({ seed: 38, parameters: { idleInterval: 50 } });
   const { bytes } = swarm.governance(0, action);
   expect(await swarm.driver(0).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });

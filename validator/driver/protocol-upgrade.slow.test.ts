@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
 import { parseBatch } from "../../protocol/codec/batch.ts";
-import { minActivationDelayBlocks } from "../../protocol/ledger/governance-action-handlers.ts";
 import { type RuleBook, ruleBook } from "../../protocol/ledger/rules-by-version.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
-import { activateWhenDeclared } from "./testing/governance-transactions.ts";
+import { scheduleNextVersion } from "./testing/governance-transactions.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allSettled, expectSameRoots, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
 
@@ -25,8 +24,8 @@ test("governance brings the next rules into force at a height; a release without
   const swarm = await startSwarm({ seed: 81, parameters, rules: (node) => releases[node] });
   const { status } = swarm;
   await submitUntilAccepted(swarm, 0, "first");
-  const { height, isAccepted } = await activateWhenDeclared(swarm, 0, minActivationDelayBlocks + 16);
-  expect(isAccepted).toBe(true);
+  const height = await scheduleNextVersion(swarm, 0);
+  expect(height).toBeGreaterThan(0);
 
   const { events, failures } = swarm.nodes[3]!;
   await swarm.until(() => events.some(({ kind }) => kind === "unsupported-protocol"), 20_000);
@@ -64,8 +63,8 @@ test("governance brings the next rules into force at a height; a release without
 test("payments go on while the next version comes into force", async () => {
   const swarm = await startSwarm({ seed: 83, parameters, rules: () => rulesOfTwo });
   const status = () => swarm.status(0);
-  const { height, isAccepted } = await activateWhenDeclared(swarm, 0, minActivationDelayBlocks + 16);
-  expect(isAccepted).toBe(true);
+  const height = await scheduleNextVersion(swarm, 0);
+  expect(height).toBeGreaterThan(0);
   const order = (n: number) => ({ id: `${n}`, private: "Erika Mustermann" });
   let sent = 0;
   for (; status().executedHeight < height + 8; sent++) {

@@ -8,7 +8,7 @@ import {
   stolenOperatorKey,
 } from "../simulator/mutants/scenarios/stolen-keys.ts";
 import { seatRotation } from "./testing/governance-transactions.ts";
-import { asInstitution, asOwner, delegationToThief, keyNamed, separateOwners } from "./testing/named-keys.ts";
+import { asInstitution, asOwner, delegationToThief, keyNamed, separateSites } from "./testing/named-keys.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 import { allSettled, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
@@ -45,7 +45,7 @@ test("a bank's requests are rate-limited, and those that wait end with its key",
 });
 
 test("an owner replaces a validator's keys without that validator, and the old ones hear nothing more", async () => {
-  const swarm = await startSwarm({ seed: 2, learners: 1, owners: separateOwners, parameters: { idleInterval: 200 } });
+  const swarm = await startSwarm({ seed: 2, learners: 1, sites: separateSites, parameters: { idleInterval: 200 } });
   await swarm.until(() => swarm.status(0).executedHeight > 1, 5_000);
   swarm.crash(3);
   await submit(swarm, asOwner(swarm.chain.chainId, 3, seatRotation(swarm, 3, swarm.signersOf(4))));

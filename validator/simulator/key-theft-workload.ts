@@ -1,16 +1,10 @@
 /**
- * Simulates a thief with the keys of a bank, a seat's owner and the operator, and the governance set that revokes them
+ * Simulates a thief with the keys of a bank, one site's owner and another's operator, and the governance set that revokes them
  * during the faults. The thief keeps trying afterwards. `checkers/revoked-keys.ts` judges the result.
  */
 import type { GovernanceTransaction } from "../../protocol/consensus/types.ts";
 import type { ActionDocument } from "../../protocol/ledger/governance-transaction.ts";
-import {
-  asInstitution,
-  asOperator,
-  delegationToThief,
-  keyNamed,
-  newSeatDelegate,
-} from "../driver/testing/named-keys.ts";
+import { asInstitution, asOperator, delegationToThief, keyNamed, newOperator } from "../driver/testing/named-keys.ts";
 import { defaultLifetimeMs, signerNamed } from "../driver/testing/payment-messages.ts";
 import type { HostileWorld } from "./world.ts";
 
@@ -30,8 +24,8 @@ export function createKeyTheft(world: HostileWorld): KeyTheft {
   const { random } = swarm.world;
   const revocations = [
     swarm.governance(0, { kind: "rotate-institution", bic, key: keyNamed("next"), overlapSeconds: 0 }),
-    swarm.governance(1, { kind: "set-seat-owner", seat: "seat-0", owner: keyNamed("next") }),
-    swarm.governance(2, { kind: "set-governance", threshold: 1, keys: [keyNamed("governance")], operators: [] }),
+    swarm.governance(1, { kind: "change-site", site: "site-0", owner: keyNamed("next") }),
+    swarm.governance(2, { kind: "change-site", site: "site-1", operator: null }),
   ];
   const noticedAt = scenario.rounds * random();
   const delegate = signerNamed("thief");
@@ -62,7 +56,7 @@ export function createKeyTheft(world: HostileWorld): KeyTheft {
     },
     async finish() {
       recorder.record({ kind: "revocation", of: "institution", sequence: 0, account: bank });
-      recorder.record({ kind: "revocation", of: "seat", sequence: 1 });
+      recorder.record({ kind: "revocation", of: "owner", sequence: 1 });
       recorder.record({ kind: "revocation", of: "operator", sequence: 2 });
       for (let i = 0; i < maxAttempts && !world.violation(); i++) {
         const node = drawNode();
@@ -80,7 +74,7 @@ const draw = <T>(from: readonly T[], random: () => number) => from[Math.floor(ra
 function requestsOfThief({ swarm }: HostileWorld, node: number): readonly (() => GovernanceTransaction)[] {
   const { chainId } = swarm.chain;
   const { random } = swarm.world;
-  const { epoch, executedHeight } = swarm.status(node);
+  const { epoch } = swarm.status(node);
   const wall = swarm.nodes[node]?.clock.now().wall ?? 0;
   const currentKey = keyNamed(`institution ${bank}`);
   const ofBank = (): ActionDocument =>
@@ -89,14 +83,11 @@ function requestsOfThief({ swarm }: HostileWorld, node: number): readonly (() =>
       : { kind: "rotate-institution", bic, currentKey, key: keyNamed("next"), overlapSeconds: 86_400 };
   const ofOperator = (): ActionDocument =>
     random() < 0.3
-      ? { kind: "activate-protocol", version: 2, height: executedHeight + 70 }
-      : {
-          kind: "set-parameters",
-          parameters: random() < 0.5 ? { minReveals: 2 + (epoch % 8) } : { idleInterval: 60_000 },
-        };
+      ? { kind: "set-seats", site: "site-1", members: [] }
+      : { kind: "set-site-profile", site: "site-1", profile: { protocolVersion: 2 + epoch } };
   return [
     () => asInstitution(chainId, bank, ofBank()),
-    () => newSeatDelegate(chainId, 0, epoch + Math.floor(2 * random())),
-    () => asOperator(chainId, epoch, ofOperator()),
+    () => newOperator(chainId, 0, epoch + Math.floor(2 * random())),
+    () => asOperator(chainId, 1, ofOperator(), epoch),
   ];
 }

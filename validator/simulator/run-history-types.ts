@@ -70,7 +70,7 @@ export type Fact = { readonly at: number } & (
   /** Governance signed a transaction that revokes a stolen key. `account`: the one that only the thief pays from. */
   | {
       readonly kind: "revocation";
-      readonly of: "institution" | "seat" | "operator";
+      readonly of: "institution" | "owner" | "operator";
       readonly sequence: number;
       readonly account?: number;
     }

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
+import { activationDelayBlocks } from "../../protocol/ledger/protocol-version.ts";
 import { minWorlds } from "./attack-tally.ts";
 import { faultPower } from "./epoch-voting-power.ts";
-import { runSeed, type SeedResult, upgradeHeight } from "./run-seed.ts";
+import { runSeed, type SeedResult } from "./run-seed.ts";
 import { drawScenario } from "./scenario-generator.ts";
 import { strategies } from "./strategies/all.ts";
 
@@ -30,7 +31,7 @@ test("a swarm stays safe and heals while the next protocol version comes into fo
   const verdict = await runSeed(5, { members: 4, upgrades: true });
   expect(broken(verdict)).toBe("");
   expect(verdict.logLines.join("\n")).toContain("protocol version 2 is granted");
-  expect(verdict.blocks).toBeGreaterThan(upgradeHeight);
+  expect(verdict.blocks).toBeGreaterThan(activationDelayBlocks);
 });
 
 test("a seed reproduces its run, to the last message", async () => {

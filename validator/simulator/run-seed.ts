@@ -5,9 +5,8 @@
  * bound of virtual time.
  */
 
-import { sha256 } from "../../protocol/crypto/hash.ts";
-import { minActivationDelayBlocks } from "../../protocol/ledger/governance-action-handlers.ts";
-import { activateWhenDeclared } from "../driver/testing/governance-transactions.ts";
+import { activationDelayBlocks } from "../../protocol/ledger/protocol-version.ts";
+import { scheduleNextVersion } from "../driver/testing/governance-transactions.ts";
 import { checkTrails } from "./audit-trail-check.ts";
 import { checkAll, checkSafety } from "./checkers/all.ts";
 import { healAll, injectFault, makeDiskFlaky } from "./fault-injection.ts";
@@ -118,18 +117,14 @@ async function runFaultPhase(world: HostileWorld, theft: KeyTheft | undefined): 
   }
 }
 
-/** Blocks from the request for the invented protocol version to its first. The margin lets it get into a block. */
-export const upgradeHeight = minActivationDelayBlocks + 12;
-
 /** Activates the invented protocol version, and grows the chain until that is a few blocks away. */
 async function scheduleUpgrade(world: HostileWorld): Promise<void> {
   const { swarm } = world;
   const [node = 0] = world.correct;
-  const { bytes, height } = await activateWhenDeclared(swarm, node, upgradeHeight);
+  const height = await scheduleNextVersion(swarm, node);
   const isNear = () => (swarm.nodes[node]?.driver?.services.status().executedHeight ?? 0) >= height - 4;
-  await world.until(isNear, 2_000 * upgradeHeight);
-  const report = await swarm.nodes[node]?.driver?.services.chainReport(0, [sha256(bytes)]);
-  if (report?.outcomes[0]?.granted) world.log(`protocol version 2 is granted from block ${height} on`);
+  await world.until(isNear, 2_000 * activationDelayBlocks);
+  if (height > 0) world.log(`protocol version 2 is granted from block ${height} on`);
 }
 
 /** Settles messages until no correct member has the blocks of the first epoch any more. */

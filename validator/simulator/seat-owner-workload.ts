@@ -1,14 +1,15 @@
 /**
- * Simulates the seats' owners. They name delegates, for the current epoch or another, repeat earlier transactions, and
+ * Simulates the sites' owners. They name operators, for the current epoch or another, repeat earlier transactions, and
  * give a faulty member's seat new keys while evidence against the old ones is on its way. None of it may stop a correct
  * member.
  */
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
-import { type ActionDocument, buildSeatTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import type { ActionDocument } from "../../protocol/ledger/governance-transaction.ts";
 import type { ValidatorServices } from "../driver/service-interfaces.ts";
 import { evidenceAgainst, seatRotation } from "../driver/testing/governance-transactions.ts";
-import { type HostileWorld, seatOwner } from "./world.ts";
+import { asOwner } from "../driver/testing/named-keys.ts";
+import type { HostileWorld } from "./world.ts";
 
 /** Returns a function that submits one owner's transaction at a running member. */
 export function createOwnerWorkload(world: HostileWorld): () => Promise<void> {
@@ -19,9 +20,8 @@ export function createOwnerWorkload(world: HostileWorld): () => Promise<void> {
   const [faulty] = [...scenario.faulty.keys()];
   let rotated = faulty === undefined;
 
-  const sign = (action: ActionDocument) => {
-    const signer = { key: 0, sign: (bytes: Uint8Array) => seatOwner.sign(bytes) };
-    const { bytes } = buildSeatTransaction(chainId, action, signer);
+  const sign = (site: number, action: ActionDocument, epoch: number) => {
+    const { bytes } = asOwner(chainId, site, action, epoch);
     signed.push(bytes);
     return bytes;
   };
@@ -31,7 +31,7 @@ export function createOwnerWorkload(world: HostileWorld): () => Promise<void> {
     const at = services.status().epoch;
     log(`the owner of ${seat} gives it new keys`);
     const [bls, peer] = [blsSigner(new Uint8Array(32).fill(0xe1)), ed25519Signer(new Uint8Array(32).fill(0xe2))];
-    const rotation = sign(seatRotation(swarm, seat, { bls, peer }, at));
+    const rotation = sign(seat, seatRotation(swarm, seat, { bls, peer }), at);
     await services.submitGovernance(rotation);
     await services.submitGovernance(evidenceAgainst(swarm, seat, at).bytes);
   }
@@ -45,12 +45,12 @@ export function createOwnerWorkload(world: HostileWorld): () => Promise<void> {
     const { epoch } = services.status();
     const draw = random();
     const old = signed[Math.floor(random() * signed.length)];
-    const seat = `seat-${Math.floor(random() * members.length)}`;
-    const delegate = Math.floor(1e9 * random())
+    const site = Math.floor(random() * members.length);
+    const operator = Math.floor(1e9 * random())
       .toString(16)
       .padStart(64, "0");
     if (draw < 0.2 && !rotated) return rotate(services, faulty ?? 0);
-    const naming = { kind: "delegate-seat", epoch: epoch + (draw < 0.7 ? 1 : 0), seat, delegate } as const;
-    await services.submitGovernance(draw < 0.5 && old ? old : sign(naming));
+    const naming = { kind: "set-site-operator", site: `site-${site}`, operator } as const;
+    await services.submitGovernance(draw < 0.5 && old ? old : sign(site, naming, epoch + (draw < 0.7 ? 1 : 0)));
   };
 }

@@ -1,11 +1,9 @@
 /** Builds the world of a scenario: drivers on simulated ports, strategies around the faulty ones, all recorded. */
 
-import { bytesToHex } from "@noble/hashes/utils.js";
-import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
 import type { DriverEvent } from "../driver/service-interfaces.ts";
-import { keyNamed, separateOwners } from "../driver/testing/named-keys.ts";
+import { separateSites } from "../driver/testing/named-keys.ts";
 import type { MessageOptions } from "../driver/testing/payment-messages.ts";
 import { createSwarm, isDiskFailure, type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import { describeStatement } from "../signing/signing-record.ts";
@@ -55,14 +53,10 @@ export interface HostileWorld {
   history(): History;
 }
 
-/** Owner of every seat. */
-export const seatOwner = ed25519Signer(new Uint8Array(32).fill(0xee));
-const ownerKey = bytesToHex(seatOwner.publicKey);
-
 /** A theft gets a fifth bank as its victim, so that the other four's accepted payments still have to settle. */
 function authoritiesOf({ owned, theft }: Scenario) {
-  if (theft) return { owners: separateOwners, operators: [keyNamed("operator")], institutions: 5 };
-  return owned ? { owners: () => ({ owner: ownerKey }) } : {};
+  if (theft) return { sites: separateSites, institutions: 5 };
+  return owned ? { sites: separateSites } : {};
 }
 
 /** Interval at which conditions are checked, virtual ms, because asking for a status costs more than most events. */

@@ -21,7 +21,13 @@ export function certifiedSets(
   const protocol = under?.governance.protocol;
   if (known?.coverage === coverage && known.protocol === protocol && known.operatorKey === operatorKey)
     return known.sets;
-  const sets = buildSets(trusted, coverage, protocol, operatorKey);
+  const sets = buildSets(
+    trusted,
+    coverage,
+    protocol,
+    under?.governance.sites?.find(({ operator }) => operator === operatorKey)?.name ??
+      Object.values(trusted.set.siteOf)[0],
+  );
   cache.set(trusted, { coverage, protocol, operatorKey, sets });
   return sets;
 }
@@ -40,14 +46,14 @@ function buildSets(
   { set }: TrustedSet,
   coverage: CoverageState,
   protocol: Governance["protocol"] | undefined,
-  operatorKey: string,
+  site: string | undefined,
 ): CertifiedSets {
   const { epoch, members, parameters, requiredRegions } = set;
   return {
     current: {
       epoch,
       members: members.map(({ id, power, region, zones, blsKey, peerKey }) => {
-        const managed = isManaged(set, id, operatorKey);
+        const managed = set.siteOf[id] === site;
         return {
           id,
           power,
@@ -59,7 +65,7 @@ function buildSets(
           ...(set.offenders.includes(id) && { offender: true }),
         };
       }),
-      learners: managedLearners(set, operatorKey).map(({ id, peerKey }) => ({ id, peerKey })),
+      learners: set.learners.filter((learner) => learner.site === site).map(({ id, peerKey }) => ({ id, peerKey })),
       parameters: { ...parameters },
       requiredRegions,
       degradedRegions: coverage.degraded,
@@ -76,12 +82,3 @@ function buildSets(
     pending: undefined,
   };
 }
-
-function isManaged({ owners }: TrustedSet["set"], id: string, operatorKey: string): boolean {
-  const seat = owners[id];
-  return seat === undefined || seat.owner === operatorKey || seat.delegate === operatorKey;
-}
-
-/** Leaves out the learners of others' seats, whose owners may give them the names of this operator's. */
-export const managedLearners = (set: TrustedSet["set"], operatorKey: string) =>
-  set.learners.filter(({ seat }) => seat === undefined || isManaged(set, seat, operatorKey));

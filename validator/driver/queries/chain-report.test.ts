@@ -35,26 +35,28 @@ test("a report leads from genesis to the set, the governance set and the outcome
 
   const valid = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 400 } });
   // Only execution can refuse this one, so it gets into a block and has an outcome.
-  const refused = swarm.governance(1, { kind: "activate-protocol", version: 3, height: 500 });
+  const refused = swarm.governance(1, { kind: "suspend-institution", bic: "QSWZDEFFXXX" });
   const hashes = [valid, refused].map(({ bytes }) => sha256(bytes));
-  for (const [i, { bytes }] of [valid, refused].entries()) {
+  for (const { bytes } of [valid, refused]) {
     await swarm.driver(0).services.submitGovernance(bytes);
-    await swarm.until(() => swarm.status(1).epoch === i + 1, 20_000);
+    await swarm.until(() => swarm.status(1).epoch === 1, 20_000);
   }
   await submitUntilAccepted(swarm, 0, "b");
   await swarm.until(() => swarm.status(1).settledPayments === 20, 20_000);
+  const { settledHeight } = swarm.status(1);
+  await swarm.until(() => swarm.status(1).settledHeight > settledHeight + 2, 20_000);
 
   const after = await report(0, [...hashes, new Uint8Array(32)]);
   const { header, finalization } = after.final!;
-  expect(header.epoch).toBe(2);
+  expect(header.epoch).toBe(1);
   const second = follow(first, after);
-  expect(second.config.epoch).toBe(2);
+  expect(second.config.epoch).toBe(1);
   expect(second.set).toMatchObject({ parameters: { idleInterval: 400 } });
   expect(signatureChecks.verifyCertificate(finalization, second.config)).toBe(true);
   const outcomes = after.outcomes.map(({ hash, granted, reason }) => ({ hash: Buffer.from(hash), granted, reason }));
   expect(outcomes).toEqual([
     { hash: hashes[0], granted: true, reason: "" },
-    { hash: hashes[1], granted: false, reason: "version 1 is in force, and 2 the next" },
+    { hash: hashes[1], granted: false, reason: "QSWZDEFFXXX is not on the chain" },
   ]);
   for (const { hash, granted, receipt } of after.outcomes) {
     expect(provesOutcome(header, { hash, granted }, receipt)).toBe(true);

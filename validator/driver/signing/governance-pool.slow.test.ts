@@ -2,11 +2,11 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
-import { buildInstitutionTransaction, buildSeatTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { buildInstitutionTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import { epochEnding } from "../../simulator/strategies/epoch-change-replay.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
 import { buildKeyRotation, evidenceAgainst, seatRotation } from "../testing/governance-transactions.ts";
-import { asOwner, separateOwners } from "../testing/named-keys.ts";
+import { asOwner, newOperator, separateSites } from "../testing/named-keys.ts";
 import { seeded } from "../testing/payment-messages.ts";
 import { type Swarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, submitUntilAccepted, submitUntilSettled } from "../testing/swarm-helpers.ts";
@@ -50,7 +50,7 @@ test.each([
   ["convicts after the owner's rotation", true],
   ["is void after governance's revocation", false],
 ])("pending evidence against a seat's replaced keys %s, and blocks no leader", async (_, byOwner) => {
-  const swarm = await startSwarm({ seed: 42, parameters, learners: 1, owners: separateOwners });
+  const swarm = await startSwarm({ seed: 42, parameters, learners: 1, sites: separateSites });
   const evidence = evidenceAgainst(swarm, 3);
   const action = seatRotation(swarm, 3, swarm.signersOf(4));
   const rotate = byOwner ? asOwner(swarm.chain.chainId, 3, action) : swarm.governance(0, action);
@@ -70,9 +70,6 @@ test.each([
   expect(await submit(swarm, evidence)).toMatchObject({ kind: "refused" });
 });
 
-const owner = ed25519Signer(new Uint8Array(32).fill(9));
-const ownerKey = bytesToHex(owner.publicKey);
-
 test("a leader who repeats a transaction that ended an epoch ends no other", async () => {
   const swarm = createByzantineSwarm(3, epochEnding, { seed: 43, parameters });
   await swarm.startAll();
@@ -90,11 +87,8 @@ test("a leader who repeats a transaction that ended an epoch ends no other", asy
 });
 
 test("what a seat's owner signed for a later epoch waits for that one, and ends it once", async () => {
-  const swarm = await startSwarm({ seed: 44, parameters, owners: () => ({ owner: ownerKey }) });
-  const action = { kind: "delegate-seat", epoch: 1, seat: "seat-2", delegate: "ab".repeat(32) } as const;
-  const signer = { key: 0, sign: (bytes: Uint8Array) => owner.sign(bytes) };
-  const delegate = buildSeatTransaction(swarm.genesisConfig.chainId, action, signer);
-  expect((await submit(swarm, delegate)).kind).toBe("accepted");
+  const swarm = await startSwarm({ seed: 44, parameters, sites: separateSites });
+  expect((await submit(swarm, newOperator(swarm.chain.chainId, 2, 1))).kind).toBe("accepted");
   await submitUntilSettled(swarm, 1, "before");
   await swarm.world.runFor(200);
   expect(epochs(swarm)).toEqual([0, 0, 0, 0]);
@@ -106,15 +100,8 @@ test("what a seat's owner signed for a later epoch waits for that one, and ends 
 });
 
 test("an owner who signed for every epoch ahead leaves others the time to sign for one", async () => {
-  const [hasty, other] = [owner, ed25519Signer(new Uint8Array(32).fill(10))];
-  const owners = (seat: number) => ({ owner: bytesToHex((seat === 2 ? hasty : other).publicKey) });
-  const swarm = await startSwarm({ seed: 47, parameters: { idleInterval: 500 }, owners });
-  const request = (seat: number, epoch: number) => {
-    const signer = { key: 0, sign: (bytes: Uint8Array) => (seat === 2 ? hasty : other).sign(bytes) };
-    const delegate = (epoch + 1).toString(16).padStart(64, "0");
-    const action = { kind: "delegate-seat", epoch, seat: `seat-${seat}`, delegate } as const;
-    return buildSeatTransaction(swarm.genesisConfig.chainId, action, signer);
-  };
+  const swarm = await startSwarm({ seed: 47, parameters: { idleInterval: 500 }, sites: separateSites });
+  const request = (site: number, epoch: number) => newOperator(swarm.chain.chainId, site, epoch);
   for (let epoch = 0; epoch < 60; epoch++) expect((await submit(swarm, request(2, epoch))).kind).toBe("accepted");
   for (const seen of [1, 3]) {
     await swarm.until(() => epochs(swarm).every((at) => at >= seen), 15_000);

@@ -5,8 +5,8 @@
 import type { Member } from "../../../protocol/consensus/types.ts";
 import { computeThresholds } from "../../../protocol/consensus/voting-power.ts";
 import type { ChainState, ValidatorSet } from "../../../protocol/ledger/chain-state.ts";
-import { requesterOf } from "../../../protocol/ledger/governance-authorization.ts";
-import { ownerKey, parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { seatsOfSite } from "../../../protocol/ledger/site.ts";
 import { movedPower } from "../../../protocol/ledger/validator-set-changes.ts";
 
 const powerOf = (members: readonly Member[]) => members.reduce((sum, { power }) => sum + power, 0);
@@ -22,14 +22,13 @@ export function checkNextQuorum(
   voting: readonly string[],
 ): string {
   const parsed = parseTransaction(transaction);
-  const { members, faultModel, owners } = now.set;
-  if (parsed.kind === "refused" || parsed.value.authority === "governance" || movedPower(members, next.members) === 0)
+  const { members, faultModel } = now.set;
+  if (parsed.kind === "refused" || parsed.value.authority !== "site" || movedPower(members, next.members) === 0)
     return "";
-  const requester = requesterOf(now, parsed.value);
-  const role = parsed.value.signatures[0]?.key === ownerKey ? "owner" : "delegate";
-  const held = powerOf(members.filter(({ id }) => owners[id]?.[role] === requester));
+  const held = powerOf(seatsOfSite(now.set, parsed.value.site));
+  const { total, fault } = computeThresholds(members, faultModel);
   // Losing that much is tolerated anyway, and a silent member must not keep others from rotating their seats.
-  if (parsed.value.authority === "seat" && held <= computeThresholds(members, faultModel).fault) return "";
+  if (held <= fault && powerOf(next.members) === total) return "";
   const live = powerOf(next.members.filter(({ blsKey }) => voting.includes(blsKey)));
   const { quorum } = computeThresholds(next.members, faultModel);
   return live >= quorum ? "" : `members that vote now would hold ${live} power, a quorum would be ${quorum}`;

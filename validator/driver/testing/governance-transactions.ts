@@ -5,6 +5,7 @@ import type { Digest, GovernanceTransaction } from "../../../protocol/consensus/
 import { digest, epoch, seatIndex, view } from "../../../protocol/consensus/types.ts";
 import type { BlsSigner } from "../../../protocol/crypto/bls.ts";
 import type { Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
+import { provenGovernance } from "../../../protocol/ledger/chain-report-verification.ts";
 import { buildEvidence } from "../../../protocol/ledger/equivocation-evidence.ts";
 import { type ActionDocument, buildInstitutionTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import { seeded } from "./payment-messages.ts";
@@ -41,28 +42,26 @@ export const publicKeysOf = ({ bls, peer }: Pick<Signers, "bls" | "peer">) => ({
   proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
 });
 
-/** Returns the action that replaces a seat's genesis keys in this epoch. */
-export function seatRotation(swarm: Swarm, seat: number, next: Pick<Signers, "bls" | "peer">, at = 0): ActionDocument {
+/** Returns the action that replaces a seat's genesis keys. */
+export function seatRotation(swarm: Swarm, seat: number, next: Pick<Signers, "bls" | "peer">): ActionDocument {
   return {
     kind: "rotate-seat",
-    epoch: at,
     seat: `seat-${seat}`,
     currentKey: swarm.genesisConfig.members[seat]?.blsKey ?? "",
     ...publicKeysOf(next),
   };
 }
 
-/**
- * Submits governance's first transaction, for protocol version 2 so many blocks later, until the node accepts it: members
- * have to declare the version first. Gives up after two virtual minutes.
- */
-export async function activateWhenDeclared(swarm: Swarm, node: number, blocks: number) {
-  for (let attempt = 0; ; attempt++) {
+/** Approves protocol version 2, and returns the height that the chain gives it; 0 if none within two virtual minutes. */
+export async function scheduleNextVersion(swarm: Swarm, node: number): Promise<number> {
+  const { bytes } = swarm.governance(0, { kind: "activate-protocol", version: 2 });
+  for (let attempt = 0; attempt < 600; attempt++) {
     const services = swarm.nodes[node]?.driver?.services;
-    const height = (services?.status().executedHeight ?? 0) + blocks;
-    const { bytes } = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
-    const isAccepted = (await services?.submitGovernance(bytes))?.kind === "accepted";
-    if (isAccepted || attempt === 600) return { bytes, height, isAccepted };
+    await services?.submitGovernance(bytes);
+    const { final, components } = (await services?.chainReport(0, [])) ?? {};
+    const next = final && components && provenGovernance(final.header, components)?.protocol.next;
+    if (next) return next.height;
     await swarm.world.runFor(200);
   }
+  return 0;
 }

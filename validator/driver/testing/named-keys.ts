@@ -4,34 +4,45 @@ import type { Digest } from "../../../protocol/consensus/types.ts";
 import {
   type ActionDocument,
   buildInstitutionTransaction,
-  buildOperatorTransaction,
-  buildSeatTransaction,
-  ownerKey,
+  buildSiteTransaction,
 } from "../../../protocol/ledger/governance-transaction.ts";
 import { signerNamed } from "./payment-messages.ts";
 
 export const keyNamed = (name: string): string => bytesToHex(signerNamed(name).publicKey);
 
-/** A value for `SwarmOptions.owners`: seat n belongs to "owner n". */
-export const separateOwners = (seat: number) => ({ owner: keyNamed(`owner ${seat}`) });
+/** Values for `SwarmOptions.sites`: seat n is "site-n" of "owner n", or all are one site. Every operator is "operator". */
+export const separateSites = (seat: number) => ({
+  name: `site-${seat}`,
+  owner: keyNamed(`owner ${seat}`),
+  operator: keyNamed("operator"),
+});
+export const oneSite = () => separateSites(0);
 
-export const asOperator = (chainId: Digest, epoch: number, action: ActionDocument) =>
-  buildOperatorTransaction(chainId, epoch, action, { key: 0, sign: signerNamed("operator").sign });
+export const asOperator = (chainId: Digest, site: number, action: ActionDocument, epoch = 0) =>
+  buildSiteTransaction(chainId, epoch, action, {
+    site: `site-${site}`,
+    role: "operator",
+    sign: signerNamed("operator").sign,
+  });
 
 export const asInstitution = (chainId: Digest, institution: number, action: ActionDocument) =>
   buildInstitutionTransaction(chainId, action, signerNamed(`institution ${institution}`).sign);
 
-export const asOwner = (chainId: Digest, seat: number, action: ActionDocument) =>
-  buildSeatTransaction(chainId, action, { key: ownerKey, sign: signerNamed(`owner ${seat}`).sign });
-
-/** Returns an owner's request that ends an epoch: it names another delegate in each. */
-export const newSeatDelegate = (chainId: Digest, seat: number, epoch: number) =>
-  asOwner(chainId, seat, {
-    kind: "delegate-seat",
-    epoch,
-    seat: `seat-${seat}`,
-    delegate: keyNamed(`delegate ${epoch}`),
+export const asOwner = (chainId: Digest, site: number, action: ActionDocument, epoch = 0) =>
+  buildSiteTransaction(chainId, epoch, action, {
+    site: `site-${site}`,
+    role: "owner",
+    sign: signerNamed(`owner ${site}`).sign,
   });
+
+/** Returns an owner's request that ends an epoch: it names another operator in each. */
+export const newOperator = (chainId: Digest, site: number, epoch: number) =>
+  asOwner(
+    chainId,
+    site,
+    { kind: "set-site-operator", site: `site-${site}`, operator: keyNamed(`operator ${epoch}`) },
+    epoch,
+  );
 
 /** Returns the action by which a bank's key lets "thief" pay any amount. `signedAt`: ms since the Unix epoch. */
 export const delegationToThief = (bic: string, signedAt: number): ActionDocument => ({

@@ -62,7 +62,7 @@ export async function startRealHistory(options: Partial<SwarmOptions> = {}): Pro
   const history = await startHistory([0, 1, 2, 3, 4, 5, 6, 7], 1, options);
   const { swarm } = history;
   for (const seat of allMembers) {
-    const { bytes } = swarm.governance(seat, seatRotation(swarm, seat, swarm.signersOf(4 + seat), seat));
+    const { bytes } = swarm.governance(seat, seatRotation(swarm, seat, swarm.signersOf(4 + seat)));
     expect(await swarm.driver(seat === 0 ? 1 : 4).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
     await swarm.until(() => [4, 5, 6, 7].every((node) => swarm.status(node).epoch === seat + 1), 60_000);
     swarm.crash(seat);

@@ -12,6 +12,7 @@ import { type GenesisDocument, parseGenesis } from "../../../protocol/ledger/gen
 import { type ActionDocument, buildTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import { createMemoryKeys } from "../../../protocol/ledger/in-memory-executed-keys.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
+import { inSites, type SiteKeys } from "../../../protocol/ledger/testing/sites.ts";
 import { createSigningGuard, type SigningGuard } from "../../signing/double-sign-guard.ts";
 import { processDisk } from "../../simulator/ports/process-disk.ts";
 import {
@@ -88,10 +89,8 @@ export interface SwarmOptions {
   readonly regions?: readonly string[];
   /** Power that settlement requires, by region; absent: some of each. */
   readonly requiredRegions?: Readonly<Record<string, number>>;
-  /** ed25519 keys (hexadecimal) of each seat's owner and delegate. */
-  readonly owners?: (seat: number) => { owner: string; delegate?: string };
-  /** ed25519 keys (hexadecimal) of operators. */
-  readonly operators?: string[];
+  /** Each seat's site. */
+  readonly sites?: (seat: number) => SiteKeys;
   /** Number of institutions, up to five; absent: four. */
   readonly institutions?: number;
 }
@@ -400,19 +399,21 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     ...(options.requiredRegions ? { requiredRegions: options.requiredRegions } : {}),
     time: start,
     learners: learners.map(({ peer }, i) => ({ id: `learner-${i}`, peerKey: bytesToHex(peer.publicKey) })),
-    members: members.map(({ bls, peer }, i) => ({
-      id: `seat-${i}`,
-      power: options.powers?.[i] ?? 1,
-      region: options.regions?.[i] ?? regions[i % regions.length] ?? "eu-west",
-      zones: [...(options.zones?.[i] ?? [])],
-      blsKey: bytesToHex(bls.publicKey),
-      peerKey: bytesToHex(peer.publicKey),
-      proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
-      ...(options.owners?.(i) ?? {}),
-    })),
+    ...inSites(
+      members.map(({ bls, peer }, i) => ({
+        id: `seat-${i}`,
+        power: options.powers?.[i] ?? 1,
+        region: options.regions?.[i] ?? regions[i % regions.length] ?? "eu-west",
+        zones: [...(options.zones?.[i] ?? [])],
+        blsKey: bytesToHex(bls.publicKey),
+        peerKey: bytesToHex(peer.publicKey),
+        proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
+      })),
+      { threshold: 1, keys: [bytesToHex(governor.publicKey)] },
+      options.sites,
+    ),
     zones: [...new Set(options.zones?.flat() ?? [])],
     parameters: options.parameters ?? {},
-    governance: { threshold: 1, keys: [bytesToHex(governor.publicKey)], operators: options.operators },
     institutions: institutions.map((signer, i) => ({
       bic: `QSW${"ABCDE"[i]}DEFFXXX`,
       key: bytesToHex(signer.publicKey),

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Block, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
 import { buildTransaction } from "../../../protocol/ledger/governance-transaction.ts";
-import { newSeatDelegate } from "../../driver/testing/named-keys.ts";
+import { newOperator } from "../../driver/testing/named-keys.ts";
 import { checkRevokedKeys } from "./revoked-keys.ts";
 import { type Event, first, history, second } from "./testing/histories.ts";
 
@@ -10,7 +10,7 @@ const carrying = (block: Block, transaction: GovernanceTransaction) =>
   [block.hash, { ...block, body: { ...block.body, governance: [transaction] } }] as const;
 const blocks = new Map([
   carrying(first, buildTransaction(chainId, 0, { kind: "suspend-institution", bic: "QSWADEFFXXX" }, [])),
-  carrying(second, newSeatDelegate(chainId, 0, 0)),
+  carrying(second, newOperator(chainId, 0, 0)),
 ]);
 const final = ({ hash, header }: Block): Event => ({ kind: "final", node: 0, height: header.height, block: hash });
 const paid = (height: number): Event => ({
@@ -27,7 +27,7 @@ const check = (...events: Event[]) =>
 
 test("a stolen key may act up to the block that revokes it, which has to come", () => {
   const bank: Event = { kind: "revocation", of: "institution", sequence: 0, account: 0 };
-  const seat: Event = { kind: "revocation", of: "seat", sequence: 0 };
+  const seat: Event = { kind: "revocation", of: "owner", sequence: 0 };
   expect(check(bank, seat, final(first), paid(1))).toBe("");
   expect(check(bank, final(first), paid(2))).toContain("an effect in block 2");
   expect(check(seat, final(first), final(second))).toContain("an effect in block 2");

@@ -2,7 +2,7 @@
 import { parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import type { History, Violation } from "../run-history-types.ts";
 
-/** In a world with a theft, only the thief signs for seats and as an operator. */
+/** In a world with a theft, only the thief signs for sites. */
 export function checkRevokedKeys({ facts, blocks, submitted }: History): readonly Violation[] {
   const revocations = facts.filter((fact) => fact.kind === "revocation");
   if (revocations.length === 0) return [];
@@ -23,7 +23,10 @@ export function checkRevokedKeys({ facts, blocks, submitted }: History): readonl
     const broken = (detail: string) => [{ rule: "revocation", detail: `the stolen ${of} key ${detail}`, at }];
     const revoked = ordered.find((each) => each.authority === "governance" && each.sequence === sequence)?.height;
     if (revoked === undefined) return broken("was never revoked");
-    const acts = account === undefined ? ordered.filter(({ authority }) => authority === of) : paymentsFrom(account);
+    const acts =
+      account === undefined
+        ? ordered.filter((each) => each.authority === "site" && each.role === of)
+        : paymentsFrom(account);
     const late = acts.find(({ height }) => height > revoked);
     return late ? broken(`was revoked in block ${revoked}, and had an effect in block ${late.height}`) : [];
   });

@@ -44,14 +44,12 @@ export const keyMutants: readonly Mutant[] = [
     name: "undeclared version activated",
     breaks: "the chain activates a version that no quorum knows",
     edits: [{ file: "protocol/ledger/protocol-version.ts", search: "power >= quorum", replace: "true" }],
-    scenario: "stolen-operator-key",
-    seeds: 1,
-    violates: ["no key ends the chain"],
+    test: { file: "protocol/ledger/protocol-version.test.ts", title: "a version needs the declarations of a quorum" },
   },
   {
     name: "operator sets any parameter",
     breaks: "an online key chooses parameters that flood or stall the chain",
-    edits: [{ file: "protocol/ledger/operator-limits.ts", search: "value < min || value > max", replace: "false" }],
+    edits: [{ file: "protocol/ledger/site-limits.ts", search: "value < min || value > max", replace: "false" }],
     scenario: "stolen-operator-key",
     seeds: 1,
     violates: ["no key ends the chain"],
@@ -121,14 +119,8 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "learner key taken",
     breaks: "an owner takes the key that another seat is about to get",
-    edits: [{ file: "protocol/ledger/governance-authorization.ts", search: "holder !== id", replace: "false" }],
+    edits: [{ file: "protocol/ledger/site-limits.ts", search: "holder !== id", replace: "false" }],
     test: { file: "protocol/ledger/key-revocation.test.ts", title: "takes neither the name, the key nor the room" },
-  },
-  {
-    name: "operator names owners",
-    breaks: "an operator keeps its seats after its revocation",
-    edits: [{ file: "protocol/ledger/operator-limits.ts", search: "owner ?? delegate", replace: "false" }],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "names no owner" },
   },
   {
     name: "granted version never lapses",
@@ -140,7 +132,7 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "operator outgrows the owners",
     breaks: "an operator adds seats until the others are no quorum",
-    edits: [{ file: "protocol/ledger/operator-limits.ts", search: "if (others >=", replace: "if (0 >=" }],
+    edits: [{ file: "protocol/ledger/site-limits.ts", search: "to > Math.max(from, weight)", replace: "false" }],
     scenario: "operator-among-owners",
     seeds: 1,
     violates: ["no key ends the chain"],

@@ -17,7 +17,7 @@ export const ledgerMutants: readonly Mutant[] = [
   {
     name: "request in many forms",
     breaks: "a bank's request has one encoding",
-    edits: [{ file: "protocol/ledger/governance-authorization.ts", search: "position !== 0", replace: "false" }],
+    edits: [{ file: "protocol/ledger/governance-authorization.ts", search: "only.key !== 0", replace: "false" }],
     test: { file: "protocol/ledger/key-revocation.test.ts", title: "in one form only" },
   },
   {
@@ -26,11 +26,11 @@ export const ledgerMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/requester-roles.ts",
-        search: "had.has(role) && had.get(role) !== has.get(role)",
+        search: "had.get(role) !== undefined && had.get(role) !== has.get(role)",
         replace: "false",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "takes its delegate, learners" },
+    test: { file: "protocol/ledger/key-revocation.test.ts", title: "takes its operator, learners" },
   },
   {
     name: "one request voids the others",
@@ -41,24 +41,12 @@ export const ledgerMutants: readonly Mutant[] = [
     test: { file: "protocol/ledger/key-revocation.test.ts", title: "voids no request of another" },
   },
   {
-    name: "new delegate brings a new turn",
-    breaks: "an owner gains no turns by naming delegates",
+    name: "new operator brings a new turn",
+    breaks: "an owner gains no turns by naming operators",
     edits: [
-      { file: "protocol/ledger/requester-roles.ts", search: "isSeat ? (last?.notBefore ?? 0) : 0", replace: "0" },
+      { file: "protocol/ledger/requester-roles.ts", search: "isSite ? (last?.notBefore ?? 0) : 0", replace: "0" },
     ],
     test: { file: "protocol/ledger/key-revocation.test.ts", title: "cannot use up that turn" },
-  },
-  {
-    name: "request replayed in the other role",
-    breaks: "a key with two roles has one turn",
-    edits: [
-      {
-        file: "protocol/ledger/requester-roles.ts",
-        search: " || set.owners[id]?.delegate === set.owners[id]?.owner",
-        replace: "",
-      },
-    ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "is its own delegate" },
   },
   {
     name: "operator ends epochs at any rate",

@@ -10,8 +10,9 @@ import {
   asOperator,
   delegationToThief,
   keyNamed,
-  newSeatDelegate,
-  separateOwners,
+  newOperator,
+  oneSite,
+  separateSites,
 } from "../../../driver/testing/named-keys.ts";
 import { seeded, signerNamed } from "../../../driver/testing/payment-messages.ts";
 import { alterProposal, type Strategy, substituteProposals } from "../../strategies/strategy.ts";
@@ -77,10 +78,10 @@ export const stolenBankKey: Scenario = {
 export const stolenOperatorKey: Scenario = {
   name: "stolen-operator-key",
   async run(seed) {
-    const harness = createHarness({ seed, parameters, operators: [keyNamed("operator")] });
+    const harness = createHarness({ seed, parameters, sites: oneSite });
     const { swarm } = harness;
     await swarm.startAll();
-    const signed = (action: ActionDocument) => asOperator(swarm.chain.chainId, swarm.status(0).epoch, action);
+    const signed = (action: ActionDocument) => asOperator(swarm.chain.chainId, 0, action, swarm.status(0).epoch);
     const expectRefused = async (action: ActionDocument, expected: string) => {
       const reason = await outcomeOf(harness, signed(action));
       if (!reason.includes(expected))
@@ -89,12 +90,14 @@ export const stolenOperatorKey: Scenario = {
     const toDeadKeys = (seat: number) =>
       seatRotation(swarm, seat, { bls: blsSigner(seeded(`dead ${seat}`)), peer: signerNamed(`dead ${seat}`) });
     await harness.until(() => swarm.status(0).executedHeight > 1, 5_000, "liveness", "the chain begins");
-    await expectRefused({ kind: "activate-protocol", version: 2, height: 80 }, "0 power have declared version 2");
+    await expectGranted(harness, signed({ kind: "set-site-profile", site: "site-0", profile: { protocolVersion: 2 } }));
+    await expectGranted(harness, signed({ kind: "activate-protocol", version: 2 }));
+    if (swarm.nodes[0]?.events.some(({ kind }) => kind === "unsupported-protocol"))
+      throw new Violation("no key ends the chain", "a version that no release has is scheduled");
     await expectRefused({ kind: "set-parameters", parameters: { epochBlocks: 2 } }, "need the governance set");
     await expectGranted(harness, signed(toDeadKeys(3)));
     await expectRefused(toDeadKeys(2), "would hold 2 power, a quorum would be 3");
-    const keys = [keyNamed("governance")];
-    await expectGranted(harness, swarm.governance(0, { kind: "set-governance", threshold: 1, keys, operators: [] }));
+    await expectGranted(harness, swarm.governance(0, { kind: "change-site", site: "site-0", operator: null }));
     await expectRefused({ kind: "set-parameters", parameters: { epochBlocks: 5_000 } }, "not a good signature");
     harness.pay("after");
     await harness.until(() => swarm.settled(0) === 2, 10_000, "liveness", "a payment is made");
@@ -124,37 +127,35 @@ export const operatorAmongOwners: Scenario = {
       faulty: [3],
       port: createByzantinePort(() => harness.swarm, 3, strategy),
       signingGuard: (node, guard) => (node === 3 ? { ...guard, lacks: () => false } : guard),
-      operators: [keyNamed("operator")],
-      owners: (seat) => ({ ...separateOwners(seat), ...(seat === 3 && { delegate: keyNamed("operator") }) }),
+      sites: separateSites,
     });
     const { swarm } = harness;
     const { chainId, genesis } = swarm.chain;
     const thief = { bls: blsSigner(seeded("thief")), peer: signerNamed("thief") };
-    const members = genesis.members.map(({ owner: _, delegate: __, ...member }) => member);
-    const added = { id: "seat-4", power: 1, region: "nowhere", ...publicKeysOf(thief) };
+    const members = genesis.members.slice(3);
+    const added = { id: "site-3-more", power: 1, region: members[0]?.region ?? "", ...publicKeysOf(thief) };
     const actions: readonly ActionDocument[] = [
       seatRotation(swarm, 2, thief),
-      { kind: "set-members", members: [...members.toSpliced(2, 1), added], requiredRegions: {} },
-      { kind: "set-members", members: [...members, added] },
+      { kind: "set-members", members: [...genesis.members.toSpliced(2, 1), added], requiredRegions: {} },
+      { kind: "set-seats", site: "site-3", members: [...members, added] },
     ];
-    const requests = actions.map((action) => asOperator(chainId, 0, action));
+    const requests = actions.map((action) => asOperator(chainId, 3, action));
     await swarm.startAll();
     await harness.until(() => attempts > requests.length, 20_000, "liveness", "the thief proposes each request");
     if (swarm.status(0).epoch > 0) throw new Violation("no key ends the chain", "the thief changed the set");
     for (const request of requests) {
       const reason = await outcomeOf(harness, request);
-      if (!/another's seat|others own a quorum/.test(reason))
+      if (!/not a seat of|the governance set's|is granted 1/.test(reason))
         throw new Violation("no key ends the chain", reason || "granted");
     }
     swarm.crash(3);
-    const keys = [keyNamed("governance")];
-    await expectGranted(harness, swarm.governance(0, { kind: "set-governance", threshold: 1, keys, operators: [] }));
+    await expectGranted(harness, swarm.governance(0, { kind: "expel-site", site: "site-3" }));
     harness.pay("after");
     await harness.until(() => swarm.settled(0) === 2, 10_000, "liveness", "a payment is made");
   },
 };
 
-/** A member that owns its seat puts a change of its delegate into each of its blocks. */
+/** A member that owns its seat puts a change of its operator into each of its blocks. */
 export const epochEndingOwner: Scenario = {
   name: "epoch-ending-owner",
   async run(seed) {
@@ -166,12 +167,7 @@ export const epochEndingOwner: Scenario = {
           const { chainId, epoch, closing } = proposal.block.header;
           if (closing) return undefined;
           attempts += 1;
-          return alterProposal(
-            member,
-            proposal,
-            { closing: true },
-            { governance: [newSeatDelegate(chainId, 3, epoch)] },
-          );
+          return alterProposal(member, proposal, { closing: true }, { governance: [newOperator(chainId, 3, epoch)] });
         }),
       }),
     };
@@ -181,11 +177,11 @@ export const epochEndingOwner: Scenario = {
       parameters: { idleInterval: 50 },
       faulty: [3],
       port,
-      owners: separateOwners,
+      sites: separateSites,
     });
     const { swarm } = harness;
     await swarm.startAll();
-    const signedBefore = newSeatDelegate(swarm.chain.chainId, 0, 0);
+    const signedBefore = newOperator(swarm.chain.chainId, 0, 0);
     await harness.until(
       () => attempts >= 4 && swarm.status(0).epoch > 0,
       9_000,

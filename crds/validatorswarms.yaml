@@ -2057,7 +2057,7 @@ spec:
                   default: {}
                   properties:
                     type:
-                      description: "Type of the Service that each seat gets for `members` outside the cluster. ClusterIP: no such Service, because members in the cluster need none."
+                      description: "Type of the Service that each seat gets for other sites. ClusterIP: only seats in `announce` get one, for a TCPRoute."
                       type: string
                       enum:
                         - ClusterIP
@@ -2080,7 +2080,7 @@ spec:
                         type: string
                         maxLength: 16384
                     announce:
-                      description: Addresses that seats announce to other members, such as those of their Services.
+                      description: "Addresses that are published on the chain. Default: those of the seats' load balancers."
                       type: array
                       default: []
                       maxItems: 100
@@ -2088,7 +2088,7 @@ spec:
                         type: object
                         required:
                           - seat
-                          - addresses
+                          - host
                         properties:
                           seat:
                             description: Name of the seat, such as quickstart-eu-west-0.
@@ -2097,18 +2097,25 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches('^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$')
                                 message: Must be the name of a seat.
-                          addresses:
-                            description: Multiaddresses at which the seat asks other members to reach it.
-                            type: array
-                            minItems: 1
-                            maxItems: 8
-                            items:
-                              type: string
-                              maxLength: 300
-                              x-kubernetes-validations:
-                                - rule: self.matches('^\\/(ip4|ip6|dns|dns4|dns6)\\/[A-Za-z0-9.:-]+\\/tcp\\/([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
-                                  message: Must be a TCP multiaddress such as /dns4/seat.example.org/tcp/7100.
-                            x-kubernetes-list-type: set
+                          host:
+                            description: DNS name or IP address at which other sites reach the seat.
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches('^([a-z0-9]([a-z0-9.-]*[a-z0-9])?|[0-9a-f]*:[0-9a-f]*:[0-9a-f:]+)$')
+                                message: Must be a DNS name or an IP address in lower case, without a port.
+                          port:
+                            description: "Port for other members. Default: that of the seat's Service."
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 65535
+                          rpcPort:
+                            description: "Port for other sites' gateways, archivers and operators. Default: that of the seat's Service."
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 65535
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - seat
@@ -3516,6 +3523,44 @@ spec:
                       description: The state in a sentence.
                       type: string
                       maxLength: 1024
+                unreachablePeers:
+                  description: "Members that this swarm's validators cannot connect to, by address. Unset: none is reported."
+                  type: array
+                  maxItems: 32
+                  items:
+                    type: object
+                    required:
+                      - seat
+                      - address
+                      - reason
+                      - message
+                      - from
+                    properties:
+                      seat:
+                        description: Name of the member.
+                        type: string
+                        maxLength: 63
+                      address:
+                        description: The multiaddress that was dialled.
+                        type: string
+                        maxLength: 256
+                      reason:
+                        description: Kind of the last failure, such as NoSuchName, WrongKey or ProxyHeader.
+                        type: string
+                        maxLength: 63
+                      message:
+                        description: The failure in words.
+                        type: string
+                        maxLength: 256
+                      from:
+                        description: Up to four of the pods that report it.
+                        type: array
+                        maxItems: 4
+                        items:
+                          type: string
+                          maxLength: 80
+                        x-kubernetes-list-type: atomic
+                  x-kubernetes-list-type: atomic
                 lastCheckpoint:
                   description: Newest checkpoint kept outside the validators' volumes.
                   type: object

@@ -100,16 +100,12 @@ function assembleGateway(config: GatewayConfig, log: Logger, keys: GatewayKeys, 
   const { institutions } = keys;
   const [metrics, store, recent] = [createMetrics(), new Store(), new RecentBlocks()];
   const chain = (): Directory | undefined => watch.newest;
-  const {
-    validators,
-    archives,
-    use: useValidators,
-    close: disconnect,
-  } = connectValidators(config, log, metrics, chain);
+  const connections = connectValidators(config, log, metrics, chain);
+  const { validators, archives, use: useValidators, close: disconnect } = connections;
   const stop = new AbortController();
   const { signal } = stop;
   const hooks = { prepare: (found: Directory) => openStore(gateway, found), onPoll: () => void measure(gateway) };
-  const watch = watchDirectory({ validators, log, timeoutMs, signal, ...hooks });
+  const watch = watchDirectory({ ...connections, log, timeoutMs, signal, ...hooks });
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
@@ -225,6 +221,7 @@ async function followChain(gateway: Running): Promise<void> {
     ...gateway,
     directory,
     institution: directory().institution(only) ?? ALL_INSTITUTIONS,
+    bics: [...institutions.keys()],
     height: store.height,
     async onBlock(block) {
       gateway.includedUpTo = await applyBlock(options, block, isAfterGap);

@@ -1,8 +1,10 @@
 /** The gateway's process: `node gateway/main.ts --config FILE`. */
+
 import type { AddressInfo, Server } from "node:net";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { pino } from "pino";
+import { listenHost } from "../lib/net/listen-host.ts";
 import { awaitPendingOutcomes } from "./drain-pending-outcomes.ts";
 import { openGateway } from "./gateway.ts";
 import { createMetricsServer } from "./http/server.ts";
@@ -58,7 +60,7 @@ async function serve(file: string): Promise<"stopped" | "outdated"> {
   // Validators change at run time. An unreadable file, such as a half-written one, is ignored.
   const reloadTimer = setInterval(async () => {
     const now = await readConfig(file);
-    if (now.kind === "ok") gateway.useValidators(now.config.validators);
+    if (now.kind === "ok") gateway.useValidators(now.config.validators, now.config);
   }, configReloadMs);
 
   const reason = await Promise.race([untilStopped(), gateway.outdated.then(() => "outdated" as const), gateway.failed]);
@@ -89,7 +91,7 @@ function untilStopped(): Promise<"stopped"> {
 function listen(server: Server, { port, host }: { readonly port: number; readonly host: string }): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
-    server.listen(port, host, () => {
+    server.listen(port, listenHost(host), () => {
       server.off("error", reject);
       resolve();
     });

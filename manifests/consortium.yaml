@@ -58,7 +58,7 @@ spec:
     type: LoadBalancer
     announce:
       - seat: consortium-frankfurt-0
-        addresses: [/dns4/validator.bank-frankfurt.example/tcp/7100]
+        host: validator.bank-frankfurt.example
 
   # The operator's key acts only for this bank's seat; all other changes need three of the four banks.
   authority:

@@ -39,7 +39,7 @@ spec:
   podSelector: &validators { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } }
   policyTypes: [Egress]
   egress:
-    # Port of `exposure.port`. Add an `ipBlock` for each member that runs elsewhere.
+    # Port of `exposure.port`. Add an `ipBlock` for each other site, here and for port 7101 below.
     - ports: [{ port: 7100, protocol: TCP }]
       to: [{ podSelector: *validators }]
     # Port and namespace of `monitoring.tracing.endpoint`.

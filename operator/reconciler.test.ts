@@ -408,7 +408,7 @@ describe("a swarm that loses objects", () => {
     const [name, labels] = ["data-quickstart-gateway-1", swarmLabels("quickstart", "gateway")];
     const claim = { metadata: { name, namespace, labels }, spec: {} };
     fixture.server.objects.create({ resource: "/v1/persistentvolumeclaims", namespace, name }, claim, "controller");
-    change({ exposure: { announce: [{ seat: "unknown", addresses: ["/ip4/192.0.2.1/tcp/7100"] }] } });
+    change({ exposure: { announce: [{ seat: "unknown", host: "seat.example.org" }] } });
     await waitForSwarm((each) => JSON.stringify(each["status"]).includes("No seat can be named unknown"));
     fixture.server.objects.remove(path, {});
     await waitForSwarm((each) => textAt(each, "kind") === "Status");

@@ -113,10 +113,6 @@ const configSchema = z.strictObject({
       .array(multiaddress)
       .min(1)
       .meta({ description: "Multiaddresses on which this validator listens for members." }),
-    announce: z
-      .array(multiaddress)
-      .default([])
-      .meta({ description: "Addresses at which members should connect, if they differ from `listen`." }),
     gossip: z
       .enum(["proposals", "all"])
       .default("proposals")
@@ -125,7 +121,7 @@ const configSchema = z.strictObject({
   peers: z
     .array(
       z.strictObject({
-        seat: seatName.meta({ description: "Name of the member's seat." }),
+        seat: z.string().min(1).max(63).meta({ description: "Name of the member's seat." }),
         addresses: z
           .array(multiaddress)
           .min(1)
@@ -133,7 +129,10 @@ const configSchema = z.strictObject({
       }),
     )
     .default([])
-    .meta({ description: "Addresses of the other members. The chain says who they are." }),
+    .meta({
+      description:
+        "Addresses of other members, besides those that their sites publish on the chain. Changes apply without a restart.",
+    }),
   rpc: z.strictObject({
     host: host.meta({
       description:

@@ -72,6 +72,8 @@ import { watchVolume } from "./storage/volume-loss-detector.ts";
 export interface Composition {
   readonly config?: (config: ValidatorConfig) => ValidatorConfig;
   readonly network?: (network: Network, config: ValidatorConfig) => Network;
+  /** Returns the configured peers as they are now; undefined if unknown. By default they are read from the file. */
+  readonly peers?: () => ValidatorConfig["peers"] | undefined;
 }
 
 type Closer = () => Promise<void> | void;
@@ -80,6 +82,8 @@ type Closer = () => Promise<void> | void;
 const volumeCheckMs = 1_000;
 /** Interval at which the certificate's files are read, ms. Certificates are renewed days before the old one ends. */
 const certificateCheckMs = 60_000;
+/** Interval at which the configured peers are read, ms. */
+const peersCheckMs = 5_000;
 /** Interval at which silent members are looked for, ms. */
 const reachabilityCheckMs = 250;
 
@@ -288,7 +292,6 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
   const network = await createNetwork({
     peerKeySeed: options.peerSeed,
     listen: config.p2p.listen,
-    announce: config.p2p.announce,
     gossipOnly: config.p2p.gossip === "all",
     chainId: chain.chainId,
     limits: {
@@ -306,7 +309,7 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     for (const observer of observers) observer(event);
   };
   // Addresses belong to seats, so a seat with new keys keeps its address.
-  const addresses = new Map(config.peers.map(({ seat, addresses: where }) => [seat, where]));
+  let peers = options.composition.peers?.() ?? config.peers;
   const driver = await startDriver({
     clock,
     network: options.composition.network?.(network, config) ?? network,
@@ -314,7 +317,7 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     chain,
     signers: options.signers,
     peerName,
-    addressesOf: (id) => addresses.get(id) ?? [],
+    addressesOf: (id) => peers.flatMap(({ seat, addresses }) => (seat === id ? addresses : [])),
     parameters: config.parameters,
     rehearseProtocol: config.rehearseProtocol,
     observe,
@@ -323,7 +326,15 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     // The restarted process keeps running to report that it is retired.
     onRetired: (fault) => exitProcess(reportVolumeFault(log, fault).exit),
   });
-  closers.push(() => driver.stop());
+  const reloading = setInterval(() => {
+    const before = JSON.stringify(peers);
+    peers = options.composition.peers?.() ?? peers;
+    if (JSON.stringify(peers) !== before) driver.redial();
+  }, peersCheckMs);
+  closers.push(
+    () => driver.stop(),
+    () => clearInterval(reloading),
+  );
   observeArchive(options.metrics, store, driver.services.status);
   return driver.services;
 }
@@ -351,6 +362,16 @@ async function startServers(
   closers.push(rpc.close);
   if (tls) closers.push(watchTlsFiles(tls, () => readTls(files), rpc, instruments.log));
   return { rpcPort: rpc.port, metricsPort: health.port };
+}
+
+/** A file that is unreadable or invalid, perhaps half-written, changes nothing. */
+function readPeers(file: string, composition: Composition): ValidatorConfig["peers"] | undefined {
+  try {
+    const parsed = parseConfig(readFileSync(file, "utf8"));
+    return parsed.kind === "invalid" ? undefined : (composition.config?.(parsed.config) ?? parsed.config).peers;
+  } catch {
+    return undefined;
+  }
 }
 
 type TlsFiles = NonNullable<ValidatorConfig["rpc"]["tls"]>;
@@ -463,7 +484,8 @@ export function main(composition: Composition = {}): void {
       process.once(signal, () => exitProcess(exitCodes.crashed));
       shutDown(log, signal, closers).catch(crashed);
     });
-  run(config, log, closers, composition).catch((error: unknown) => {
+  const file = values.config;
+  run(config, log, closers, { peers: () => readPeers(file, composition), ...composition }).catch((error: unknown) => {
     if (error instanceof ExitError && error.exit === exitCodes.usage) return usage(error.message);
     if (error instanceof ExitError && error.exit === exitCodes.busy) log("volume-busy", { path: config.dataDir });
     crashed(error);

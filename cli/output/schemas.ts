@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { unreachablePeers } from "../../operator/api/status.ts";
 import {
   dayResultSchema,
   incidentOutputSchema,
@@ -212,6 +213,7 @@ const swarm = z.object({
     .meta({ description: "The current disruption lock; null while it is free." }),
   membershipChange: membershipChange.nullable().meta({ description: "The current change of the validator set." }),
   archive: archiveStateSchema,
+  unreachablePeers,
   lastCheckpoint: checkpoint
     .nullable()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),

@@ -61,6 +61,7 @@ function activityLines(swarm: SwarmReport): readonly string[] {
     ...(swarm.archive?.state === "Behind" || swarm.archive?.state === "Failing"
       ? [`archive ${swarm.archive.state}: ${swarm.archive.message}`]
       : []),
+    ...(swarm.unreachablePeers ?? []).map(({ seat, address, message }) => `peer    ${seat} at ${address}: ${message}`),
     ...(lastCheckpoint
       ? [
           `checkpoint ${lastCheckpoint.name} at height ${lastCheckpoint.height}${lastCheckpoint.verified ? ", verified" : ""}`,

@@ -3,6 +3,7 @@
  */
 
 import { z } from "zod";
+import { unreachablePeers } from "../../operator/api/status.ts";
 import {
   arrayAt,
   isRecord,
@@ -58,6 +59,7 @@ const statusPart = z.object({
   rollout: statusParts.rollout.nullable().catch(null),
   canary: statusParts.canary.nullable().catch(null),
   archive: archiveStateSchema.catch(undefined),
+  unreachablePeers: unreachablePeers.catch(undefined),
   lastCheckpoint: statusParts.checkpoint.nullable().catch(null),
 });
 

@@ -147,7 +147,8 @@ export function createValidatorRunner({ api, directory, addressOf }: ValidatorRu
 
   function rewriteAddresses(text: string, address: string): string {
     return text
-      .replaceAll("0.0.0.0", address)
+      .replaceAll(/,\s*"\/ip6\/::\/tcp\/\d+"/g, "")
+      .replaceAll(/0\.0\.0\.0|(?<=")::(?=")/g, address)
       .replaceAll(/\/dns[46]?\/([a-z0-9-]+)\.[a-z0-9.-]+\/tcp/g, (_, pod: string) => `/ip4/${addressOf(pod)}/tcp`);
   }
 }

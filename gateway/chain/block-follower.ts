@@ -12,8 +12,9 @@ export interface FollowOptions {
   readonly validators: readonly Validator[];
   /** The newest height that was acted on before. */
   readonly height: number;
-  /** Institution whose settlements to watch; 0xffffffff for all, which validators allow to their operators only. */
+  /** Institution whose settlements to watch; 0xffffffff for all of `bics`. */
   readonly institution: number;
+  readonly bics?: string[];
   readonly directory: () => Directory;
   /** Acts on an agreed block and is awaited before the next. A rejection stops the follower. */
   readonly onBlock: (block: SettledBlock) => Promise<void>;
@@ -54,7 +55,10 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
     while (!signal.aborted) {
       for (const validator of options.validators)
         if (!streams.has(validator))
-          streams.set(validator, streamFromValidator(options, quorum, validator, changes, signal));
+          streams.set(
+            validator,
+            streamFromValidator(options, quorum, validator, changes, signal).finally(() => streams.delete(validator)),
+          );
       const { powers, faultPower } = options.directory();
       quorum.setPowers(powers, faultPower);
       const changed = changes.next();
@@ -86,9 +90,14 @@ async function streamFromValidator(
   signal: AbortSignal,
 ): Promise<void> {
   const { seat, client } = validator;
+  let lastFailure = "";
   while (!signal.aborted && options.validators.includes(validator)) {
     try {
-      const request = { fromHeight: BigInt(quorum.height + 1), institution: options.institution };
+      const request = {
+        fromHeight: BigInt(quorum.height + 1),
+        institution: options.institution,
+        bics: options.bics ?? [],
+      };
       for await (const block of client.watchSettlements(request, {
         signal,
         onHeader: () => {
@@ -96,6 +105,7 @@ async function streamFromValidator(
           options.onStream?.(seat, true);
         },
       })) {
+        lastFailure = "";
         const height = Number(block.height);
         if (!identities.has(block)) identities.set(block, identityOf(block));
         quorum.report({ seat, height, identity: identities.get(block)!, block });
@@ -110,9 +120,12 @@ async function streamFromValidator(
         quorum.setRetainedFrom(seat, Number(failure.metadata.get("kept-from") ?? 0));
         changes.notify();
         options.onWarning?.(seat, "it no longer keeps the blocks this gateway needs next");
-      } else if (failure.code !== Code.Unavailable && failure.code !== Code.Aborted && failure.code !== Code.Canceled) {
-        options.onWarning?.(seat, failure.message);
+      } else if (failure.message !== lastFailure) {
+        // Own validators restart in every rollout. Why another site's cannot be reached is known only here.
+        const isRoutine = !validator.isRemote && [Code.Unavailable, Code.Aborted, Code.Canceled].includes(failure.code);
+        if (!isRoutine) options.onWarning?.(seat, failure.message);
       }
+      lastFailure = failure.message;
     }
     options.onStream?.(seat, false);
     await sleep(RETRY_MS, signal);

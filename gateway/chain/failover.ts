@@ -4,6 +4,8 @@
 export interface FailoverTarget {
   /** Returns true while the connection does not answer pings. */
   readonly isSilent?: () => boolean;
+  /** True if another site runs it. */
+  readonly isRemote?: boolean;
 }
 
 /** Maximum time for which an unresponsive validator is tried last. */
@@ -21,11 +23,14 @@ export function markResponsive(target: FailoverTarget): void {
   penalizedUntil.delete(target);
 }
 
-/** Returns the targets starting at `first`, with the silent and recently unresponsive ones last. */
+/** Returns the own site's targets, then other sites', each starting at `first`. Silent and unresponsive ones come last. */
 function failoverOrder<Target extends FailoverTarget>(targets: readonly Target[], first: number): readonly Target[] {
-  const from = first % targets.length;
   const now = performance.now();
-  const { early = [], late = [] } = Object.groupBy([...targets.slice(from), ...targets.slice(0, from)], (target) =>
+  const preferred = [false, true].flatMap((remote) => {
+    const group = targets.filter(({ isRemote = false }) => isRemote === remote);
+    return [...group.splice(first % group.length), ...group];
+  });
+  const { early = [], late = [] } = Object.groupBy(preferred, (target) =>
     target.isSilent?.() || (penalizedUntil.get(target) ?? 0) > now ? "late" : "early",
   );
   return [...early, ...late];

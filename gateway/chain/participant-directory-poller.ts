@@ -19,6 +19,7 @@ export interface DirectoryWatch {
 
 export interface DirectoryWatchOptions {
   readonly validators: readonly Validator[];
+  readonly unlistedPower: () => number;
   /** Prepares the gateway for its chain. It is called again until it returns true. */
   readonly prepare: (directory: Directory) => Promise<boolean>;
   readonly log: Logger;
@@ -40,7 +41,7 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
   let isOutdated = false;
   const run = async (): Promise<void> => {
     while (!signal.aborted) {
-      const agreed = await fetchDirectory(validators, timeoutMs);
+      const agreed = await fetchDirectory(validators, timeoutMs, options.unlistedPower());
       const found = agreed && (newest || (await prepare(agreed))) ? agreed : undefined;
       if (found && newest && !bytesEqual(found.chainId, newest.chainId)) {
         log.warn(

@@ -1,7 +1,9 @@
 /** Validator client: connections, submission with failover, and reads that any validator can serve. */
+
 import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
 import type { Logger } from "pino";
 import { createSession } from "../../lib/net/http2-session.ts";
+import { pinToSite } from "../../lib/net/site-tls.ts";
 import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
@@ -34,13 +36,15 @@ export interface Archive extends Validator {
 
 /** Validators as the configuration names them. */
 type Targets = Readonly<GatewayConfig["validators"]>;
+type OtherSites = Partial<Pick<GatewayConfig, "sites" | "unlistedPower">>;
 
 export interface Connections {
   /** A live array: always the same object, whose entries change. */
   readonly validators: readonly Validator[];
   readonly archives: readonly Archive[];
   /** Replaces the validators. Those that stay keep their connection, also when their power has changed. */
-  readonly use: (targets: Targets) => void;
+  readonly use: (targets: Targets, others?: OtherSites) => void;
+  readonly unlistedPower: () => number;
   readonly close: () => void;
 }
 
@@ -58,7 +62,12 @@ function forChain(transport: Transport, chain: () => Directory | undefined): Tra
 
 /** Opens HTTP/2 clients. They connect when first used, and reconnect with the certificate that is current then. */
 export function connectValidators(
-  { validators: first, validatorTls: tls, archives }: Pick<GatewayConfig, "archives" | "validators" | "validatorTls">,
+  {
+    validators: first,
+    validatorTls: tls,
+    archives,
+    ...initial
+  }: Pick<GatewayConfig, "archives" | "validators" | "validatorTls"> & OtherSites,
   log: Logger,
   { overdue }: Pick<Metrics, "overdue">,
   chain: () => Directory | undefined = () => undefined,
@@ -75,19 +84,24 @@ export function connectValidators(
   const validators: Validator[] = [];
   const shareDecoding = createSharedDecoding();
 
-  const connect = ({ seat, url }: Targets[number], isArchive = false) => {
-    const session = createSession(url, () => secure);
+  let others: OtherSites = {};
+
+  const connect = ({ seat, url, site }: Targets[number], isArchive = false) => {
+    const pinned = site === undefined ? {} : pinToSite(others.sites?.[site]);
+    const session = createSession(url, () => ({ ...secure, ...pinned }));
     const transport = createValidatorTransport(url, session, MAX_RESPONSE_BYTES);
     const validator: { -readonly [field in keyof Validator]: Validator[field] } = {
       seat,
       client: createClient(SettlementService, isArchive ? forChain(transport, chain) : shareDecoding(transport)),
       isSilent: session.isSilent,
+      isRemote: site !== undefined,
     };
     return { validator, end: session.end };
   };
-  const use = (targets: Targets) => {
+  const use = (targets: Targets, current: OtherSites = {}) => {
+    others = current;
     const now = targets.map((target) => {
-      const name = `${target.seat} ${target.url}`;
+      const name = JSON.stringify([target.seat, target.url, target.site && others.sites?.[target.site]]);
       const connection = open.get(name) ?? connect(target);
       open.set(name, connection);
       connection.validator.power = target.power;
@@ -96,7 +110,7 @@ export function connectValidators(
     validators.splice(0, validators.length, ...now);
     for (const [name, { validator, end }] of open) if (!now.includes(validator) && open.delete(name)) end();
   };
-  use(first);
+  use(first, initial);
   const archivers = archives.map(({ url, zone }) => ({
     zone,
     ...connect({ seat: `archive ${zone ?? ""}`, url }, true),
@@ -105,6 +119,7 @@ export function connectValidators(
     archives: archivers.map(({ validator, zone }) => ({ ...validator, zone })),
     validators,
     use,
+    unlistedPower: () => others.unlistedPower ?? 0,
     close() {
       stopWatching();
       use([]);
@@ -237,6 +252,7 @@ function retryDelayMs(error: ConnectError): number {
 export async function fetchDirectory(
   validators: readonly Validator[],
   timeoutMs: number,
+  unlistedPower = 0,
 ): Promise<Directory | undefined> {
   const answers = await Promise.all(
     validators.map(async (validator): Promise<DirectoryReply[]> => {
@@ -249,5 +265,8 @@ export async function fetchDirectory(
       }
     }),
   );
-  return agreeOnDirectory(answers.flat(), new Map(validators.map(({ seat, power = 1 }) => [seat, power])));
+  return agreeOnDirectory(
+    answers.flat(),
+    new Map(validators.map(({ seat, power = 1 }) => [seat, power])).set("", unlistedPower),
+  );
 }

@@ -1,6 +1,8 @@
 /** The gateway's configuration: one JSON file, validated before anything starts. */
+
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
+import { siteTrustSchema } from "../../lib/net/site-tls.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { SECOND_REFERENCES } from "../iso20022/payment-keys.ts";
 
@@ -44,10 +46,16 @@ const schema = z.strictObject({
          * The seat's voting power, used for the quorum on the chain's directory. Without it all seats weigh the same.
          */
         power: z.int().min(1).optional(),
+        /** The other site that runs it, a key of `sites`. Validators without one are preferred. */
+        site: z.string().optional(),
       }),
     )
     .min(1)
-    .max(256),
+    .max(2_048),
+  /** Voting power of the members that are not listed, such as those without an address. It counts towards the total. */
+  unlistedPower: z.int().min(0).default(0),
+  /** The certificates under which other sites' validators count, by site. */
+  sites: z.record(z.string(), siteTrustSchema).default({}),
   /** Archivers, for what validators no longer keep. One with a zone serves that zone's private payloads. */
   archives: z
     .array(z.strictObject({ url, zone: zone.optional() }))

@@ -14,6 +14,8 @@ export interface ConnectionLimits {
   readonly firstRequestMs: number;
   /** Returns whether an HTTP/2 session may have requests. Without them its connection stays idle. */
   readonly admits?: (session: ServerHttp2Session) => boolean;
+  /** Names the client of an admitted session, if not by its subject or address. */
+  readonly clientOf?: (session: ServerHttp2Session) => string;
 }
 
 type Peer = Pick<Socket, "remoteAddress" | "remotePort"> &
@@ -78,11 +80,11 @@ export function limitConnections(server: HttpServer | Http2Server, bounds: Conne
   }
 
   /** Counts a request; the returned function ends it. */
-  function begin(peer: Peer): () => void {
+  function begin(peer: Peer, client?: string): () => void {
     const connection = connections.get(nameOf(peer));
     if (!connection) return () => {};
     clearTimeout(connection.firstRequestTimer);
-    if (connection.client === "") join(connection, clientOf(peer));
+    if (connection.client === "") join(connection, client ?? clientOf(peer));
     connection.requests += 1;
     return () => {
       connection.requests -= 1;
@@ -92,7 +94,8 @@ export function limitConnections(server: HttpServer | Http2Server, bounds: Conne
 
   server.on("session", (session) => {
     // Settings are the first thing that an HTTP/2 client sends.
-    if (admits(session)) session.once("remoteSettings", () => session.once("close", begin(session.socket)));
+    if (admits(session))
+      session.once("remoteSettings", () => session.once("close", begin(session.socket, bounds.clientOf?.(session))));
   });
   // On an HTTP/2 server this listener would turn on Node's compatibility layer.
   if (!("updateSettings" in server))

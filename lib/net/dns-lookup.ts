@@ -11,11 +11,20 @@ const inFlight = new Map<string, Promise<LookupAddress[]>>();
 /** Replaces Node's lookup. Concurrent callers for one name share the result. */
 export const lookup: LookupFunction = (name, options, done) => {
   const answer = inFlight.get(name) ?? startLookup(name, options);
-  answer.then(
+  answer.then(rotate).then(
     (found) => (options.all ? done(null, found) : done(null, found[0]?.address ?? "", found[0]?.family)),
     (error: NodeJS.ErrnoException) => done(error, []),
   );
 };
+
+/**
+ * Begins at a random record. Node tries the next one only if TCP fails, so a first record that accepts connections and
+ * leads nowhere, like a load balancer without a backend, would hide the others forever.
+ */
+function rotate(found: readonly LookupAddress[]): LookupAddress[] {
+  const first = Math.floor(Math.random() * found.length);
+  return [...found.slice(first), ...found.slice(0, first)];
+}
 
 function startLookup(name: string, options: LookupOptions): Promise<LookupAddress[]> {
   const answer = new Promise<LookupAddress[]>((resolve, reject) => {

@@ -18,14 +18,17 @@ async function pem(keys: CryptoKeyPair): Promise<string> {
   return x509.PemConverter.encode(await crypto.subtle.exportKey("pkcs8", keys.privateKey), "PRIVATE KEY");
 }
 
-export async function makeAuthority(name = "CN=authority"): Promise<Authority> {
+/** Self-signed without a parent. With `isCa` false its certificate does not allow it to issue any. */
+export async function makeAuthority(name = "CN=authority", parent?: Authority, isCa = true): Promise<Authority> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
-  const extensions = [new x509.BasicConstraintsExtension(true, 1, true)];
-  const certificate = await x509.X509CertificateGenerator.createSelfSigned(
+  const extensions = [new x509.BasicConstraintsExtension(isCa, isCa ? 1 : undefined, true)];
+  const certificate = await x509.X509CertificateGenerator.create(
     {
       serialNumber: "01",
-      name,
-      keys,
+      subject: name,
+      issuer: parent?.certificate.subject ?? name,
+      publicKey: keys.publicKey,
+      signingKey: (parent?.keys ?? keys).privateKey,
       signingAlgorithm: algorithm,
       extensions,
     },

@@ -28,7 +28,6 @@ const atStart = "Validators read it only when they start.";
 const nextPods = "Only new pods get it; running pods do not change.";
 const metadata = "Running pods get it too.";
 const resized = "Running pods are resized if the cluster and the node support it; others restart one at a time.";
-const announced = "Only the seat that announces them restarts.";
 const membership = "The validator set changes on chain, at most F power at a time.";
 const ownObject = "The operator updates a Service or NetworkPolicy; no validator restarts.";
 const restored = "Validators that still wait for their first state get it from there.";
@@ -102,8 +101,7 @@ const rows: readonly Row[] = [
   ["exposure.type", "live", ownObject],
   ["exposure.annotations", "live", ownObject],
   ["exposure.port", "immutable", "Members connect to each other on this port."],
-  ["exposure.announce[].seat", "rolling", announced],
-  ["exposure.announce[].addresses", "rolling", announced],
+  ["exposure.announce", "live", "The operator publishes it on the chain; nothing restarts."],
   ["gateway", "live", "Gateways are a StatefulSet of their own; no validator restarts."],
   ["autoscaling", "live", operatorOnly],
   ["disruption", "live", operatorOnly],
@@ -156,7 +154,6 @@ export function classifyChange(before: ValidatorSwarmSpec, now: ValidatorSwarmSp
 export const entryKeys: Readonly<Record<string, string>> = {
   regions: "name",
   members: "id",
-  "exposure.announce": "seat",
 };
 
 function diffFields(before: unknown, now: unknown, path: string): readonly string[] {

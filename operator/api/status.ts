@@ -18,6 +18,24 @@ const digest = () => anyText(64);
 const entries = <Entry extends z.ZodObject>(entry: Entry, keys: readonly string[], maxItems: number) =>
   listMap(entry, keys, maxItems).default([]);
 
+export const maxUnreachablePeers = 32;
+
+export const unreachablePeers = z
+  .array(
+    z.strictObject({
+      seat: name().meta({ description: "Name of the member." }),
+      address: anyText(256).meta({ description: "The multiaddress that was dialled." }),
+      reason: name().meta({ description: "Kind of the last failure, such as NoSuchName, WrongKey or ProxyHeader." }),
+      message: anyText(256).meta({ description: "The failure in words." }),
+      from: z.array(anyText(80)).max(4).meta({ description: "Up to four of the pods that report it." }),
+    }),
+  )
+  .max(maxUnreachablePeers)
+  .optional()
+  .meta({
+    description: "Members that this swarm's validators cannot connect to, by address. Unset: none is reported.",
+  });
+
 const power = z.strictObject({
   total: count().meta({ description: "Total voting power (W) of the current validator set." }),
   available: count().meta({ description: "Voting power that a quorum of fresh reports saw voting." }),
@@ -394,6 +412,7 @@ export const status = z.strictObject({
     })
     .optional()
     .meta({ description: "The archive, as validators see it. Unset: the spec has none." }),
+  unreachablePeers,
   lastCheckpoint: checkpoint
     .optional()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),

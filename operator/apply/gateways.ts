@@ -15,7 +15,7 @@ import {
   textAt,
 } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult } from "../kube/writer.ts";
-import { type GatewayInput, gatewayObjects, gatewayPods } from "../objects/gateway.ts";
+import { type GatewayInput, gatewayObjects, gatewayPods, ungranted } from "../objects/gateway.ts";
 import { greenGatewayName } from "../objects/names.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { contains } from "./compare.ts";
@@ -38,7 +38,9 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
   if (green?.kind === "refused") return green;
   const input: GatewayInput = { swarm, spec, validators, serving, green };
   const wanted = gatewayObjects(input, platform);
-  let refused: EnsureResult = ensured;
+  const leftOut = ungranted(input).join(", ");
+  const message = `Gateways do not serve ${leftOut}. Propose change-site with them among this site's institutions, or remove them from the spec.`;
+  let refused: EnsureResult = leftOut === "" ? ensured : { kind: "refused", message };
   for (const { kind, object } of wanted) {
     const result = await ensureObject(context, kind, object);
     if (result.kind === "failed") return result;

@@ -22,7 +22,7 @@ function expose(exposure: Partial<ValidatorSwarmSpec["exposure"]>, holders: Read
     identity: generation === 0 ? "" : `${name}-g${generation}`,
     generation,
   }));
-  const exposed = { ...spec, exposure: { ...spec.exposure, ...exposure } };
+  const exposed = { ...spec, exposure: { ...spec.exposure, announce: [], ...exposure } };
   return ensureSeatServices({ ...context, spec: exposed, seats });
 }
 const named = (name: string) => all().find(({ metadata }) => metadata.name === name);
@@ -38,7 +38,10 @@ test("each seat has a Service of the requested type on the peer port, even befor
       type: "NodePort",
       publishNotReadyAddresses: true,
       selector: { "app.kubernetes.io/instance": "consortium", [seatLabel]: second, [generationLabel]: "3" },
-      ports: [{ name: "p2p", port: 7200, targetPort: "p2p" }],
+      ports: [
+        { name: "p2p", port: 7200, targetPort: "p2p" },
+        { name: "rpc", port: 7101, targetPort: "rpc" },
+      ],
     },
   });
 });
@@ -71,10 +74,15 @@ test("a seat's Service is deleted with the seat or with the exposure; other Serv
   expect(all().map(({ metadata }) => metadata.name)).toEqual(["consortium-peers"]);
 });
 
-test("only gateways and the operator may call validators, and external members may dial them, unless the policy is disabled", async () => {
+test("only gateways and the operator may call validators, unless the seats are exposed or the policy is disabled", async () => {
   const resource = "networking.k8s.io/v1/networkpolicies";
   const policy = () => Object(fixture.server.objects.list(resource, namespace)[0]?.["spec"]);
-  await ensureNetworkPolicy(context);
+  await ensureNetworkPolicy({ ...context, spec: { ...spec, exposure: { ...spec.exposure, type: "LoadBalancer" } } });
+  expect(JSON.stringify(policy().ingress)).not.toContain("from");
+  await ensureNetworkPolicy({
+    ...context,
+    spec: { ...spec, exposure: { ...spec.exposure, type: "ClusterIP", announce: [] } },
+  });
   const callers = policy().ingress.map(({ ports, from }: Record<string, readonly object[]>) => [
     Object(ports?.[0]).port,
     from?.map((each) => {
@@ -82,10 +90,9 @@ test("only gateways and the operator may call validators, and external members m
       return Object.values({ ...podSelector.matchLabels, ...namespaceSelector?.matchLabels }).at(-1);
     }),
   ]);
-  // Pods of other namespaces are selected by that namespace's label or name. Three of the consortium's four members run
-  // in other clusters, so every peer may dial.
+  // Pods of other namespaces are selected by that namespace's label or name.
   expect(callers).toEqual([
-    ["p2p", undefined],
+    ["p2p", ["validator"]],
     ["rpc", ["gateway", "true", "green-gateway", "archiver", "checkpoint", "operators"]],
     ["metrics", undefined],
   ]);

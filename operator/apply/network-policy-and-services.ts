@@ -43,7 +43,8 @@ async function ensureObject(context: ApplyContext, kind: Kind, object: KubeObjec
  */
 export async function ensureSeatServices(context: ExposureContext): Promise<EnsureResult> {
   const { swarm, spec, seats, objects } = context;
-  const exposed = spec.exposure.type === "ClusterIP" ? [] : seats;
+  const { type, announce } = spec.exposure;
+  const exposed = seats.filter(({ name }) => type !== "ClusterIP" || announce.some(({ seat }) => seat === name));
   let refused: EnsureResult = ensured;
   for (const { name: seat, identity, generation } of exposed) {
     // While a seat has no holder, its Service stays as it is.

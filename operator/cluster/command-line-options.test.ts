@@ -37,7 +37,7 @@ test("without options: the whole cluster, one address, the lease in the context'
     scope: { kind: "cluster" },
     lease: { namespace: "settlement", name: "validatorswarm.io-operator" },
     image: "image:1",
-    addresses: [{ host: "0.0.0.0", port: 8081 }],
+    addresses: [{ host: "::", port: 8081 }],
     logLevel: "info",
     credentials: undefined,
   });
@@ -52,7 +52,7 @@ test("probes and metrics may have addresses of their own, IPv6 too", () => {
   const { addresses } = settings(["--health-address", "[::1]:1", "--metrics-address", ":2"]);
   expect(addresses).toEqual([
     { host: "::1", port: 1 },
-    { host: "0.0.0.0", port: 2 },
+    { host: "::", port: 2 },
   ]);
   expect(settings(["--health-address", "a:3", "--metrics-address", "a:3"]).addresses).toHaveLength(1);
 });

@@ -77,7 +77,7 @@ export function operatorCommand(): Command {
     ).makeOptionMandatory(),
     option("--health-address <host:port>", "address of /healthz, /readyz and /metrics", "SWARM_HEALTH_ADDRESS")
       .argParser(parseAddress)
-      .default({ host: "0.0.0.0", port: 8081 }, "0.0.0.0:8081"),
+      .default({ host: "::", port: 8081 }, "[::]:8081"),
     option(
       "--metrics-address <host:port>",
       "second address of /metrics, only for Prometheus",
@@ -195,5 +195,5 @@ function parseAddress(value: string): Address {
   const [, bracketed, plain, port] = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]]*)):(\d{1,5})$/.exec(value) ?? [];
   if (port === undefined || Number(port) > 65_535)
     throw new InvalidArgumentError("Write host:port, such as 0.0.0.0:8081 or [::]:8081.");
-  return { host: bracketed ?? (plain || "0.0.0.0"), port: Number(port) };
+  return { host: bracketed ?? (plain || "::"), port: Number(port) };
 }

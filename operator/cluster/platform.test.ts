@@ -41,9 +41,9 @@ test("a validator accepts its configuration: TLS for callers, and peers dialled 
   );
   const parsed = parseConfig(configIn(config));
   if (parsed.kind !== "ok") throw new Error(parsed.problems.join(" "));
-  expect(parsed.config.p2p.listen).toEqual([`/ip4/0.0.0.0/tcp/${p2p}`]);
+  expect(parsed.config.p2p.listen).toEqual([`/ip4/0.0.0.0/tcp/${p2p}`, `/ip6/::/tcp/${p2p}`]);
   const [address] = parsed.config.peers.find(({ seat }) => seat === other.seat)?.addresses ?? [];
-  expect(address).toBe(`/dns4/${other.name}.quickstart-peers.bank.svc/tcp/${p2p}`);
+  expect(address).toBe(`/dns/${other.name}.quickstart-peers.bank.svc/tcp/${p2p}`);
   expect(parsed.config.rpc.tls).toEqual({
     cert: "var/lib/swarm/tls/tls.crt",
     key: "var/lib/swarm/tls/tls.key",

@@ -16,7 +16,7 @@ export function clusterPlatform(image: string, operatorNamespace: string): Platf
   return {
     image,
     operatorNamespace,
-    bindAddress: "0.0.0.0",
+    bindAddress: "::",
     tlsSecret,
     trustsCallers: false,
     portsOf: (_, p2p) => ({ p2p, ...ports }),
@@ -25,7 +25,7 @@ export function clusterPlatform(image: string, operatorNamespace: string): Platf
       grpc: grpcPort,
       metrics: ports.metrics,
     }),
-    peerAddress: (_, to, p2p) => `/dns4/${hostOf(to)}/tcp/${p2p}`,
+    peerAddress: (_, to, p2p) => `/dns/${hostOf(to)}/tcp/${p2p}`,
     archiverAddress: ({ identity, swarm, namespace }) => ({
       port: ports.rpc,
       healthPort: ports.metrics,

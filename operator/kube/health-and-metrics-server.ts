@@ -1,10 +1,12 @@
 /** HTTP server for `/healthz`, `/readyz` and `/metrics`, which the kubelet and Prometheus read. */
+
 import { once } from "node:events";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
 import { cacheScrape } from "../../lib/net/endpoint-cpu-throttle.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
+import { listenHost } from "../../lib/net/listen-host.ts";
 import type { Metrics } from "./metrics.ts";
 
 /** Returns "" when all is well, else a sentence that says what is wrong. */
@@ -48,7 +50,7 @@ export async function startProbes({ port, host, metrics, alive, ready }: ProbesO
   };
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 5_000 }, limitPipelining(handle));
   limitProbeConnections(server);
-  await once(server.listen(port, host), "listening");
+  await once(server.listen(port, listenHost(host)), "listening");
   return {
     port: (server.address() as AddressInfo).port,
     close() {

@@ -22,6 +22,7 @@ import { archiverNetworkPolicy } from "./network-policy.ts";
 import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, nodeSelectorOf } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
+import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
 
 type ArchiveSpec = NonNullable<ValidatorSwarmSpec["archive"]>;
 
@@ -37,6 +38,7 @@ export interface ArchiverInput {
   readonly anchor: string;
   /** Names of all identities. Former members are included, because their audit trails are filed before they go. */
   readonly identities: readonly string[];
+  readonly directory?: SiteDirectory | undefined;
 }
 
 /** Returns the zones that need an archiver: the listed ones, and those of institutions. */
@@ -148,6 +150,21 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
   };
 }
 
+function otherSitesOf({ swarm: { metadata }, directory }: ArchiverInput) {
+  const remote = remoteSeats(metadata.name, directory);
+  if (remote.length === 0) return undefined;
+  return {
+    institutions: directory?.sites.find(({ name }) => name === metadata.name)?.institutions ?? [],
+    validators: remote.map(({ seat, rpc, site }) => ({
+      seat,
+      url: rpc,
+      site: site.name,
+      zones: site.regions.flatMap(({ zones }) => zones),
+    })),
+    sites: trustBySite(remote),
+  };
+}
+
 function configOf(input: ArchiverInput, instance: Instance, platform: Platform) {
   const { swarm, spec, genesis, anchor, identities } = input;
   const { name, namespace = "" } = swarm.metadata;
@@ -159,6 +176,7 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
       identity,
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
     })),
+    otherSites: otherSitesOf(input),
     // A verifier accepts only those gaps that the validator has recorded for its own volume.
     ...(auditGigabytes && { trailBytes: 1e9 * Math.max(auditGigabytes, (spec.audit?.gigabytes ?? 2) + 1) }),
     ...{ intervalSeconds, retentionDays, personalData, genesis, anchor },

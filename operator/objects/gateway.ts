@@ -29,6 +29,7 @@ import {
 import type { Platform } from "./platform-interface.ts";
 import { mallocEnv, tracingEnv } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
+import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
 
 export interface GatewayInput {
   readonly swarm: StoredObject;
@@ -36,6 +37,7 @@ export interface GatewayInput {
   readonly spec: ValidatorSwarmSpec;
   /** Identities that vote or may soon; gateways submit to them and watch them. */
   readonly validators: readonly GatewayTarget[];
+  readonly directory?: SiteDirectory | undefined;
   /** Release of the gateways that take payments. */
   readonly serving: GatewayRelease;
   /** Release of the gateway that is being proven; undefined when there is none. */
@@ -130,7 +132,7 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
   const { swarm, spec } = input;
   const { name, namespace = "" } = swarm.metadata;
   const secured = platform.tlsSecret(name) !== undefined;
-  const institutions = servedInstitutions(spec);
+  const institutions = servedInstitutions(spec).filter(({ bic }) => !ungranted(input).includes(bic));
   const sends = sendsWebhooks(spec, component);
   return {
     listen: {
@@ -139,10 +141,7 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
       grpcPort: ports.grpc,
       ...(secured ? { tls: clientTls(spec) } : {}),
     },
-    validators: weightedValidators(input).map(({ name: identity, ...seat }) => ({
-      ...seat,
-      url: platform.rpcUrl({ identity, swarm: name, namespace }),
-    })),
+    ...validatorsOf(input, platform),
     archives: archiveEndpoints(swarm, spec, platform),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
     institutions: institutions.map(({ bic, zone, secondReference, webhook }) => ({
@@ -163,15 +162,44 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
 }
 
 /**
- * Includes the seats' voting powers where they differ: if seats counted equally, many light ones could make gateways
- * accept a false result while holding less than F together. A seat without power was proven faulty and is left out.
+ * Lists the seats of all sites. Includes their voting powers where they differ or some are not listed: otherwise seats
+ * with less than F together could make gateways accept a false result. A seat without power was proven faulty and is
+ * left out.
  */
-function weightedValidators({
-  validators,
-}: GatewayInput): readonly (Omit<GatewayTarget, "power"> & { power?: number })[] {
-  const isWeighted = new Set(validators.map(({ power }) => power)).size > 1;
-  if (!isWeighted) return validators.map(({ name, seat }) => ({ name, seat }));
-  return validators.filter(({ power }) => power > 0).map(({ name, seat, power }) => ({ name, seat, power }));
+function validatorsOf({ swarm, validators, directory }: GatewayInput, platform: Platform) {
+  const { name, namespace = "" } = swarm.metadata;
+  const remote = remoteSeats(name, directory);
+  const all = [
+    ...validators.map(({ name: identity, seat, power }) => ({
+      seat,
+      power,
+      url: platform.rpcUrl({ identity, swarm: name, namespace }),
+    })),
+    ...remote.map(({ seat, power, rpc, site }) => ({ seat, power, url: rpc, site: site.name })),
+  ];
+  const { members = [] } = directory ?? {};
+  const unlisted = members.filter(({ id }) => all.every(({ seat }) => seat !== id));
+  const isShared = members.some(({ site }) => site !== name);
+  const isWeighted = isShared || new Set(all.map(({ power }) => power)).size > 1;
+  return {
+    validators: isWeighted ? all.filter(({ power }) => power > 0) : all.map(({ power: _, ...rest }) => rest),
+    ...(isShared && { unlistedPower: unlisted.reduce((sum, { power }) => sum + power, 0), sites: trustBySite(remote) }),
+  };
+}
+
+/**
+ * Returns the BICs in the spec that the chain has not given to this site. Gateways leave them out, because other sites
+ * would refuse the stream of settlements that all the gateway's institutions share.
+ */
+export function ungranted({
+  swarm,
+  spec,
+  directory,
+}: Pick<GatewayInput, "swarm" | "spec" | "directory">): readonly string[] {
+  const { sites = [] } = directory ?? {};
+  const own = sites.find(({ name }) => name === swarm.metadata.name);
+  if (!own || sites.length === 1) return [];
+  return servedInstitutions(spec).flatMap(({ bic }) => (own.institutions.includes(bic) ? [] : bic));
 }
 
 /** The gateway of a release that is being proven sends nothing to banks. */
@@ -279,7 +307,7 @@ const sampler = { name: "OTEL_TRACES_SAMPLER", value: "parentbased_traceidratio"
 
 /** The template of gateways' pods, without the volume `data`. */
 function podTemplate(
-  { swarm }: GatewayInput,
+  { swarm, directory }: GatewayInput,
   { spec }: GatewayRelease,
   { component, file, ports }: Role,
   platform: Platform,
@@ -295,7 +323,7 @@ function podTemplate(
     secretMount("client-ca", own?.clientCaSecretName),
   ];
   return {
-    metadata: { labels, ...restartAnnotations(spec) },
+    metadata: { labels, ...restartAnnotations(spec, ungranted({ swarm, spec, directory })) },
     spec: {
       ...restrictedPod(spec, spec.gateway.serviceAccountName ?? spec.podTemplate.serviceAccountName),
       // The name is fixed: an editor of the spec must not get the token of an account of their choice.
@@ -347,10 +375,10 @@ function podTemplate(
 }
 
 /** Gateways read these settings only at their start, so a change has to change the pod template. */
-function restartAnnotations(spec: ValidatorSwarmSpec) {
+function restartAnnotations(spec: ValidatorSwarmSpec, leftOut: readonly string[]) {
   const settings = spec.gateway.institutions.map(({ bic, zone, secondReference, webhook }) =>
     [bic, zone, secondReference, webhook?.url].join(" "),
   );
-  settings.push(...archiverHosts(spec));
+  settings.push(...archiverHosts(spec), ...leftOut);
   return settings.length === 0 ? {} : { annotations: { [institutionsAnnotation]: digestOf(settings.sort()) } };
 }

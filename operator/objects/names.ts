@@ -22,8 +22,6 @@ export const generationLabel = qualified("generation");
 export const regionLabel = qualified("region");
 /** On pods and on gateways' Deployments: `Desired.podRevision` of the spec that they were made from. */
 export const revisionAnnotation = qualified("revision");
-/** On pods: the addresses that its seat announces, separated by spaces. */
-export const announcedAnnotation = qualified("announced");
 /** On pods: `Desired.placing` of its region. */
 export const placingAnnotation = qualified("placing");
 /** On pods: `Desired.resources` of their present resources, or the resources that they cannot get while they run. */

@@ -25,8 +25,8 @@ export function networkPolicyObject(
   const { name } = swarm.metadata;
   const validators = swarmLabels(name, "validator");
 
-  // Members that other institutions run may call from any address.
-  const isOpen = spec.members.length > 0 || spec.exposure.type !== "ClusterIP";
+  // Other sites may call from any address, which a load balancer may also replace by a node's.
+  const isOpen = spec.exposure.announce.length > 0 || spec.exposure.type !== "ClusterIP";
   const callers = [
     ...gatewaysOf(name),
     podsOf(swarmLabels(name, "archiver")),
@@ -44,7 +44,7 @@ export function networkPolicyObject(
       ingress: spec.security.networkPolicy
         ? [
             { ports: [{ port: "p2p", protocol: "TCP" }], ...(isOpen ? {} : { from: [podsOf(validators)] }) },
-            { ports: [{ port: "rpc", protocol: "TCP" }], from: callers },
+            { ports: [{ port: "rpc", protocol: "TCP" }], ...(isOpen ? {} : { from: callers }) },
             // Health, metrics and final blocks are public.
             { ports: [{ port: "metrics", protocol: "TCP" }] },
           ]

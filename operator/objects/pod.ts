@@ -2,7 +2,6 @@
 
 import type { V1PodSpec, V1PreferredSchedulingTerm } from "@kubernetes/client-node";
 import { podResources } from "../api/capacity.ts";
-import { announcedAddresses } from "../api/rules/seat-name-format.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import {
   arrayAt,
@@ -19,7 +18,6 @@ import { placingsOf, resourcesOf } from "../plan/revision.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { mountPath, secretMount, workingDir } from "./mounts.ts";
 import {
-  announcedAnnotation,
   identityFinalizer,
   identityLabels,
   identityOf,
@@ -85,7 +83,6 @@ export function podObject(
         ...given.annotations,
         ...(restart === undefined ? {} : { [restartAnnotation]: restart }),
         [revisionAnnotation]: revision,
-        [announcedAnnotation]: announcedAddresses(spec, identity.seat).join(" "),
         [placingAnnotation]: placingsOf(spec)[place.region] ?? "",
         [resourcesAnnotation]: resourcesOf(spec),
       },
@@ -221,7 +218,6 @@ export function readPod(object: StoredObject, outOfService: ReadonlySet<string>)
     uid: metadata.uid,
     version: metadata.resourceVersion,
     revision: metadata.annotations?.[revisionAnnotation] ?? "",
-    announced: metadata.annotations?.[announcedAnnotation] ?? "",
     placing: metadata.annotations?.[placingAnnotation] ?? "",
     refused: refusedOf(object),
     restart: restartOf(object),

@@ -1,6 +1,6 @@
 /**
  * Builds Services: a headless one by which members find each other, one for any ready validator, used by gateways and
- * tools, and one per exposed seat for members that run elsewhere.
+ * tools, and one per exposed seat for other sites.
  */
 
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
@@ -50,7 +50,10 @@ export function seatServiceObject(
       selector: identityLabels(name, { seat, generation }),
       // Members have to find each other before they can become ready.
       publishNotReadyAddresses: true,
-      ports: [{ name: "p2p", port: exposure.port, targetPort: "p2p" }],
+      ports: [
+        { name: "p2p", port: exposure.port, targetPort: "p2p" },
+        { name: "rpc", port: 7101, targetPort: "rpc" },
+      ],
     },
   });
 }

@@ -29,7 +29,7 @@ const withAll = withEdits(manifest, {
   "spec.image": "validator:1",
   "spec.members": [member, { ...member, id: "other-0", blsKey: "d4".repeat(48), peerKey: "e5".repeat(32) }],
   "spec.placement.surviveRegionLoss": false,
-  "spec.exposure": { type: "NodePort", announce: [{ seat: one.seat, addresses: ["/dns4/a.example/tcp/7100"] }] },
+  "spec.exposure": { type: "NodePort", announce: [{ seat: one.seat, host: "seat.example.org" }] },
   "spec.podTemplate": {
     env: [{ name: "TZ", value: "UTC" }],
     labels: { team: "a" },
@@ -65,10 +65,7 @@ function startedWith(of: ValidatorSwarmSpec, { region, seat }: typeof one & {}):
 const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1);
 
 /** The values that the planner compares to decide whether the seat's pod is outdated. */
-function revised(of: ValidatorSwarmSpec, { seat }: typeof one & {}): unknown {
-  const { podRevision, announced } = desiredOf(name, of);
-  return JSON.stringify([podRevision, announced[seat] ?? ""]);
-}
+const revised: typeof startedWith = (of) => desiredOf(name, of).podRevision;
 
 /** Seats for which this measure differs between two specs. */
 const differ = (measure: typeof revised, a: ValidatorSwarmSpec, b: ValidatorSwarmSpec) =>
@@ -117,7 +114,7 @@ describe("no seat is restarted by", () => {
     ["a region that goes", { regions: regions.slice(0, 3), replicas: 3 }],
     ["regions in another order", { regions: regions.toReversed() }],
     ["members in another order", { members: members.toReversed() }],
-    ["what another seat announces", { "exposure.announce": [{ seat: `${name}-x-0`, addresses: ["/dns4/x/tcp/1"] }] }],
+    ["what a seat announces", { "exposure.announce": [{ seat: `${name}-x-0`, host: "seat.example.org" }] }],
     ["traces that go nowhere", { "monitoring.tracing": { samplePercent: 50 } }],
   ])("%s", (what, edits) => {
     const before = what.startsWith("traces") ? changed({ "monitoring.tracing": { samplePercent: 1 } }) : spec;

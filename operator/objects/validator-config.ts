@@ -3,10 +3,10 @@
  * after its identity.
  */
 
+import { hash } from "node:crypto";
 import { tryParseJson } from "../../lib/json.ts";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { parseStored } from "../api/common.ts";
-import { announcedAddresses } from "../api/rules/seat-name-format.ts";
 import { region as regionSchema } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { isRecord, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -17,12 +17,14 @@ import { relativePath, tlsFilesOf } from "./mounts.ts";
 import {
   archiveSubject,
   checkpointSubject,
+  configAnnotation,
   identityLabels,
   operatorSubject,
   regionAnnotation,
   swarmSubject,
 } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
+import { remoteSeats, type SiteDirectory } from "./seat-endpoints.ts";
 
 export interface ConfigInput {
   readonly swarm: StoredObject;
@@ -33,15 +35,26 @@ export interface ConfigInput {
   readonly genesis: Uint8Array | undefined;
   /** Every identity that has a volume. An identity knows and dials those that existed before it started. */
   readonly others: readonly IdentityLabels[];
+  readonly directory?: SiteDirectory | undefined;
+}
+
+/** Names other sites' addresses in a configuration; undefined if there are none. It is rewritten when they change. */
+export function remotePeersDigest(swarm: StoredObject, directory: SiteDirectory | undefined): string | undefined {
+  const peers = remoteSeats(swarm.metadata.name, directory).map(({ seat, p2p }) => [seat, p2p]);
+  return peers.length === 0 ? undefined : hash("sha256", JSON.stringify(peers)).slice(0, 16);
 }
 
 export function configObject(input: ConfigInput, platform: Platform): KubeObject {
   const { swarm, spec, identity, region } = input;
   const { name } = swarm.metadata;
+  const digest = remotePeersDigest(swarm, input.directory);
   return buildManifest("ConfigMap", {
     metadata: {
       ...ownedMetadata(swarm, identity.name, identityLabels(name, identity)),
-      annotations: { [regionAnnotation]: JSON.stringify(spec.regions.find((each) => each.name === region) ?? null) },
+      annotations: {
+        [regionAnnotation]: JSON.stringify(spec.regions.find((each) => each.name === region) ?? null),
+        ...(digest && { [configAnnotation]: digest }),
+      },
     },
     data: { "config.json": `${JSON.stringify(validatorConfig(input, platform), undefined, 2)}\n` },
   });
@@ -57,7 +70,10 @@ export function withFormerRegion(spec: ValidatorSwarmSpec, region: string, confi
   return former.success ? { ...spec, regions: [...spec.regions, former.data] } : spec;
 }
 
-function validatorConfig({ swarm, spec, identity, region, genesis, others }: ConfigInput, platform: Platform): object {
+function validatorConfig(
+  { swarm, spec, identity, region, genesis, others, directory }: ConfigInput,
+  platform: Platform,
+): object {
   const ports = platform.portsOf(identity.name, spec.exposure.port);
   const { name, namespace = "" } = swarm.metadata;
   const addressOf = (to: string) =>
@@ -71,7 +87,10 @@ function validatorConfig({ swarm, spec, identity, region, genesis, others }: Con
     if (other.seat !== identity.seat) add(other.seat, address);
     add(other.name, address);
   }
-  for (const { id, addresses: own } of spec.members) for (const address of own) add(id, address);
+  // A new validator knows only the addresses in genesis until it has reached a member.
+  for (const { seat, p2p } of remoteSeats(name, directory)) for (const address of p2p) add(seat, address);
+  // libp2p binds an IPv6 address for IPv6 alone.
+  const bound = platform.bindAddress === "::" ? ["/ip4/0.0.0.0", "/ip6/::"] : [`/ip4/${platform.bindAddress}`];
   // Rolling parameters are overrides: without one, the chain's value applies.
   const began = genesis && tryParseJson(new TextDecoder().decode(genesis));
   const chain = isRecord(began) && isRecord(began["parameters"]) ? began["parameters"] : spec.consensus;
@@ -83,8 +102,7 @@ function validatorConfig({ swarm, spec, identity, region, genesis, others }: Con
     region,
     dataDir: relativePath("data"),
     p2p: {
-      listen: [`/ip4/${platform.bindAddress}/tcp/${ports.p2p}`],
-      announce: announcedAddresses(spec, identity.seat),
+      listen: bound.map((host) => `${host}/tcp/${ports.p2p}`),
       gossip: spec.consensus.gossip,
     },
     peers: [...addresses].map(([seat, list]) => ({ seat, addresses: list })),

@@ -36,7 +36,6 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
   const regions = [
     ...new Set([...spec.regions.map((region) => region.name), ...spec.members.map(({ region }) => region)]),
   ];
-  const announced = spec.exposure.announce.map(({ seat, addresses }) => [seat, addresses.join(" ")]);
   return {
     name,
     seatPrefix: seatPrefix(name),
@@ -49,7 +48,6 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
     requiredRegions: required ?? Object.fromEntries(regions.map((region) => [region, 1])),
     protocolVersion: spec.protocolVersion,
     podRevision: revisionOf(spec),
-    announced: Object.fromEntries(announced),
     resources: resourcesOf(spec),
     placing: placingsOf(spec),
     rollout: {

@@ -96,8 +96,6 @@ export interface Desired {
   readonly protocolVersion: number;
   /** Digest of everything that a validator's process is started with. */
   readonly podRevision: string;
-  /** Announced addresses by seat, separated by spaces; seats without an entry announce none. */
-  readonly announced: Readonly<Record<string, string>>;
   /** Digest of the resources of every validator's container. */
   readonly resources: string;
   /** Digests by region of where pods may run and who pulls their image; they matter only until a pod has started. */

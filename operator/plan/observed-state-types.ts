@@ -4,6 +4,7 @@
  * it, and the planner acts only on verified claims.
  */
 
+import type { DialFailure } from "../../lib/net/dial-failures.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
 import type { Tally, Verdict } from "../analysis/promote-or-abort-verdict.ts";
 import type { FailedRollout, GreenRollout } from "./blue-green/rollout-state.ts";
@@ -32,8 +33,6 @@ export interface Pod extends IdentityLabels {
   readonly version: string;
   /** Revision that the process was started with (`Desired.podRevision`). */
   readonly revision: string;
-  /** Addresses that it announces, as in `Desired.announced`. */
-  readonly announced: string;
   /** Digest of where it may run and who pulls its image, as in `Desired.placing`. */
   readonly placing: string;
   /** Digest of resources that it cannot be given while it runs, as in `Desired.resources`. */
@@ -183,6 +182,8 @@ export interface Report {
   readonly liveMembers: readonly string[];
   /** Time of the newest final block, as it says, ms since the Unix epoch. */
   readonly blockTime?: number;
+  /** Why it cannot reach members; absent if it reaches all. */
+  readonly dialErrors?: readonly { readonly seat: string; readonly address: string; readonly reason: DialFailure }[];
   /** What archivers have reported to it (`ArchiveState` in validator.proto); absent if there are none. */
   readonly archive?: {
     readonly height: number;

@@ -14,9 +14,8 @@ import type { DesiredCanary } from "./desired-state.ts";
 
 /**
  * Digest of what every validator's process is started with, the fields that the API's parameter table calls `rolling`:
- * it changes if and only if all running pods have to be replaced. It leaves out a canary's overrides and the addresses
- * that one seat announces. It also leaves out an image that the spec does not name, so that an upgrade of the operator
- * restarts no pod.
+ * it changes if and only if all running pods have to be replaced. It leaves out a canary's overrides, and an image
+ * that the spec does not name, so that an upgrade of the operator restarts no pod.
  */
 export const revisionOf = (spec: ValidatorSwarmSpec): string => digestOf(revisionText(spec));
 
@@ -25,9 +24,8 @@ export const revisionOf = (spec: ValidatorSwarmSpec): string => digestOf(revisio
  */
 export function revisionText({ canary: _, ...spec }: ValidatorSwarmSpec): string {
   const { tracing } = spec.monitoring;
-  const { announce: __, ...exposure } = spec.exposure;
   const monitoring = { ...spec.monitoring, tracing: tracing.endpoint === undefined ? undefined : tracing };
-  return canonical(pickFields({ ...spec, exposure, monitoring }, "", isRolling) ?? {});
+  return canonical(pickFields({ ...spec, monitoring }, "", isRolling) ?? {});
 }
 
 /** Digest of the resources; equal amounts have equal digests, however they are written. */

@@ -133,12 +133,8 @@ export function isOutdated(facts: Facts, identity: Identity): boolean {
 }
 
 function isRevised(facts: Facts, identity: Identity, pod: Pod): boolean {
-  const { announced, resources } = facts.desired;
-  return (
-    pod.revision !== revisionFor(facts, identity) ||
-    pod.announced !== (announced[identity.seat] ?? "") ||
-    pod.refused === resources
-  );
+  const { resources } = facts.desired;
+  return pod.revision !== revisionFor(facts, identity) || pod.refused === resources;
 }
 
 const isRestartRequested = ({ desired: { restart } }: Facts, pod: Pod) =>

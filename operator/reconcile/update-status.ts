@@ -18,6 +18,7 @@ import { toStatus } from "../plan/api-conversion.ts";
 import { summarizeArchive } from "../plan/archive.ts";
 import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
+import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { publishAnchor } from "./publish-anchor.ts";
@@ -46,7 +47,7 @@ export async function updateStatus(
   const sized = withCapacity(next, { spec: observed.swarm.spec, reports: snapshot.reports, before, now });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const unrefused = withCheckpoints(
-    { ...sized, ...archive },
+    { ...sized, ...archive, ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
     restoreFinding(observed.restoreInput),
   );

@@ -5,6 +5,7 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { parseTrustStore } from "../../lib/net/certificate-revocation.ts";
+import { pinToSite } from "../../lib/net/site-tls.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
@@ -23,6 +24,7 @@ import {
 import { erasePersonalData, removeExpired } from "./expiry.ts";
 import { headKey, loadHead } from "./head.ts";
 import { openDataKeys } from "./personal-data.ts";
+import type { RemoteSource } from "./remote-payloads.ts";
 import { readPems, startArchiveServer } from "./server.ts";
 import { type ArchiveSnapshot, checkTrust, openSnapshot } from "./snapshot.ts";
 import { createSourceOrder } from "./source-order.ts";
@@ -102,7 +104,7 @@ function createSnapshots(blobs: BlobReader, chain: () => ArchivedChain) {
 async function withSources(
   config: ArchiverConfig,
   signal: AbortSignal,
-  work: (sources: ArchiveSource[]) => Promise<unknown>,
+  work: (sources: ArchiveSource[], remote: RemoteSource[]) => Promise<unknown>,
 ): Promise<void> {
   const pems = readPems(config);
   const tls = () => {
@@ -111,11 +113,17 @@ async function withSources(
   };
   const sources = config.validators.map(({ identity, url }) => connectSource(identity, url, tls));
   sources.push(...sources.splice(0, Math.floor(Math.random() * sources.length)));
+  const { validators = [], sites = {} } = config.otherSites ?? {};
+  const remote = validators.map(({ seat, url, site, zones }) => ({
+    // The own revocation lists do not cover another site's authority.
+    ...connectSource(seat, url, () => ({ ...tls(), crl: undefined, ...pinToSite(sites[site]) })),
+    zones,
+  }));
   const close = () => {
-    for (const source of sources) source.close();
+    for (const source of [...sources, ...remote]) source.close();
   };
   signal.addEventListener("abort", close);
-  await work(sources).finally(() => {
+  await work(sources, remote).finally(() => {
     signal.removeEventListener("abort", close);
     close();
   });
@@ -219,8 +227,9 @@ export async function startArchiver(
       chain = archivedChainOf(config);
       const pems = readPems(config);
       if (pems) server.renew(pems);
-      await withSources(config, signal, async (sources) => {
-        isBehind = await step({ chain, config, ...stores, sources: slowLast(sources), onProblem });
+      await withSources(config, signal, async (sources, remote) => {
+        const otherSites = config.otherSites && { ...config.otherSites, sources: slowLast(remote) };
+        isBehind = await step({ chain, config, ...stores, sources: slowLast(sources), otherSites, onProblem });
       });
       log("archived", { height: snapshots.head()?.height ?? 0 });
     }

@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
+import { siteTrustSchema } from "../../lib/net/site-tls.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { type Genesis, parseGenesis } from "../../protocol/ledger/genesis.ts";
@@ -27,6 +28,16 @@ export const archiverSchema = z.strictObject({
   validators: z
     .array(z.strictObject({ identity: z.string().min(1).max(253), url: z.url({ protocol: /^https?$/ }) }))
     .max(256),
+  /** Where the private payloads of this site's institutions are fetched if its own validators lack them. */
+  otherSites: z
+    .strictObject({
+      institutions: z.array(z.string()),
+      validators: z.array(
+        z.strictObject({ seat: z.string(), url: z.url(), site: z.string(), zones: z.array(z.string()) }),
+      ),
+      sites: z.record(z.string(), siteTrustSchema),
+    })
+    .optional(),
   listen: z
     .strictObject({ host: z.string(), port: z.int().min(0).max(65_535) })
     .default({ host: "127.0.0.1", port: 0 }),

@@ -6,6 +6,7 @@ import { createServer } from "node:http";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { z } from "zod";
+import { listenHost } from "../../lib/net/listen-host.ts";
 import { createLog } from "../rpc/logging.ts";
 import { openArchiveStores, startArchiver } from "./archiver.ts";
 import { archivedChainOf, archiverSchema } from "./config.ts";
@@ -44,7 +45,10 @@ async function main(): Promise<number> {
   const { listen, healthPort } = archiverSchema.parse(settings());
   // Readiness ignores the store: an unready pod has no DNS name, and callers would not learn the store's fault.
   if (healthPort)
-    await once(createServer((_, response) => response.end("ok\n")).listen(healthPort, listen.host), "listening");
+    await once(
+      createServer((_, response) => response.end("ok\n")).listen(healthPort, listenHost(listen.host)),
+      "listening",
+    );
   await stopped;
   await archiver.stop();
   return 0;

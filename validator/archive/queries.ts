@@ -42,6 +42,7 @@ import {
   type ReceivedQuery,
 } from "../driver/service-interfaces.ts";
 import { retryLater } from "../rpc/errors.ts";
+import { withheld } from "../rpc/payload-redaction.ts";
 import { ArchiveDamageError } from "./blobs.ts";
 import { blockOutcomes, type DecidedPayment, decidedPayments, indexHash } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
@@ -248,7 +249,12 @@ export async function readArchivedPrivate(
   for (const chunk of chunks) {
     for (const item of await readPrivateChunk(snapshot.blobs, vault, chunk)) {
       if (item.height !== height || item.position !== first + items.length) continue;
-      if (!matchesAt(records, items.length * recordLength + recordOffset.commitment, privateLeaf(item, sha256), 24))
+      // Another site serves only the items of this site's banks.
+      const isWithheld = item.content.length === 0 && bytesEqual(item.salt, withheld.salt);
+      if (
+        !isWithheld &&
+        !matchesAt(records, items.length * recordLength + recordOffset.commitment, privateLeaf(item, sha256), 24)
+      )
         throw new ArchiveDamageError(chunk.ref.key, "does not match its payment's commitment");
       if (items.push(item) === payments)
         return { kind: "found", content: encodePrivatePayload(items), signed, institution, creditors };

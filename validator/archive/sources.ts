@@ -25,8 +25,9 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type TrailSource, trailReaderOf } from "../checkpoint/validator-checkpoint-reader.ts";
 import { decidedPayments } from "./block-contents.ts";
-import { timelessClock } from "./config.ts";
+import { type ArchiverConfig, timelessClock } from "./config.ts";
 import { dataOwner, type PrivateWriter } from "./personal-data.ts";
+import { fetchFromOtherSites, type OtherSites, type RemoteSource } from "./remote-payloads.ts";
 
 export interface ArchiveSource extends TrailSource {
   readonly settlement: Pick<Client<typeof SettlementService>, "getBlockRange">;
@@ -51,7 +52,7 @@ export function connectSource(
   name: string,
   url: string,
   tls: () => SecureClientSessionOptions,
-): ArchiveSource & { close(): void } {
+): ArchiveSource & Pick<RemoteSource, "settlement"> & { close(): void } {
   const session = createSession(url, tls);
   const transport = createValidatorTransport(url, session, maxRangeBytes);
   const admin = createClient(AdminService, transport);
@@ -153,17 +154,23 @@ export async function fetchNextRange(
 export async function fetchPrivatePayloads(
   sources: Iterable<ArchiveSource>,
   { range, directory }: FetchedRange,
-  zone: string,
+  { zone, zones }: Pick<ArchiverConfig, "zone" | "zones">,
   writer: PrivateWriter,
+  otherSites?: OtherSites,
 ): Promise<number> {
-  const zoneIndex = ["", ...range.proof.zones].indexOf(zone);
+  const all = range.blocks.flatMap((block) =>
+    [...Map.groupBy(decidedPayments(block), ({ message }) => message.signed)]
+      .filter(([signed]) => hasPrivatePayload(signed))
+      .map(([signed, payments]) => ({
+        block,
+        signed,
+        payments,
+        zone: ["", ...range.proof.zones][signed.header.zone] ?? "?",
+      })),
+  );
   // A bundle may be executed twice, and decide other entries each time.
   const wanted = Map.groupBy(
-    range.blocks.flatMap((block) =>
-      [...Map.groupBy(decidedPayments(block), ({ message }) => message.signed)]
-        .filter(([signed]) => signed.header.zone === zoneIndex && hasPrivatePayload(signed))
-        .map(([signed, payments]) => ({ block, signed, payments })),
-    ),
+    all.filter((use) => use.zone === zone),
     ({ signed }) => toHex(messageHash(signed.bytes, sha256)),
   );
   const reasons: string[] = [];
@@ -189,7 +196,15 @@ export async function fetchPrivatePayloads(
       reasons.push(`${name}: ${error.rawMessage}`);
     }
   }
-  if (wanted.size === 0 || reasons.length === 0) return wanted.size;
+  if (wanted.size === 0 || reasons.length === 0) {
+    if (!otherSites) return wanted.size;
+    // The main archiver keeps what the own banks receive from zones that have no archiver at this site.
+    const elsewhere = all.filter((use) => zone === "" && use.zone !== "" && !zones.includes(use.zone));
+    const rest = [...wanted.values(), elsewhere].flat();
+    const { missing, failures } = await fetchFromOtherSites(otherSites, rest, directory, writer);
+    if (failures.length === 0) return missing;
+    reasons.push(...failures);
+  }
   throw new NoSourceError(
     `no validator serves private payloads of blocks ${range.first} to ${range.last} (${reasons.join("; ")})`,
   );

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
@@ -117,4 +117,37 @@ test("validators of every region serve all bookings, and each archiver stores on
   });
   await expect(outside.getPrivate(first)).rejects.toMatchObject({ code: Code.FailedPrecondition });
   expect((await outside.getPrivate(second)).contents).toHaveLength(1);
+});
+
+test("a site outside a zone archives its own banks' deliveries from that zone, and waits while no holder answers", async () => {
+  const { swarm, genesis } = await settleSamples();
+  const bundled = swarm.bundle(
+    [1, 2].map((creditor) => ({ id: `to ${creditor}`, creditor, zone: 1, private: "IBAN" })),
+  );
+  swarm.submit(0, bundled.message, bundled.private);
+  await swarm.until(allSettled(swarm, 5), 60_000);
+  const until = swarm.status(1).settledHeight + 10;
+  await swarm.until(() => swarm.status(1).settledHeight > until, 60_000);
+  const urls = await serveSwarm(swarm);
+  const honest = swarm.driver(0).services.privatePayload;
+  const forger = vi.spyOn(swarm.driver(3).services, "privatePayload").mockImplementation(async (...query) => ({
+    ...(await honest(...query)),
+    content: swarm.privateOf({ id: "forged", private: "another IBAN" })!,
+  }));
+  const remote = [urls[3]!, "http://127.0.0.1:1"];
+  const settings = settingsFor(genesis, [urls[1]!], temporaryFolder());
+  const { sync, client } = await runArchiver(() => {
+    const validators = remote.map((url, i) => ({ seat: `eu-${i}`, url, site: "eu", zones: ["EU"] }));
+    return { ...settings, otherSites: { institutions: [genesis.institutions[1]!.bic], validators, sites: {} } };
+  });
+  await expect(sync()).rejects.toThrow(/private payloads.*eu-1/);
+  expect(forger).toHaveBeenCalled();
+  remote.push(urls[0]!);
+  await sync();
+  async function read(id: string, from = client) {
+    const { height, outcome } = await client.getMessage({ institution: 0, messageKey: messageKey(id) });
+    return from.getPrivate({ height, messages: [outcome!.message], creditor: 1 });
+  }
+  for (const id of ["zone", "to 1"]) expect(await read(id)).toEqual(await read(id, createClients(urls[0]!).settlement));
+  await expect(read("to 2")).rejects.toMatchObject({ code: Code.NotFound });
 });

@@ -19,6 +19,7 @@ import { findHeightsAt, removeBelow } from "./expiry.ts";
 import { type ArchiveHead, archiveFolder, commitHead, emptyHead, loadHead } from "./head.ts";
 import { extendIndex } from "./key-index.ts";
 import { createPrivateWriter, type DataKeys } from "./personal-data.ts";
+import type { OtherSites } from "./remote-payloads.ts";
 import { type ArchiveSnapshot, openSnapshot, segmentAt } from "./snapshot.ts";
 import {
   type ArchiveSource,
@@ -37,6 +38,7 @@ export interface WriterContext {
   readonly unlocked: ObjectStore;
   readonly keys: DataKeys;
   readonly sources: Iterable<ArchiveSource>;
+  readonly otherSites?: OtherSites | undefined;
   /** Called for a fault that does not stop the archiving. */
   readonly onProblem: (message: string) => void;
 }
@@ -172,7 +174,7 @@ async function eraSoFar(blobs: BlobReader, head: ArchiveHead, { first, firstPath
 }
 
 async function storePrivatePayloads(
-  { chain, blobs, keys, sources, config, onProblem }: WriterContext,
+  { chain, blobs, keys, sources, otherSites, config, onProblem }: WriterContext,
   fetched: readonly FetchedRange[],
   height: number,
 ) {
@@ -180,7 +182,7 @@ async function storePrivatePayloads(
     uniqueKey(`${archiveFolder(chain.chainId)}/private`, height),
   );
   for (const each of fetched) {
-    const missing = await fetchPrivatePayloads(sources, each, config.zone, writer);
+    const missing = await fetchPrivatePayloads(sources, each, config, writer, otherSites);
     if (missing > 0)
       onProblem(
         `no validator has the private payloads of ${missing} messages in blocks ${each.range.first} to ${each.height}`,

@@ -30,6 +30,8 @@ import { createSigning } from "./signing/consensus-messaging.ts";
 
 export interface Driver {
   readonly services: ValidatorServices;
+  /** Applies a change of what `addressesOf` returns. */
+  redial(): void;
   stop(): Promise<void>;
 }
 
@@ -102,6 +104,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
 
   return {
     services: answers.services,
+    redial: peers.dial,
     async stop() {
       stopped = true;
       for (const part of [core, signing, mempool, executor, settlement, answers.status]) part.stop();

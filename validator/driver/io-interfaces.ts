@@ -61,6 +61,8 @@ export interface Network {
   request(peer: PeerName, protocol: StreamProtocol, bytes: Uint8Array, timeoutMs: number): Promise<Reply>;
   /** Sends one request to the peer at a multiaddress, allowed or not, over a connection used for nothing else. */
   requestAt(address: string, protocol: StreamProtocol, bytes: Uint8Array, timeoutMs: number): Promise<Reply>;
+  /** Returns the last failure at each address of a peer that is not connected. */
+  dialErrors?(peer: PeerName): readonly DialError[];
   /** Sets the single handler of gossip messages. `from` is the message's signer, not the peer that relayed it. */
   onBroadcast(handler: (from: PeerName, bytes: Uint8Array) => void): void;
   /** Sets the handler of requests, at most one. A rejection becomes `refused`. */
@@ -69,4 +71,10 @@ export interface Network {
   onRoundTrip(handler: (peer: PeerName, milliseconds: number) => void): void;
   /** Lowers the score of a peer that violated the protocol, and disconnects it if it continues. */
   penalize(peer: PeerName, reason: string): void;
+}
+
+export interface DialError {
+  readonly address: string;
+  /** A key of `dialFailures`. */
+  readonly reason: string;
 }

@@ -19,12 +19,13 @@ import type { FinalityProof } from "../../protocol/ledger/finality-proof.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
 import type { DirectoryProof } from "../../protocol/ledger/proven-directory.ts";
 import type { Proof } from "../../protocol/ledger/settlement-proof-codec.ts";
+import type { Site } from "../../protocol/ledger/site.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
 import type { ArchiveProgress, ArchiveReport } from "../storage/archive-progress.ts";
 import type { ShadowState } from "./execution/divergence-detector.ts";
 import type { RehearsalResult } from "./execution/protocol-upgrade-rehearsal.ts";
-import type { PeerName } from "./io-interfaces.ts";
+import type { DialError, PeerName } from "./io-interfaces.ts";
 import type { Overloaded, SubmitResult } from "./mempool/submit-result.ts";
 
 export type { Overloaded, SubmitResult };
@@ -219,6 +220,7 @@ export interface PeerState {
   readonly connected: boolean;
   /** Smoothed round trip; 0 while unknown. */
   readonly rttMs: number;
+  readonly dialErrors?: readonly DialError[] | undefined;
 }
 
 export interface ArchiveStatus extends Pick<ArchiveProgress, "height" | "time" | "problem"> {
@@ -382,6 +384,8 @@ export interface ValidatorServices {
   reportArchive(report: ArchiveReport): Promise<void>;
   /** Returns the directory after the newest block. Cheap enough for every request: rebuilt only after a block. */
   directory(): Directory;
+  /** Returns the same array until the sites change. */
+  sites(): readonly Site[] | undefined;
   accounts(institution: number): AccountStates;
   /** Returns counters without I/O. */
   status(): ValidatorStatus;

@@ -1,5 +1,6 @@
 /** Keeps dialling allowed peers that are not connected, each with its own backoff. */
-import type { PeerAddress, PeerName } from "../driver/io-interfaces.ts";
+import type { DialFailure } from "../../lib/net/dial-failures.ts";
+import type { DialError, PeerAddress, PeerName } from "../driver/io-interfaces.ts";
 import type { NetworkLimits } from "./limits.ts";
 
 export interface Dialer {
@@ -7,7 +8,15 @@ export interface Dialer {
   setPeers(peers: readonly PeerAddress[]): void;
   /** Called when a ready connection ended. The peer is dialled at once, then less and less often. */
   lost(peer: PeerName): void;
+  /** Returns the last failure at each address of a peer that is not connected. */
+  errors(peer: PeerName): readonly DialError[];
   stop(): void;
+}
+
+export interface DialResult {
+  readonly answered: boolean;
+  /** Absent if a connection was made. Finding the reason may take a probe, for which the next dial does not wait. */
+  readonly failure?: Promise<DialFailure> | undefined;
 }
 
 export interface DialerOptions {
@@ -17,8 +26,8 @@ export interface DialerOptions {
   readonly state: (peer: PeerName) => "none" | "connecting" | "ready";
   /** Returns whether the peer is banned from being dialled now. */
   readonly banned: (peer: PeerName) => boolean;
-  /** Makes one attempt at an address. Resolves when it is over, however it ended, to whether the peer answered. */
-  readonly dial: (peer: PeerName, address: string) => Promise<boolean>;
+  /** Makes one attempt at an address. Resolves when it is over, however it ended. */
+  readonly dial: (peer: PeerName, address: string) => Promise<DialResult>;
 }
 
 interface Target {
@@ -26,6 +35,8 @@ interface Target {
   delay: number;
   timer: NodeJS.Timeout | undefined;
   dialling: boolean;
+  /** By address, since the last connection or change of addresses. */
+  failures: Map<string, DialFailure>;
 }
 
 /** Returns the wait after this one, ms. `answered`: the peer answered, but no lasting connection followed. */
@@ -41,11 +52,18 @@ export function nextDelay(
  * Tries one address after the other until one connects. Each has its own time, or one that swallows everything would
  * use up that of the next. Returns whether the peer answered at any.
  */
-async function dialEach({ state, dial }: DialerOptions, { peer, addresses }: PeerAddress): Promise<boolean> {
+async function dialEach(
+  { state, dial }: DialerOptions,
+  { peer: { peer, addresses }, failures }: Target,
+): Promise<boolean> {
   let answered = false;
   for (const address of addresses) {
     if (state(peer) !== "none") break;
-    if (await dial(peer, address)) answered = true;
+    const result = await dial(peer, address);
+    answered ||= result.answered;
+    // A peer that does not list this one closes the connection after the handshake.
+    if (!result.failure) failures.set(address, "Rejected");
+    void result.failure?.then((failure) => failures.set(address, failure));
   }
   return answered;
 }
@@ -71,7 +89,7 @@ export function createDialer(options: DialerOptions): Dialer {
     let answered = false;
     if (state === "none" && !options.banned(target.peer.peer)) {
       target.dialling = true;
-      answered = await dialEach(options, target.peer);
+      answered = await dialEach(options, target);
       target.dialling = false;
     }
     // A dial follows even after success, because the other side may still refuse, and each refusal adds to the wait.
@@ -83,6 +101,7 @@ export function createDialer(options: DialerOptions): Dialer {
 
   function startDialling(target: Target): void {
     target.delay = limits.redialMs;
+    target.failures = new Map();
     schedule(target, grace(target));
   }
 
@@ -96,18 +115,19 @@ export function createDialer(options: DialerOptions): Dialer {
       }
       for (const peer of wanted.values()) {
         const known = targets.get(peer.peer);
-        if (known) {
-          known.peer = peer;
-          continue;
-        }
-        const target: Target = { peer, delay: limits.redialMs, timer: undefined, dialling: false };
-        targets.set(peer.peer, target);
-        startDialling(target);
+        const isSame = known?.peer.addresses.join() === peer.addresses.join();
+        const target = known ?? { peer, delay: 0, timer: undefined, dialling: false, failures: new Map() };
+        targets.set(peer.peer, Object.assign(target, { peer }));
+        if (!isSame) startDialling(target);
       }
     },
     lost(peer) {
       const target = targets.get(peer);
       if (target) startDialling(target);
+    },
+    errors(peer) {
+      const failures = options.state(peer) === "ready" ? [] : (targets.get(peer)?.failures ?? []);
+      return Array.from(failures, ([address, reason]) => ({ address, reason }));
     },
     stop() {
       for (const target of targets.values()) clearTimeout(target.timer);

@@ -1,4 +1,5 @@
 /** Creates a member's libp2p host: TCP, TLS, yamux and gossip, only for listed peers, without discovery or relays. */
+
 import type { GossipSub } from "@chainsafe/libp2p-gossipsub";
 import { type Identify, identify } from "@libp2p/identify";
 import type { PrivateKey } from "@libp2p/interface";
@@ -6,6 +7,7 @@ import { tcp } from "@libp2p/tcp";
 import { createLibp2p, type Libp2p } from "libp2p";
 import { lookup } from "../../lib/net/dns-lookup.ts";
 import type { PeerName } from "../driver/io-interfaces.ts";
+import { withNotices } from "./dial-diagnosis.ts";
 import { createGossipService } from "./gossip.ts";
 import type { GossipRateLimiter } from "./gossip-rate-limit.ts";
 import type { NetworkLimits } from "./limits.ts";
@@ -29,7 +31,6 @@ export interface PeerHostOptions {
   readonly privateKey: PrivateKey;
   readonly chainId: string;
   readonly listen: readonly string[];
-  readonly announce: readonly string[];
   readonly limits: NetworkLimits;
   readonly gate: PeerGater;
   /** Returns what penalties take off a peer's gossip score, at most 0. */
@@ -55,8 +56,8 @@ export function createPeerHost({ gate, limits, ...options }: PeerHostOptions): P
   return createLibp2p({
     start: false,
     privateKey: options.privateKey,
-    addresses: { listen: [...options.listen], announce: [...options.announce] },
-    transports: [tcp({ dialOpts, listenOpts: { noDelay: true } })],
+    addresses: { listen: [...options.listen] },
+    transports: [(components) => withNotices(tcp({ dialOpts, listenOpts: { noDelay: true } })(components))],
     connectionEncrypters: [directTls(gate.handshaking)],
     streamMuxers: [createMuxer],
     // Pings on the urgent stream measure round trips and notice silence instead.
@@ -78,7 +79,7 @@ export function createPeerHost({ gate, limits, ...options }: PeerHostOptions): P
       denyInboundRelayReservation: () => true,
       denyInboundRelayedConnection: () => true,
       denyOutboundRelayedConnection: () => true,
-      // Peers' addresses come only from the configuration.
+      // Peers' addresses come only from the chain and the configuration.
       filterMultiaddrForPeer: () => false,
     },
     services: {

@@ -1,13 +1,16 @@
 /** The network of one member: a libp2p host that talks only to the peers on its list. */
+
 import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { multiaddr } from "@multiformats/multiaddr";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { hasIpv6 } from "../../lib/net/listen-host.ts";
 import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import { createBroadcast } from "./broadcast.ts";
 import { createAdmission } from "./connection-gater.ts";
-import { createDialer, type Dialer } from "./dialer.ts";
+import { createDiagnosis } from "./dial-diagnosis.ts";
+import { createDialer, type Dialer, type DialResult } from "./dialer.ts";
 import { createGossip, type Gossip, type GossipCounters } from "./gossip.ts";
 import { createGossipCipher } from "./gossip-encryption.ts";
 import { createGossipRateLimiter } from "./gossip-rate-limit.ts";
@@ -26,8 +29,6 @@ export interface NetworkOptions {
   readonly chainId: string;
   /** Multiaddresses to listen on, e.g. `/ip4/127.0.0.1/tcp/7100`. Port 0 takes a free one. */
   readonly listen: readonly string[];
-  /** Addresses announced to peers, if they differ from `listen`. */
-  readonly announce?: readonly string[];
   /** Sends every broadcast through gossipsub, and none on the direct streams. */
   readonly gossipOnly?: boolean;
   readonly limits?: Partial<NetworkLimits>;
@@ -84,23 +85,23 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
     onLost: (name) => dialer.lost(name),
   });
   let dialsFailed = 0;
-  /** Resolves to whether the peer answered. */
-  async function dial(peer: PeerName, address: string): Promise<boolean> {
+  const diagnose = createDiagnosis(limits.dialTimeoutMs);
+  async function dial(peer: PeerName, address: string): Promise<DialResult> {
     try {
       await host.dial(multiaddr(`${address}/p2p/${peer}`), { signal: deadline(limits.dialTimeoutMs) });
-    } catch {
-      // The peer may be down, starting, or another identity. The backoff handles all three.
+      return { answered: admission.dialled(peer) };
+    } catch (error) {
       dialsFailed += 1;
+      const answered = admission.dialled(peer);
+      return { answered, failure: links.all.get(peer)?.connection ? undefined : diagnose(address, error, answered) };
     }
-    return admission.dialled(peer);
   }
 
   const rateLimiter = createGossipRateLimiter(sealing, admission);
   const host = await createPeerHost({
     privateKey,
     chainId: options.chainId,
-    listen: options.listen,
-    announce: options.announce ?? [],
+    listen: await withoutMissingFamily(options.listen),
     limits,
     gate: admission.gate,
     score: (name) => -penalties.of(name),
@@ -174,6 +175,7 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
       if (!link?.ready || !link.session) return failed("unreachable", "not connected");
       return await link.session.request(protocol, bytes, timeoutMs);
     },
+    dialErrors: dialer.errors,
     requestAt: createOneShotRequester(privateKey, limits),
     onBroadcast(handler) {
       handlers.broadcast = handler;
@@ -199,6 +201,12 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
       };
     },
   };
+}
+
+/** Lets one configuration name the wildcards of both IP families, also where the kernel has no IPv6. */
+async function withoutMissingFamily(listen: readonly string[]): Promise<readonly string[]> {
+  const others = listen.filter((address) => !address.startsWith("/ip6/::/"));
+  return others.length === 0 || others.length === listen.length || (await hasIpv6()) ? listen : others;
 }
 
 /** The multicodec code of `/p2p` in a multiaddress. */

@@ -3,7 +3,7 @@ import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@co
 import { challengeLength } from "../../protocol/crypto/peer-key-challenge.ts";
 import { ruleBook } from "../../protocol/ledger/rules-by-version.ts";
 import { AdminService, type WatchStatusRequest } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { callerKey, mayOperate } from "./authorization.ts";
+import { callerKey, mayOperate, siteOf } from "./authorization.ts";
 import { forbidden, invalid, retryLater } from "./errors.ts";
 import { type Host, requireServices, statusWithoutChain } from "./host-process-interface.ts";
 import type { Log } from "./logging.ts";
@@ -70,7 +70,8 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
   router.rpc(
     AdminService.method.submitGovernance,
     unary(async ({ transaction }, context) => {
-      requireOperator(context, "submit governance transactions");
+      // Its signatures decide what a transaction may do. A site without a running seat has no other way in.
+      if (!siteOf(context.values.get(callerKey))) requireOperator(context, "submit governance transactions");
       const result = await requireServices(host).submitGovernance(transaction);
       if (result.kind === "refused") throw invalid("transaction", result.reason);
       if (result.kind === "overloaded")

@@ -1,21 +1,25 @@
 /** Identifies callers and their permissions by the client certificate and chain state (docs/operations/trust.md). */
 
-import { X509Certificate } from "node:crypto";
-import type { Http2Session } from "node:http2";
-import type { TLSSocket } from "node:tls";
 import { type ContextKey, createContextKey } from "@connectrpc/connect";
 import type { DirectoryInstitution } from "../driver/service-interfaces.ts";
+import type { SiteRights } from "./site-rights.ts";
 
 /** The part of the directory that identifies institutions. */
 export interface Subjects {
-  readonly institutions: readonly Pick<DirectoryInstitution, "certificateSubject">[];
+  readonly institutions: readonly Pick<DirectoryInstitution, "bic" | "certificateSubject">[];
 }
 
 export type Caller =
   /** There is no TLS: the port is bound to the loopback address, so callers run on this machine. */
   | { readonly kind: "local" }
-  /** A certificate of the configured authority. `subject`: its distinguished name as in RFC 4514. */
-  | { readonly kind: "certificate"; readonly subject: string; readonly address?: string | undefined };
+  | {
+      readonly kind: "certificate";
+      /** Its distinguished name as in RFC 4514. "" unless the own authority issued it, so that it matches no role. */
+      readonly subject: string;
+      readonly address?: string | undefined;
+      /** Present for a client of another site. It follows the chain while the connection is open. */
+      site?: SiteRights | undefined;
+    };
 
 /** Carries the caller from the connection to the implementation. By default it allows nothing. */
 export const callerKey: ContextKey<Caller> = createContextKey<Caller>(
@@ -23,22 +27,12 @@ export const callerKey: ContextKey<Caller> = createContextKey<Caller>(
   { description: "caller" },
 );
 
-/** Returns the caller of a connection authenticated by TLS. Parses a certificate: call it once a session. */
-export function callerOf(session: Http2Session): Caller {
-  const socket = session.socket as Partial<TLSSocket>;
-  if (socket.encrypted !== true) return { kind: "local" };
-  const raw = socket.getPeerX509Certificate?.()?.raw;
-  return { kind: "certificate", subject: raw ? subjectOf(raw) : "", address: socket.remoteAddress };
-}
+export const siteOf = (caller: Caller): SiteRights | undefined => (caller.kind === "local" ? undefined : caller.site);
 
-/** Returns the certificate that the caller showed. */
-export const certificateOf = (session: Http2Session): X509Certificate | undefined =>
-  (session.socket as Partial<TLSSocket>).getPeerX509Certificate?.();
-
-/** Returns the subject of a DER certificate as in RFC 4514, most specific part first: `CN=gateway,O=Bank A,C=DE`. */
-export function subjectOf(certificate: Uint8Array): string {
-  // Node returns one part in each line, escaped as in RFC 2253, in the certificate's order.
-  return new X509Certificate(certificate).subject.split("\n").reverse().join(",");
+/** Names a caller in quotas and in the audit trail. All clients of another site are one party. */
+export function partyOf(caller: Caller): string {
+  if (caller.kind === "local") return "local";
+  return caller.site ? `site ${caller.site.name}` : caller.subject || "anonymous";
 }
 
 const registered = new WeakMap<Subjects["institutions"], ReadonlySet<string>>();
@@ -52,7 +46,7 @@ export function isKnownCaller(
   named: readonly string[],
   directory: () => Subjects | undefined,
 ): boolean {
-  if (caller.kind === "local" || named.includes(caller.subject)) return true;
+  if (caller.kind === "local" || caller.site || named.includes(caller.subject)) return true;
   const { institutions } = directory() ?? {};
   if (!institutions || caller.subject === "") return false;
   const subjects = registered.get(institutions) ?? new Set(institutions.map((each) => each.certificateSubject));
@@ -68,8 +62,10 @@ export function mayOperate(caller: Caller, operators: readonly string[]): boolea
 /** Returns whether the caller may act for one of these institutions. A suspended one may still read. */
 export function mayActFor(caller: Caller, institutions: readonly number[], directory: Subjects): boolean {
   if (caller.kind === "local") return true;
-  if (caller.subject === "") return false;
-  return institutions.some((index) => directory.institutions[index]?.certificateSubject === caller.subject);
+  return institutions.some((index) => {
+    const { bic = "", certificateSubject } = directory.institutions[index] ?? {};
+    return caller.site?.institutions.has(bic) || (caller.subject !== "" && certificateSubject === caller.subject);
+  });
 }
 
 /**

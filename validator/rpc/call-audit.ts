@@ -3,7 +3,7 @@ import type { HandlerContext } from "@connectrpc/connect";
 import type { AuditAction } from "../../protocol/audit/record.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { type Caller, callerKey } from "./authorization.ts";
+import { callerKey, partyOf } from "./authorization.ts";
 
 type AuditFields = (request: object) => Omit<AuditAction, "act"> | undefined;
 
@@ -34,8 +34,6 @@ const auditedMethods: Readonly<Record<string, AuditFields>> = {
 };
 
 export type RecordAction = (party: string, act: AuditAction) => void;
-
-export const partyOf = (caller: Caller): string => (caller.kind === "local" ? "local" : caller.subject || "anonymous");
 
 /** `code`: `ok`, or gRPC's name of the failure. */
 export function auditCall(record: RecordAction, context: HandlerContext, request: object, code: string): void {

@@ -6,7 +6,7 @@ import type { EventEmitter } from "node:events";
 import type { ServerHttp2Stream } from "node:http2";
 import { Code, createContextKey, type HandlerContext } from "@connectrpc/connect";
 import { createQuota } from "../../lib/async/quota.ts";
-import { type Caller, callerKey } from "./authorization.ts";
+import { type Caller, callerKey, partyOf } from "./authorization.ts";
 import { callerGone, retryLater } from "./errors.ts";
 
 /** The call's stream, which closes once the answer has been read, or the caller has gone. */
@@ -28,7 +28,7 @@ export function createConcurrencyLimiter() {
     if (!stream || stream.destroyed) throw callerGone();
     // Each connection has its own object.
     const caller = context.values.get(callerKey);
-    const party = `${context.method.name} ${caller.kind === "certificate" ? caller.subject : ""}`;
+    const party = `${context.method.name} ${partyOf(caller)}`;
     const semaphore = semaphores.get(party) ?? createFairSemaphore<Caller>(maxPerParty, maxPerConnection);
     semaphores.set(party, semaphore);
     const release = await semaphore.acquire(caller, stream);

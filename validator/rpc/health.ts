@@ -1,4 +1,5 @@
 /** Serves `/healthz`, `/readyz`, `/metrics` and `/final-block` over plain HTTP/1.1. None of them is secret. */
+
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -6,6 +7,7 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
 import { cacheScrape, throttleByTime } from "../../lib/net/endpoint-cpu-throttle.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
+import { listenHost } from "../../lib/net/listen-host.ts";
 import { finalityDocument } from "../../protocol/ledger/finality-proof.ts";
 import { createFairSemaphore } from "./concurrency-limit.ts";
 import { type Host, statusWithoutChain } from "./host-process-interface.ts";
@@ -82,7 +84,7 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
     }),
   );
   limitProbeConnections(server);
-  await once(server.listen(options.port, options.host), "listening");
+  await once(server.listen(options.port, listenHost(options.host)), "listening");
   return {
     port: (server.address() as AddressInfo).port,
     close: () =>

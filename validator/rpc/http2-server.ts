@@ -20,16 +20,19 @@ import {
 } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from "@connectrpc/connect-node";
-import { createRevocationCheck, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
+import { parseTrustStore } from "../../lib/net/certificate-revocation.ts";
+import { coalesceUnreadChunks } from "../../lib/net/coalesce-unread-chunks.ts";
 import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { enforceKeepalive } from "../../lib/net/http2-keepalive.ts";
+import { listenHost } from "../../lib/net/listen-host.ts";
 import { isLoopback, type ValidatorConfig } from "../config.ts";
-import { type Caller, callerKey, callerOf, certificateOf } from "./authorization.ts";
+import { type Caller, callerKey, partyOf } from "./authorization.ts";
 import { streamKey } from "./concurrency-limit.ts";
 import { callerGone, invalid, retryLater } from "./errors.ts";
 import type { Log } from "./logging.ts";
 import { createBudget, type Lease } from "./memory-budget.ts";
 import type { Metrics } from "./metrics.ts";
+import { createSessionCallers, type SessionCallersOptions } from "./session-callers.ts";
 import { collectUnaryCalls, discardRest, handleUnary, isFastPathRequest, type UnaryCall } from "./unary-fast-path.ts";
 
 /** Contents of the PEM files. */
@@ -39,7 +42,7 @@ export interface TlsPems {
   readonly clientCa: string;
 }
 
-export interface RpcServerOptions {
+export interface RpcServerOptions extends SessionCallersOptions {
   readonly host: string;
   /** 0 takes a free one. */
   readonly port: number;
@@ -82,7 +85,10 @@ const sessionLimits = { maxSessionMemory: 64, maxSessionRejectedStreams: 10_000 
 /** Maximum fraction of all connections for one caller. */
 const maxCertificateFraction = 1 / 4;
 
-const anonymous: Caller = { kind: "certificate", subject: "" };
+/** Interval at which connections without new calls follow a change of sites, ms. */
+const sitesCheckMs = 250;
+/** Memory of a chunk besides its bytes. */
+const chunkOverheadBytes = 256;
 
 /** Starts listening. Rejects with the system's error (`EADDRINUSE`, …) if that fails. */
 export async function startRpcServer(options: RpcServerOptions): Promise<RpcServer> {
@@ -92,9 +98,9 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const logRefusal = (reason: string) => log("rpc-connection-refused", { reason });
   const budget = createBudget(options.limits.inFlightBytes);
   const shutdown = new AbortController();
-  const partyOf = (caller: Caller) => (caller.kind === "certificate" && options.knows(caller) ? caller.subject : "");
-  const callers = new WeakMap<ServerHttp2Session, Caller>();
-  const sessions = new Set<ServerHttp2Session>();
+  const quotaKeyOf = (caller: Caller) => (options.knows(caller) ? partyOf(caller) : "");
+  const callers = createSessionCallers(options, options.tls?.clientCa);
+  const sessions = callers.open;
   const sockets = new Set<Socket>();
 
   const router = createConnectRouter({ acceptCompression: [], shutdownSignal: shutdown.signal, grpcWeb: false });
@@ -104,10 +110,12 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
 
   const handle = (request: Http2ServerRequest, response: Http2ServerResponse): void => {
     const handler = handlers.get(request.url);
-    const caller = callers.get(request.stream.session as ServerHttp2Session);
+    const caller = sessions.get(request.stream.session as ServerHttp2Session)?.caller;
+    callers.refresh();
+    if (request.stream.destroyed) return;
     if (!handler) return refuse(request, response, constants.HTTP_STATUS_NOT_FOUND);
     if (!caller) return refuse(request, response, constants.HTTP_STATUS_SERVICE_UNAVAILABLE);
-    const lease = budget.lease(partyOf(caller));
+    const lease = budget.lease(quotaKeyOf(caller));
     const values = createContextValues().set(callerKey, caller).set(streamKey, request.stream);
     limitTime(request, handler.method.methodKind === "unary");
     request.stream.once("close", lease.release);
@@ -132,7 +140,8 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   };
 
   const { server, secured } = createHttp2Server(options);
-  limitConnections(server, { maxOpen: options.limits.connections, firstRequestMs: 10_000, admits });
+  const clientOf = (session: ServerHttp2Session) => partyOf(sessions.get(session)?.caller ?? callerKey.defaultValue);
+  limitConnections(server, { maxOpen: options.limits.connections, firstRequestMs: 10_000, admits, clientOf });
   server.on("request", handle);
   server.on("connection", (socket: Socket) => {
     sockets.add(socket);
@@ -141,16 +150,20 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const maxPerCertificate = Math.ceil(options.limits.connections * maxCertificateFraction);
   function admits(session: ServerHttp2Session): boolean {
     session.on("error", (error) => logRefusal(error.message));
-    const caller = callerOf(session);
-    const party = partyOf(caller);
-    const isSame = (other: ServerHttp2Session) => partyOf(callers.get(other) ?? anonymous) === party;
-    if (caller.kind === "certificate" && [...sessions].filter(isSame).length >= maxPerCertificate) {
+    const client = callers.authenticate(session);
+    if (typeof client === "string") {
+      logRefusal(client);
+      session.destroy();
+      return false;
+    }
+    const party = quotaKeyOf(client.caller);
+    const same = [...sessions.values()].filter(({ caller }) => quotaKeyOf(caller) === party);
+    if (client.caller.kind === "certificate" && same.length >= maxPerCertificate) {
       logRefusal(`${party || "an unknown caller"} has ${maxPerCertificate} connections already`);
       // Its connection stays, without answers: a client cut off at once returns at once, and handshakes delay the others.
       return false;
     }
-    sessions.add(session);
-    callers.set(session, caller);
+    sessions.set(session, client);
     session.setLocalWindowSize(8 << 20);
     enforceKeepalive(session, sockets);
     session.once("close", () => sessions.delete(session));
@@ -161,20 +174,20 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   metrics.beforeScrape(() => metrics.set("rpc_connections", {}, sessions.size));
   metrics.beforeScrape(() => metrics.set("ingress_in_flight_bytes", {}, budget.used()));
 
-  await once(server.listen(options.port, options.host), "listening");
+  await once(server.listen(options.port, listenHost(options.host)), "listening");
+  const following = setInterval(callers.refresh, sitesCheckMs).unref();
 
   return {
     port: (server.address() as AddressInfo).port,
     renew: (tls) => {
       secured?.setSecureContext(secureContext(tls));
-      // Open connections were accepted under the previous revocation list.
-      const isRevoked = createRevocationCheck(parseTrustStore(tls.clientCa));
-      for (const session of sessions) if (isRevoked(certificateOf(session))) session.destroy();
+      callers.renew(tls.clientCa);
     },
     close: async () => {
+      clearInterval(following);
       shutdown.abort(new ConnectError("the validator is stopping", Code.Unavailable));
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-      for (const session of sessions) session.close();
+      for (const session of sessions.keys()) session.close();
       const force = setTimeout(() => {
         // A closing session waits for its peer, but the sockets below it do not.
         for (const socket of sockets) socket.destroy();
@@ -200,7 +213,8 @@ function createHttp2Server(options: RpcServerOptions) {
         ...secureContext(options.tls),
         allowHTTP1: false,
         requestCert: true,
-        rejectUnauthorized: true,
+        // Clients of other sites are verified after the handshake (`session-callers.ts`).
+        rejectUnauthorized: options.sites === undefined,
         handshakeTimeout: 10_000,
       })
     : undefined;
@@ -223,12 +237,13 @@ async function handleWithConnect(
   values: ContextValues,
   request: Http2ServerRequest,
   response: Http2ServerResponse,
-  onChunk: (piece: Uint8Array) => void,
+  onChunk: (piece: Uint8Array) => Uint8Array,
 ): Promise<void> {
   // The library waits until the answer was read, also when the caller has gone. Only an error ends that, and so the
   // call with everything that it holds.
   response.on("error", () => {});
   request.stream.once("close", () => response.emit("error", callerGone()));
+  for (const each of [request, request.stream]) coalesceUnreadChunks(each);
   // The library makes a URL of it, which fails if it names no host. Nothing here depends on it.
   request.headers[":authority"] = "validator";
   const received = universalRequestFromNodeRequest(request, response, undefined, values);
@@ -237,20 +252,28 @@ async function handleWithConnect(
   await universalResponseToNodeResponse(answer, response);
 }
 
-/** Checks a request's bytes as they arrive, because clients need not declare a length. */
+/** Node's chunk is a view of a whole socket read, which one byte of a request would keep in memory. */
+function detach(piece: Uint8Array): Uint8Array {
+  if (2 * piece.length + chunkOverheadBytes >= piece.buffer.byteLength) return piece;
+  const copy = Buffer.allocUnsafeSlow(piece.length);
+  copy.set(piece);
+  return copy;
+}
+
+/** Checks a request's bytes as they arrive, because clients need not declare a length. Returns the chunk to keep. */
 function createRequestMeter(
   options: RpcServerOptions,
   lease: Lease,
   method: string,
   caller: Caller,
-): (piece: Uint8Array) => void {
+): (piece: Uint8Array) => Uint8Array {
   const maxBytes = options.maxRequestBytes(method);
   let total = 0;
   return (piece) => {
     if (total === 0) options.shed(method, caller, piece);
     total += piece.length;
     if (total > maxBytes) throw invalid("request", `at most ${maxBytes} bytes for ${method}`);
-    if (lease.grow(piece.length)) return;
+    if (lease.grow(Math.max(piece.length, chunkOverheadBytes))) return detach(piece);
     lease.release();
     throw retryLater(Code.ResourceExhausted, "too many submissions at once", busyRetryMs);
   };
@@ -259,13 +282,10 @@ function createRequestMeter(
 /** Yields a request's bytes. Ends when `onChunk` throws. */
 async function* readMetered(
   request: Http2ServerRequest,
-  onChunk: (piece: Uint8Array) => void,
+  onChunk: (piece: Uint8Array) => Uint8Array,
 ): AsyncIterable<Uint8Array> {
   // The stream has to outlast an error, whose answer is still to be written.
-  for await (const piece of request.iterator({ destroyOnReturn: false })) {
-    onChunk(piece);
-    yield piece;
-  }
+  for await (const piece of request.iterator({ destroyOnReturn: false })) yield onChunk(piece);
 }
 
 function refuse(request: Http2ServerRequest, response: Http2ServerResponse, status: number): void {

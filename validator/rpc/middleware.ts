@@ -3,12 +3,13 @@
  * caller gets INTERNAL, the log gets the stack.
  */
 import { Code, ConnectError, type HandlerContext } from "@connectrpc/connect";
-import { type Caller, callerKey } from "./authorization.ts";
+import { type Caller, callerKey, siteOf } from "./authorization.ts";
 import { auditCall, type RecordAction } from "./call-audit.ts";
 import { createConcurrencyLimiter } from "./concurrency-limit.ts";
 import { forbidden } from "./errors.ts";
 import type { Log } from "./logging.ts";
 import type { Metrics } from "./metrics.ts";
+import { siteMethods } from "./site-rights.ts";
 
 type Unary<Request extends object, Response> = (
   request: Request,
@@ -39,7 +40,10 @@ export interface MiddlewareOptions {
 export function createMiddleware({ metrics, log, knows, note, chainId }: MiddlewareOptions): Middleware {
   const withConcurrencyLimit = createConcurrencyLimiter();
   const admit = (context: HandlerContext): void => {
-    if (!knows(context.values.get(callerKey))) throw forbidden("call this validator: its subject is unknown");
+    const caller = context.values.get(callerKey);
+    if (siteOf(caller) && !siteMethods.has(context.method.name))
+      throw forbidden(`call ${context.method.name} from another site`);
+    if (!knows(caller)) throw forbidden("call this validator: its subject is unknown");
     if (chainId !== undefined && (context.requestHeader.get("chain-id") ?? chainId) !== chainId)
       throw new ConnectError(`this is an archive of another chain, ${chainId}`, Code.Unavailable);
   };

@@ -1,10 +1,11 @@
 import "reflect-metadata";
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { type ClientHttp2Session, connect } from "node:http2";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import * as x509 from "@peculiar/x509";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { subjectOf } from "../../lib/net/site-tls.ts";
 import {
   type Authority,
   createCrl,
@@ -20,7 +21,6 @@ import {
   type WatchSettlementsRequest,
   WatchSettlementsRequestSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { subjectOf } from "./authorization.ts";
 import { allInstitutions } from "./settlement-service.ts";
 import {
   configFrom,
@@ -367,7 +367,7 @@ test("a certificate that no longer represents an institution stops receiving its
 
 test("a subject is written as RFC 4514 does, so that no value can pass for two", async () => {
   const certificate = async (subject: string): Promise<string> =>
-    subjectOf(new Uint8Array(x509.PemConverter.decodeFirst((await issueCertificate(authority, subject)).cert)));
+    subjectOf(new X509Certificate((await issueCertificate(authority, subject)).cert));
   expect(await certificate("C=DE, O=Bank A, CN=gateway")).toBe("CN=gateway,O=Bank A,C=DE");
   expect(await certificate("C=DE, O=Bank\\, A, CN=gate\\+way")).toBe("CN=gate\\+way,O=Bank\\, A,C=DE");
 });

@@ -2,7 +2,8 @@
 import { entryLength, parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, encodePrivatePayload } from "../../protocol/codec/private-payload.ts";
 
-const withheld = { salt: new Uint8Array(16), content: new Uint8Array(0) };
+/** Stands for the item of a payment between other banks. */
+export const withheld = { salt: new Uint8Array(16), content: new Uint8Array(0) };
 
 /** Returns the payload with empty items for payments to other accounts. Each record commits to its own item. */
 export function redactPayload(

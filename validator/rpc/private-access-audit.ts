@@ -1,7 +1,7 @@
 /** Records in the audit trail which clients handle a residency zone's private payloads, for `swarm audit residency`. */
 import { accessIntervalMs, privateAccessAct } from "../../protocol/audit/zone-holders.ts";
-import type { Caller } from "./authorization.ts";
-import { partyOf, type RecordAction } from "./call-audit.ts";
+import { type Caller, partyOf } from "./authorization.ts";
+import type { RecordAction } from "./call-audit.ts";
 
 /** Records per interval that have an address. Later ones have `*`, so one client with many addresses hides no other. */
 export const maxAddressRecords = 4_096;

@@ -56,7 +56,10 @@ test("a bundle's entries are encoded like the messages that they stand for, in t
     const head = { height: height(7), view: view(9), epoch: epoch(1), time: 1_767_225_600_000, block };
     const settled = { ...head, receiptsRoot: new Uint8Array(32).fill(1), messages };
     const [objects, encoded] = [{ ...settled, messages: messages.flatMap(outcomesOf) }, settled].map((each) =>
-      toBinary(SettledBlockSchema, create(SettledBlockSchema, settledBlockMessage(each, only))),
+      toBinary(
+        SettledBlockSchema,
+        create(SettledBlockSchema, settledBlockMessage(each, only === undefined ? only : new Set([only]))),
+      ),
     );
     expect(fromBinary(SettledBlockSchema, encoded!)).toEqual(fromBinary(SettledBlockSchema, objects!));
     expect(encoded).toEqual(objects);

@@ -19,12 +19,12 @@ import type { SettledBlock } from "../driver/service-interfaces.ts";
 import { bytesOf, outcomeMessage } from "./to-proto.ts";
 
 /**
- * Returns the block with the messages that this institution sent or receives; all if it is undefined. Bundle entries
+ * Returns the block with the messages that these institutions sent or receive; all if undefined. Bundle entries
  * count as messages.
  */
 export function settledBlockMessage(
   block: SettledBlock,
-  wanted: number | undefined,
+  wanted: ReadonlySet<number> | undefined,
 ): MessageInitShape<typeof SettledBlockSchema> {
   const head = {
     height: BigInt(block.height),
@@ -35,7 +35,7 @@ export function settledBlockMessage(
     receiptsRoot: block.receiptsRoot,
   };
   const isWanted = ({ institution, creditors }: MessageOutcome) =>
-    wanted === undefined || institution === wanted || creditors.includes(wanted);
+    wanted === undefined || wanted.has(institution) || creditors.some((each) => wanted.has(each));
   if (!block.messages.some(({ entries }) => entries))
     return { ...head, messages: block.messages.flatMap(outcomesOf).filter(isWanted).map(outcomeMessage) };
   const encoded = create(SettledBlockSchema, head);
@@ -69,7 +69,7 @@ const creditorsTag = tagOf("creditors", WireType.LengthDelimited);
 const maxEntryBytes = 96;
 
 /** Encodes each entry's outcome as one of a block's messages, as the library would, omitting fields that are zero. */
-function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: number | undefined): Uint8Array {
+function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: ReadonlySet<number> | undefined): Uint8Array {
   const out = new Uint8Array(maxEntryBytes * codes.length);
   const [from, to] = [viewOf(entries), viewOf(out)];
   let at = 0;
@@ -89,7 +89,7 @@ function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: number | 
     const entryStart = entryOutcomeLength * i;
     const institution = from.getUint32(entryStart, true);
     const creditor = from.getUint32(entryStart + outcomeOffset.credited, true);
-    if (isInconclusiveCode(code) || (wanted !== undefined && institution !== wanted && creditor !== wanted)) continue;
+    if (isInconclusiveCode(code) || (wanted && !wanted.has(institution) && !wanted.has(creditor))) continue;
     out[at] = (messagesField << 3) | WireType.LengthDelimited;
     const start = at + 2;
     at = start;

@@ -34,7 +34,7 @@ import {
   type ValidatorServices,
   type ValidatorStatus,
 } from "../driver/service-interfaces.ts";
-import { archiverZoneOf, callerKey, mayActFor, mayOperate, type Subjects } from "./authorization.ts";
+import { archiverZoneOf, callerKey, mayActFor, mayOperate, type Subjects, siteOf } from "./authorization.ts";
 import { callerGone, forbidden, invalid, queueFull, retryLater } from "./errors.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Middleware } from "./middleware.ts";
@@ -192,19 +192,30 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
 
   router.rpc(
     SettlementService.method.watchSettlements,
-    stream(async function* ({ institution, fromHeight }, context) {
+    stream(async function* ({ institution, bics, fromHeight }, context) {
+      const caller = context.values.get(callerKey);
       const isPrivileged = isOperator(context) || actsForAll(context);
-      const isAllowed = () => isPrivileged || (institution !== allInstitutions && actsFor(context, [institution]));
+      const only = institution === allInstitutions ? undefined : institution;
+      const named = bics.length > 0 ? new Set(bics) : undefined;
+      // Looked up for each block, because the chain may admit an institution or give it to another site.
+      const wanted = () =>
+        only === undefined ? indexesOf(named ?? siteOf(caller)?.institutions, services().directory()) : new Set([only]);
+      const isAllowed = () =>
+        isPrivileged ||
+        (wanted()
+          ?.values()
+          .every((each) => actsFor(context, [each])) ??
+          false);
       if (!isAllowed()) throw forbidden("watch these settlements");
       requireProtobuf(context);
-      const caller = context.values.get(callerKey);
       const release = options.watchers.acquire(caller);
       try {
-        const wanted = institution === allInstitutions ? undefined : institution;
-        const blocks = services().settlements(safeNumber("from_height", fromHeight), context.signal, wanted);
+        const blocks = services().settlements(safeNumber("from_height", fromHeight), context.signal, only);
         // Up to 50 gateways of the swarm share one certificate, and all read the newest block at once.
-        const readable = isPrivileged ? blocks : options.watchers.read(caller, whileAllowed(isAllowed, blocks));
-        for await (const block of readable) yield settledBlockMessage(block, wanted);
+        for await (const block of isPrivileged ? blocks : options.watchers.read(caller, blocks)) {
+          if (!isAllowed()) throw forbidden("watch these settlements");
+          yield settledBlockMessage(block, wanted());
+        }
       } catch (error) {
         throw error instanceof BlockPrunedError ? outOfRange(error) : error;
       } finally {
@@ -433,13 +444,9 @@ async function collectPrivatePayloads(
   return { contents, signed };
 }
 
-/** Passes blocks on as long as the caller may see them: the chain can name another certificate for its institution. */
-async function* whileAllowed(isAllowed: () => boolean, blocks: AsyncIterable<SettledBlock>) {
-  for await (const block of blocks) {
-    if (!isAllowed()) throw forbidden("watch these settlements");
-    yield block;
-  }
-}
+/** Returns the indexes of those of the institutions that exist; undefined, which stands for all, without any names. */
+const indexesOf = (bics: ReadonlySet<string> | undefined, { institutions }: Subjects) =>
+  bics && new Set(institutions.keys().filter((index) => bics.has(institutions[index]!.bic)));
 
 function outOfRange({ message, keptFrom }: BlockPrunedError): ConnectError {
   return new ConnectError(message, Code.OutOfRange, { "kept-from": String(keptFrom) });

@@ -4,7 +4,7 @@ import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import type { ValidatorConfig } from "../config.ts";
 import { type AdminOptions, routeAdmin } from "./admin-service.ts";
 import { routeArchive } from "./archive-service.ts";
-import { archiverZoneOf, type Caller, isKnownCaller } from "./authorization.ts";
+import { archiverZoneOf, type Caller, isKnownCaller, mayOperate } from "./authorization.ts";
 import { routeBackup } from "./backup-service.ts";
 import type { Host } from "./host-process-interface.ts";
 import { requireServices } from "./host-process-interface.ts";
@@ -43,12 +43,13 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const watchers = createWatchers(config.limits.watchers);
   const { operators = [], gateways = [], backups = [], archivers = [], readers = [] } = config.tls ?? {};
   const named = [...operators, ...gateways, ...backups, ...readers];
-  const knows = (caller: Caller) =>
-    isKnownCaller(caller, named, () => host.services()?.directory()) || archiverZoneOf(caller, archivers) !== undefined;
+  const hasRole = (caller: Caller) => mayOperate(caller, named) || archiverZoneOf(caller, archivers) !== undefined;
+  const knows = (caller: Caller) => hasRole(caller) || isKnownCaller(caller, [], () => host.services()?.directory());
   const calls = createMiddleware({ metrics, log, knows, note: host.note });
   const auditAccess = createPrivateAccessAudit(host.note);
   const maxBytesByMethod: Readonly<Record<string, number>> = {
     Submit: maxPaymentMessageBytes + config.limits.privateBytes + framingBytes,
+    WatchSettlements: 128 << 10,
     RefreshProof: 1 << 20,
     ReadPrivatePayloads: 4 << 20,
     ReportArchive: 4 << 20,
@@ -63,6 +64,8 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     tls: options.tls,
     limits: config.limits,
     knows,
+    hasRole,
+    sites: () => host.services()?.sites(),
     maxRequestBytes: (method) => maxBytesByMethod[method] ?? defaultMaxRequestBytes,
     shed(method, caller, first) {
       if (method === "Submit") shedSubmission({ host, metrics, gateways }, caller, first);

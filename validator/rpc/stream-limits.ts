@@ -1,7 +1,7 @@
 /** Limits streaming calls, each of which holds a cursor and a stream, and their unread blocks. */
 import { Code } from "@connectrpc/connect";
 import type { SettledBlock } from "../driver/service-interfaces.ts";
-import type { Caller } from "./authorization.ts";
+import { type Caller, partyOf, siteOf } from "./authorization.ts";
 import { retryLater } from "./errors.ts";
 
 export interface Watchers {
@@ -26,18 +26,18 @@ export function createWatchers(limit: number): Watchers {
   const unread = new Map<string, number>();
   return {
     acquire: (caller) => {
-      const own = [...open].filter(
-        (other) => caller.kind === "certificate" && other.kind === "certificate" && other.subject === caller.subject,
-      );
+      const own = [...open].filter((other) => caller.kind === "certificate" && partyOf(other) === partyOf(caller));
       if (open.size >= limit) throw retryLater(Code.ResourceExhausted, `${limit} watchers are open already`, 1_000);
-      if (own.length >= maxPerCertificate)
-        throw retryLater(Code.ResourceExhausted, `${maxPerCertificate} of your watchers are open already`, 1_000);
+      // A site's share shrinks with the free slots, so that several sites together cannot take them all.
+      const share = siteOf(caller) ? (limit - open.size + own.length) * maxCertificateFraction : maxPerCertificate;
+      if (own.length >= share)
+        throw retryLater(Code.ResourceExhausted, `${own.length} of your watchers are open already`, 1_000);
       const slot = { ...caller };
       open.add(slot);
       return () => void open.delete(slot);
     },
     async *read(caller, blocks) {
-      const subject = caller.kind === "certificate" ? caller.subject : "";
+      const subject = partyOf(caller);
       for await (const block of blocks) {
         const messages = block.messages.reduce((sum, { entries, payments }) => sum + (entries ? payments : 1), 0);
         const before = unread.get(subject) ?? 0;

@@ -150,7 +150,7 @@ export function statusMessage(
     settledPayments: BigInt(status.settledPayments),
     degradedRegions: [...status.degradedRegions],
     zones: [...status.zones],
-    peers: status.peers.map((peer) => ({ ...peer })),
+    peers: status.peers.map((peer) => ({ ...peer, dialErrors: [...(peer.dialErrors ?? [])] })),
     leader: status.leader,
     timeouts: BigInt(status.timeouts),
     settlementP50: latency.p50,

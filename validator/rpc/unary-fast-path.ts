@@ -39,13 +39,13 @@ export const isFastPathRequest = (headers: IncomingHttpHeaders): boolean =>
   headers["content-encoding"] === undefined &&
   headers["connect-timeout-ms"] === undefined;
 
-/** `onChunk` gets each chunk of the request, and throws if a limit is exceeded. */
+/** `onChunk` gets each chunk of the request and returns the one to keep. It throws if a limit is exceeded. */
 export async function handleUnary(
   { method, impl }: UnaryCall,
   values: ContextValues,
   request: Http2ServerRequest,
   response: Http2ServerResponse,
-  onChunk: (piece: Uint8Array) => void,
+  onChunk: (piece: Uint8Array) => Uint8Array,
 ): Promise<void> {
   try {
     const input = fromBinary(method.input, await readAll(request, onChunk));
@@ -87,13 +87,12 @@ export async function discardRest(request: Http2ServerRequest): Promise<void> {
 }
 
 /** Rejects if the caller goes away before the end. */
-function readAll(request: Http2ServerRequest, onChunk: (piece: Uint8Array) => void): Promise<Uint8Array> {
+function readAll(request: Http2ServerRequest, onChunk: (piece: Uint8Array) => Uint8Array): Promise<Uint8Array> {
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
   const pieces: Uint8Array[] = [];
   const read = (piece: Uint8Array) => {
     try {
-      onChunk(piece);
-      pieces.push(piece);
+      pieces.push(onChunk(piece));
     } catch (error) {
       request.off("data", read);
       pieces.length = 0;

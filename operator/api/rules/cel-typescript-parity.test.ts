@@ -125,7 +125,7 @@ const anyEdits = fc.record({
   "spec.gateway.grpcPort": optional(fc.constantFrom(9_000, 9_002, 8_443, 7_102)),
   "spec.exposure.announce": fc
     .uniqueArray(fc.constantFrom(0, 1, 2, 3), { maxLength: 4 })
-    .map((all) => all.map((i) => ({ seat: `seat-${i}`, addresses: member.addresses }))),
+    .map((all) => all.map((i) => ({ seat: `seat-${i}`, host: "seat.example.org" }))),
   "spec.regions.0.tolerations": tolerations,
   "spec.gateway.tolerations": tolerations,
   "spec.podTemplate.volumes": fc.uniqueArray(

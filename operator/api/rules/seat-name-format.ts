@@ -3,16 +3,8 @@
  * `bank` in `eu-west` and `bank-eu` in `west` would give their seats the same names.
  */
 
-import type { ValidatorSwarmSpec } from "../spec/spec.ts";
-
 /** Prefix of the names of a swarm's seats. */
 export const seatPrefix = (swarm: string): string => (swarm.includes("-") ? `${swarm}--` : `${swarm}-`);
-
-type ExposureSpec = Pick<ValidatorSwarmSpec, "exposure">;
-
-/** Addresses that the seat announces in addition to those it listens on. */
-export const announcedAddresses = ({ exposure }: ExposureSpec, seat: string): readonly string[] =>
-  exposure.announce.find((each) => each.seat === seat)?.addresses ?? [];
 
 /** Whether a seat of the swarm in one of these regions could have this name. */
 export function isSeatName(swarm: string, regions: readonly { readonly name: string }[], seat: string): boolean {

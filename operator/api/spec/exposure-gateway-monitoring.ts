@@ -8,10 +8,8 @@ import {
   bic,
   integer,
   listMap,
-  multiaddress,
   objectName,
   residencyZone,
-  setOf,
   text,
   volumeSize,
 } from "./schema-field-builders.ts";
@@ -23,9 +21,21 @@ const announcement = z.strictObject({
   seat: text(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, 63, "must be the name of a seat").meta({
     description: "Name of the seat, such as quickstart-eu-west-0.",
   }),
-  addresses: setOf(multiaddress(), 8)
-    .min(1)
-    .meta({ description: "Multiaddresses at which the seat asks other members to reach it." }),
+  host: text(
+    /^([a-z0-9]([a-z0-9.-]*[a-z0-9])?|[0-9a-f]*:[0-9a-f]*:[0-9a-f:]+)$/,
+    253,
+    "must be a DNS name or an IP address in lower case, without a port",
+  ).meta({
+    description: "DNS name or IP address at which other sites reach the seat.",
+  }),
+  port: integer(1, 65_535)
+    .optional()
+    .meta({ description: "Port for other members. Default: that of the seat's Service." }),
+  rpcPort: integer(1, 65_535)
+    .optional()
+    .meta({
+      description: "Port for other sites' gateways, archivers and operators. Default: that of the seat's Service.",
+    }),
 });
 
 /** `spec.exposure`. */
@@ -33,13 +43,13 @@ export const exposure = z
   .strictObject({
     type: serviceType().default("ClusterIP").meta({
       description:
-        "Type of the Service that each seat gets for `members` outside the cluster. ClusterIP: no such Service, because members in the cluster need none.",
+        "Type of the Service that each seat gets for other sites. ClusterIP: only seats in `announce` get one, for a TCPRoute.",
     }),
     port: integer(1_024, 65_535).default(7_100).meta({ description: "Port on which members connect to each other." }),
     annotations: serviceAnnotations(),
     announce: listMap(announcement, ["seat"], 100)
       .default([])
-      .meta({ description: "Addresses that seats announce to other members, such as those of their Services." }),
+      .meta({ description: "Addresses that are published on the chain. Default: those of the seats' load balancers." }),
   })
   .prefault({});
 

@@ -66,7 +66,7 @@ const written = withEdits(quickstart, {
   "spec.exposure": {
     type: "NodePort",
     annotations: { a: "b" },
-    announce: [{ seat: "quickstart-eu-west-0", addresses: member.addresses }],
+    announce: [{ seat: "quickstart-eu-west-0", host: "seat.example.org", port: 7_100, rpcPort: 7_101 }],
   },
   "spec.gateway": {
     port: 8_443,

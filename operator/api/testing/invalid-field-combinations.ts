@@ -389,7 +389,7 @@ export const invalidRules: readonly InvalidSpec[] = [
   },
   {
     name: "an address announced for no seat",
-    set: { "spec.exposure.announce": [{ seat: "quickstart-moon-0", addresses: member.addresses }] },
+    set: { "spec.exposure.announce": [{ seat: "quickstart-moon-0", host: "seat.example.org" }] },
     layer: "planner",
     field: "spec.exposure.announce.0.seat",
     message: "No seat can be named quickstart-moon-0. Seats are quickstart-<region>-<n>, such as quickstart-eu-west-0.",

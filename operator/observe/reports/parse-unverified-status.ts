@@ -1,14 +1,16 @@
 /** Reads a validator's own statements as plain values within limits; anything beyond them is ignored. */
 
+import { type DialFailure, dialFailures } from "../../../lib/net/dial-failures.ts";
 import { verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
 import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/duplicate-window.ts";
 import type { GetIdentityResponse, GetStatusResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import { maxUnreachablePeers } from "../../api/status.ts";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
 
 /** A validator's unproven statements about itself. */
-export interface ClaimedStatus extends Pick<Report, "archive"> {
+export interface ClaimedStatus extends Pick<Report, "archive" | "dialErrors"> {
   readonly role: Report["role"];
   readonly voting: boolean;
   readonly epoch: number;
@@ -35,7 +37,15 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
   const role = roles.find((each) => each === status.role) ?? "unknown";
   const { archive } = status;
   const days = Math.ceil(Number(status.duplicateWindow) / dayMs);
+  const dialErrors = status.peers
+    .values()
+    .flatMap(({ seat, dialErrors }) => dialErrors.map(({ address, reason }) => ({ seat, address, reason })))
+    .filter(({ seat, reason }) => memberName.test(seat) && Object.hasOwn(dialFailures, reason))
+    .take(maxUnreachablePeers)
+    .map(({ seat, address, reason }) => ({ seat, address: sanitizeText(address), reason: reason as DialFailure }))
+    .toArray();
   return {
+    ...(dialErrors.length > 0 && { dialErrors }),
     role,
     ...(archive && {
       archive: {

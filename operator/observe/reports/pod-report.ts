@@ -73,6 +73,7 @@ export function digestOf(report: Report | undefined): string {
     protocol,
     report.duplicateWindowDays,
     archived,
+    report.dialErrors,
   ];
   // The counters are left out, because they grow with every block.
   const compared = shadow && [shadow.kind, shadow.kind === "verified" ? shadow.value.mismatch : undefined];

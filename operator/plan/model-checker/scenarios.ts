@@ -18,7 +18,6 @@ export function specOf(weights: readonly number[], replicas: number, change: Par
     requiredRegions: {},
     protocolVersion: 1,
     podRevision: "a",
-    announced: {},
     resources: "",
     placing: {},
     rollout: {

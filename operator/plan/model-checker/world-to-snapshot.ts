@@ -56,7 +56,6 @@ function observeRegion(region: ModelRegion): Objects {
       const up = nodeOf(region, node)?.state === "up";
       return {
         version: podVersion(model),
-        announced: "",
         placing: "",
         refused: undefined,
         ...pod,

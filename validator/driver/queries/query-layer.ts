@@ -62,6 +62,7 @@ export function createQueryLayer(options: QueryLayerOptions) {
     settlements: settlement.stream,
     horizon: view.horizon,
     directory: view.directory,
+    sites: () => ledger().state.governance.sites,
     accounts: view.accounts,
     status: status.current,
     watchStatus: status.watch,

@@ -30,7 +30,7 @@ export interface Status {
   stop(): void;
 }
 
-export interface StatusOptions extends Pick<DriverContext, "clock" | "membership" | "state" | "ledger"> {
+export interface StatusOptions extends Pick<DriverContext, "clock" | "network" | "membership" | "state" | "ledger"> {
   readonly executed: () => { readonly height: Height; readonly root: Digest };
   readonly settlement: Settlement;
   readonly submissions: SubmissionQueue;
@@ -163,6 +163,7 @@ export function createStatus(options: StatusOptions): Status {
           region: member.region,
           connected: connected.has(peer),
           rttMs: roundTrips.get(peer) ?? 0,
+          dialErrors: options.network.dialErrors?.(peer),
         })),
         leader: seats[roundOf(now, now.view).leader]?.member.id ?? "",
         timeouts,

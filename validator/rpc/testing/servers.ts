@@ -270,6 +270,7 @@ export function scriptedServices(): Script {
           ? { kind: "found", content: Uint8Array.of(9), signed: Uint8Array.of(8), institution: 0, creditors: [1] }
           : { kind: "none", reason: "no private payload of this message for this caller" },
       directory: () => directory,
+      sites: () => undefined,
       accounts: (institution) => ({ height: 5, time: 1_000, accounts: institution === 0 ? [account] : [] }),
       status: () => script.status,
       watchStatus: (changed) => {

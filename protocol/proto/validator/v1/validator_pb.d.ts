@@ -121,11 +121,18 @@ export declare type WatchSettlementsRequest = Message<"validator.v1.WatchSettlem
   fromHeight: bigint;
 
   /**
-   * Only messages that this institution sent or receives; 0xffffffff: all.
+   * Only messages that this institution sent or receives; 0xffffffff: all, or for another site's client, that site's.
    *
    * @generated from field: uint32 institution = 2;
    */
   institution: number;
+
+  /**
+   * Narrows "all" to these institutions, so that validators of every site report the same. Unknown BICs are ignored.
+   *
+   * @generated from field: repeated string bics = 3;
+   */
+  bics: string[];
 };
 
 /**
@@ -2216,6 +2223,13 @@ export declare type PeerStatus = Message<"validator.v1.PeerStatus"> & {
    * @generated from field: double rtt_ms = 4;
    */
   rttMs: number;
+
+  /**
+   * The last failure at each of its addresses; empty while it is connected.
+   *
+   * @generated from field: repeated validator.v1.DialError dial_errors = 5;
+   */
+  dialErrors: DialError[];
 };
 
 /**
@@ -2223,6 +2237,32 @@ export declare type PeerStatus = Message<"validator.v1.PeerStatus"> & {
  * Use `create(PeerStatusSchema)` to create a new message.
  */
 export declare const PeerStatusSchema: GenMessage<PeerStatus>;
+
+/**
+ * @generated from message validator.v1.DialError
+ */
+export declare type DialError = Message<"validator.v1.DialError"> & {
+  /**
+   * Multiaddress.
+   *
+   * @generated from field: string address = 1;
+   */
+  address: string;
+
+  /**
+   * InvalidAddress, NoSuchName, NoRoute, Refused, Silent, Closed, WrongKey, Rejected, ProxyHeader, TlsRouter or
+   * OtherProtocol.
+   *
+   * @generated from field: string reason = 2;
+   */
+  reason: string;
+};
+
+/**
+ * Describes the message validator.v1.DialError.
+ * Use `create(DialErrorSchema)` to create a new message.
+ */
+export declare const DialErrorSchema: GenMessage<DialError>;
 
 /**
  * Texts of at most 1,024 characters each; longer ones are cut.

@@ -1,0 +1,40 @@
+/** The authorities and subjects by which other sites recognise this site's clients and servers. */
+import type { X509Certificate } from "node:crypto";
+import { leadsTo, parseCertificates, parsePemCertificates } from "../../lib/net/site-tls.ts";
+import { siteProfileSchema } from "../../protocol/ledger/site.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { archiverCertificates } from "../objects/archiver.ts";
+import { operatorSubject, swarmSubject } from "../objects/names.ts";
+
+/** Returns `profile.subjects`: the operator, the validators and gateways, and the archivers. */
+export function siteSubjects(swarm: string, namespace: string, spec: ValidatorSwarmSpec): string[] {
+  const archivers = archiverCertificates(swarm, namespace, spec).map(({ subject }) => subject);
+  return [operatorSubject, swarmSubject(swarm, namespace), ...archivers].slice(0, 16);
+}
+
+/**
+ * Returns `profile.authorities` from the operator's credentials (PEM), whose `ca` has both authorities during a
+ * rotation. `published`: the profile's present ones, which stay until there are credentials.
+ */
+export function siteAuthorities(
+  { ca, cert }: { readonly ca?: unknown; readonly cert?: unknown },
+  published: readonly string[] = [],
+): string[] {
+  if (ca === undefined) return [...published];
+  const [known, own] = [parseCertificates(published), parsePemCertificates(String(cert))];
+  return parsePemCertificates(String(ca))
+    .sort((a, b) => Number(leadsTo(own, [b])) - Number(leadsTo(own, [a])))
+    .map((authority) => (known.find((each) => canStandFor(each, authority)) ?? authority).raw.toString("base64"))
+    .filter((encoded) => siteProfileSchema.shape.authorities.safeParse([encoded]).success)
+    .slice(0, 3);
+}
+
+/** The operator signs its authority's certificate anew at each start, which must not end an epoch each time. */
+function canStandFor(published: X509Certificate, current: X509Certificate): boolean {
+  const halfLife = (current.validFromDate.getTime() + current.validToDate.getTime()) / 2;
+  return (
+    published.subject === current.subject &&
+    published.publicKey.equals(current.publicKey) &&
+    published.validToDate.getTime() > halfLife
+  );
+}

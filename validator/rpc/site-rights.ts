@@ -1,0 +1,52 @@
+/** The rights of other sites' clients. They follow the key that signed a certificate, whatever its subject says. */
+import type { X509Certificate } from "node:crypto";
+import { leadsTo, parseCertificates, subjectOf } from "../../lib/net/site-tls.ts";
+import type { Site } from "../../protocol/ledger/site.ts";
+
+export interface SiteRights {
+  /** Name of the site; several joined by `+` if they publish the same authority and subject. */
+  readonly name: string;
+  /** BICs of the institutions that the caller acts for. */
+  readonly institutions: ReadonlySet<string>;
+}
+
+/** The only methods that a site's rights allow. Each limits the caller to its institutions, or is public to members. */
+export const siteMethods: ReadonlySet<string> = new Set([
+  "Submit",
+  "WatchSettlements",
+  "GetMessage",
+  "GetPayment",
+  "GetReceivedPayment",
+  "FindPayments",
+  "GetProof",
+  "RefreshProof",
+  "GetPrivate",
+  "GetDirectory",
+  "GetAccounts",
+  "GetStatus",
+  "WatchStatus",
+  "GetIdentity",
+  "GetChainReport",
+  "SubmitGovernance",
+]);
+
+const parsed = new WeakMap<readonly string[], readonly X509Certificate[]>();
+
+function authoritiesOf({ profile: { authorities } }: Site): readonly X509Certificate[] {
+  if (!parsed.has(authorities)) parsed.set(authorities, parseCertificates(authorities));
+  return parsed.get(authorities)!;
+}
+
+/**
+ * Returns the rights of a client's valid path, leaf first; undefined if no site vouches for it. Rights add up: a site
+ * that copies another's authority gives its own rights away, and neither takes the other's nor shares its quotas.
+ */
+export function siteRightsOf(path: readonly X509Certificate[], sites: readonly Site[]): SiteRights | undefined {
+  const subject = path[0] ? subjectOf(path[0]) : "";
+  const issuers = sites.filter((site) => site.profile.subjects.includes(subject) && leadsTo(path, authoritiesOf(site)));
+  if (issuers.length === 0) return undefined;
+  return {
+    name: issuers.map(({ name }) => name).join("+"),
+    institutions: new Set(issuers.flatMap(({ institutions }) => institutions)),
+  };
+}

@@ -20,6 +20,7 @@ import { runObjects } from "./checkpoint-job-pod.ts";
 import { gatewayObjects } from "./gateway.ts";
 import { networkPolicyObject } from "./network-policy.ts";
 import { podObject } from "./pod.ts";
+import { seatEndpoints } from "./seat-endpoints.ts";
 import { seatServiceObject, serviceObject } from "./service.ts";
 import { configObject } from "./validator-config.ts";
 import { volumeObject } from "./volume.ts";
@@ -97,6 +98,7 @@ function effects(of: ValidatorSwarmSpec): string {
       networkPolicyObject(swarm, of, "operators"),
       serviceObject(swarm, of, "peers", "peers"),
       seatServiceObject(swarm, of, identity),
+      seatEndpoints(of, ["quickstart-eu-west-0"], []),
     ],
     volumeObject(swarm, of, identity),
     of.archive &&

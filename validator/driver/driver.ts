@@ -23,6 +23,7 @@ import { defaultLimits } from "./limits.ts";
 import { withHeldBatches } from "./mempool/batch-store.ts";
 import { createMempool, type Mempool } from "./mempool/mempool.ts";
 import type { DriverContext, DriverOptions } from "./options.ts";
+import { publishedAddresses } from "./peer-addresses.ts";
 import { createPeers, type Peers } from "./peer-connections.ts";
 import { createQueryLayer, type QueryLayer } from "./queries/query-layer.ts";
 import type { ValidatorServices } from "./service-interfaces.ts";
@@ -136,6 +137,7 @@ function createDriverContext(options: DriverOptions, core: CoreLoop, hasStopped:
   return {
     ...rest,
     ...position,
+    addressesOf: (id) => [...new Set([...rest.addressesOf(id), ...publishedAddresses(position.ledger().state, id)])],
     limits: { ...defaultLimits, ...options.limits },
     signingGuard,
     auditLogger: createAuditLogger({ clock, store, membership, state }),

@@ -28,7 +28,7 @@ export interface DriverOptions {
   readonly createSigningGuard?: typeof createSigningGuard;
   /** The network's name of an ed25519 public key (hexadecimal). */
   readonly peerName: (peerKey: string) => PeerName;
-  /** Returns the addresses to dial for the seat or learner of this name; empty if that one dials this process. */
+  /** Returns the configured addresses of a seat or learner. The driver adds those that its site has published. */
   readonly addressesOf: (id: string) => readonly string[];
   readonly limits?: Partial<Limits>;
   /** Local parameters (docs/reference/parameters.md) that override the chain's on this validator. */

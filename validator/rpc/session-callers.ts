@@ -51,9 +51,10 @@ export function createSessionCallers({ sites, hasRole }: SessionCallersOptions, 
     if (!leaf) return "the client has no certificate";
     const subject = socket.authorized ? subjectOf(leaf) : "";
     const own = { kind: "certificate", subject, address: socket.remoteAddress } as const;
+    const valid = validClientPath(chain, Date.now());
     // The own authority is on the chain too, which must not bring a revoked certificate back.
-    const isDecided = socket.authorized ? hasRole?.(own) : leadsTo(chain, ownAuthorities);
-    const path = isDecided ? [] : validClientPath(chain, Date.now());
+    const isDecided = socket.authorized ? hasRole?.(own) : leadsTo(valid, ownAuthorities);
+    const path = isDecided ? [] : valid;
     const site = siteRightsOf(path, known ?? []);
     if (socket.authorized || site) return { caller: { ...own, site }, leaf, path };
     return `neither the own authority (${socket.authorizationError}) nor a site vouches for the client's certificate`;

@@ -15,7 +15,7 @@ import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { blsSigner } from "../protocol/crypto/bls.ts";
 import { signChallenge } from "../protocol/crypto/peer-key-challenge.ts";
 import { memberSigners, type Signers } from "../protocol/crypto/quorum-certificate-verification.ts";
-import type { Recovery } from "../protocol/ledger/genesis.ts";
+import type { RestorePoint } from "../protocol/ledger/genesis.ts";
 import { createProcessTrail, type ProcessTrail } from "./audit-trail.ts";
 import {
   type Exit,
@@ -162,7 +162,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
     const isMember = members.some(({ blsKey }) => blsKey === toHex(own.blsKey));
     // A member that joins later fetches a peer's checkpoint instead.
     if (restored && isMember && !opened.store.recovered.checkpoint) {
-      log("waiting-for-state", { restores: restored.statement.chainId, height: restored.statement.height });
+      log("waiting-for-state", { restores: restored.chainId, height: restored.height });
       await receiveState(chain, restored, opened.store);
       return startOn(chain);
     }
@@ -186,7 +186,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
   };
 
   /** Resolves when the restored state is on the volume and the store is closed. */
-  const receiveState = async (chain: Chain, recovery: Recovery, store: Store): Promise<void> => {
+  const receiveState = async (chain: Chain, recovery: RestorePoint, store: Store): Promise<void> => {
     const restoredState = Promise.withResolvers<void>();
     const inner = createStateReceiver(chain, recovery, store);
     let busy: Promise<unknown> = Promise.resolve();

@@ -103,16 +103,7 @@ export async function writeAgedVolume(
       height: history.count,
     };
     const { height, root: stateRoot } = openFork({ ...old, keys }, content).executed;
-    const statement = {
-      action: "restore-chain",
-      chainId: old.chainId,
-      height,
-      stateRoot,
-      settledHeight: height,
-      chainName: "age",
-    } as const;
-    // Only a validator that is sent its first state checks the signatures.
-    const restored = { statement, signatures: [{ key: 0, signature: "00".repeat(64) }] };
+    const restored = { chainId: old.chainId, height, stateRoot, settledHeight: height };
     const chain = testGenesis({
       ...seats,
       chainName: "age",

@@ -48,16 +48,7 @@ const rows: readonly Row[] = [
   ["placement.topologyKey", "live", nextPods],
   ["genesis", "immutable", "The chain has started from it."],
   ["authority.keySecretName", "live", "The operator signs with it from its next transaction on."],
-  ["authority.seatOwner", "chain-governed", "The validator set names the owner of each seat."],
-  ["members[].id", "chain-governed", membership],
-  ["members[].power", "chain-governed", membership],
-  ["members[].region", "chain-governed", membership],
-  ["members[].zones", "chain-governed", "Residency is part of the validator set."],
-  ["members[].blsKey", "chain-governed", "A seat changes hands on chain."],
-  ["members[].peerKey", "chain-governed", "A seat changes hands on chain."],
-  ["members[].proofOfPossession", "chain-governed", "It belongs to the key."],
-  ["members[].owner", "chain-governed", "The validator set names the owner of each seat."],
-  ["members[].addresses", "rolling", "Every validator's configuration contains them."],
+  ["site", "live", "The operator publishes the site's addresses and authority on chain; no validator restarts."],
   ...parameterTable.map(
     ({ name, scope }): Row =>
       scope === "governed"
@@ -80,7 +71,6 @@ const rows: readonly Row[] = [
   ["archive", "live", "Archivers are Deployments of their own; no validator restarts."],
   ["restoreFrom.checkpoint", "live", restored],
   ["restoreFrom.s3", "live", restored],
-  ["restoreFrom.recoverySecret", "immutable", "The chain has started from its statement."],
   ["capacity.paymentsPerDay", "rolling", atStart],
   ["capacity.duplicateWindowDays", "live", resized],
   ["storage.size", "live", "Volumes are expanded in place; they never shrink."],
@@ -153,7 +143,6 @@ export function classifyChange(before: ValidatorSwarmSpec, now: ValidatorSwarmSp
 /** Fields that identify the entries of lists, so that reordering a list changes no entry. */
 export const entryKeys: Readonly<Record<string, string>> = {
   regions: "name",
-  members: "id",
 };
 
 function diffFields(before: unknown, now: unknown, path: string): readonly string[] {

@@ -48,6 +48,7 @@ const power = z.strictObject({
 const seat = z.strictObject({
   name: name().meta({ description: "Name of the seat, `<swarm>-<region>-<n>`." }),
   region: name().meta({ description: "Region of the seat." }),
+  runBy: name().optional().meta({ description: "The other site that runs the seat; empty: none does. Unset: this swarm." }),
   power: count().meta({ description: "Voting power in the current validator set; 0 when the seat is not in it." }),
   role: z.enum(["validator", "learner", "none"]).meta({ description: "Role of the seat's identity on chain." }),
   voting: z
@@ -58,8 +59,20 @@ const seat = z.strictObject({
   replacedAt: time().optional().meta({ description: "When the operator replaces the identity, unless it comes back." }),
 });
 
+const site = z.strictObject({
+  name: name().meta({ description: "Name of the site's ValidatorSwarm." }),
+  own: z.boolean().meta({ description: "Whether it is this swarm." }),
+  weight: count().meta({ description: "Voting power that governance has granted." }),
+  power: count().meta({ description: "Voting power in the current validator set." }),
+  seats: count().meta({ description: "Number of its seats in that set." }),
+  voting: z.enum(["yes", "partly", "no", "unknown"]).meta({
+    description: "Whether its seats vote, as seen from here. While one does not, other sites may postpone maintenance.",
+  }),
+  protocolVersion: count().meta({ description: "Newest protocol version that the site has published as known." }),
+});
+
 const transactionKind = () =>
-  z.enum(["set-members", "rotate-seat", "change-learners", "set-parameters", "activate-protocol"]);
+  z.enum(["set-members", "rotate-seat", "change-learners", "set-parameters", "set-site-profile", "activate-protocol"]);
 
 const disruptionLock = z.strictObject({
   id: anyText(253).meta({ description: "Identifies the disruption." }),
@@ -394,7 +407,18 @@ export const status = z.strictObject({
   chainId: digest().default("").meta({ description: "ID of the swarm's chain, hexadecimal; empty before genesis." }),
   epoch: count().default(0).meta({ description: "Epoch of the current validator set." }),
   power: power.optional().meta({ description: "Voting power. Unset before genesis." }),
-  seats: entries(seat, ["name"], 200).meta({ description: "All seats that the spec or the chain names." }),
+  seats: entries(seat, ["name"], 1_224).meta({ description: "All seats that the spec or the chain names." }),
+  sites: z.array(site).max(256).optional().meta({ description: "Sites of the chain. Unset before genesis." }),
+  requiredRegions: z
+    .array(
+      z.strictObject({
+        name: name().meta({ description: "Region." }),
+        power: count().meta({ description: "Voting power that must sign." }),
+      }),
+    )
+    .max(1_024)
+    .optional()
+    .meta({ description: "Regions that settlement waits for. Unset before genesis." }),
   disruptionLock: disruptionLock.optional().meta({
     description: "The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.",
   }),

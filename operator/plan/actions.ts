@@ -6,7 +6,7 @@
  */
 
 import type { MemberChange, PublicKeys, Transaction } from "./governance-transaction-types.ts";
-import type { Budget, Disruption, ValidatorSet } from "./observed-state-types.ts";
+import type { Budget, Disruption } from "./observed-state-types.ts";
 
 /** Where an identity runs. */
 export interface PodLocation {
@@ -67,8 +67,8 @@ export type Action = ActionReason &
     /** Refused when an eviction has changed the budget since this version; "" creates the budget. */
     | ({ readonly kind: "ensure-budget" } & Budget)
     | { readonly kind: "delete-budget"; readonly budget: string; readonly version: string }
-    /** Writes the immutable genesis object; the executor adds institutions, accounts and governance from the spec. */
-    | { readonly kind: "write-genesis"; readonly members: readonly MemberChange[]; readonly set: ValidatorSet }
+    /** Writes the immutable genesis object: from these members and the spec, or the one of `swarm join`. */
+    | { readonly kind: "write-genesis"; readonly members: readonly MemberChange[] }
     | { readonly kind: "delete-genesis" }
     /** Calls ProvideGenesis on a validator that waits for it. */
     | { readonly kind: "provide-genesis"; readonly identity: string; readonly podUid: string }

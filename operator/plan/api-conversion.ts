@@ -1,5 +1,5 @@
 /** Translates between the API's types and the planner's: the spec, and the status in both directions. */
-import { parameterTable } from "../../protocol/consensus/parameters.ts";
+import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
 import { seatPrefix } from "../api/rules/seat-name-format.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
@@ -30,12 +30,13 @@ interface SpecContext {
 
 /** Extracts what the planner needs from a spec. */
 export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecContext = {}): Desired {
-  const { rollout } = spec;
-  const governed = parameterTable.filter(({ scope }) => scope === "governed").map((row) => row.name);
+  const { rollout, site } = spec;
+  // A default in a site's spec is no request to change what the sites have agreed on.
+  const governed = parameterTable
+    .filter((row) => row.scope === "governed" && !(site && spec.consensus[row.name] === defaultParameters[row.name]))
+    .map((row) => row.name);
   const required = spec.consensus.coverage.requiredRegions;
-  const regions = [
-    ...new Set([...spec.regions.map((region) => region.name), ...spec.members.map(({ region }) => region)]),
-  ];
+  const regions = site ? [] : spec.regions.map((region) => region.name);
   return {
     name,
     seatPrefix: seatPrefix(name),
@@ -43,7 +44,8 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
     replicas: spec.replicas,
     regions: spec.regions.map((region) => ({ name: region.name, weight: region.weight, zones: region.zones })),
     surviveRegionLoss: spec.placement.surviveRegionLoss,
-    members: spec.members,
+    site,
+    joins: site !== undefined || spec.restoreFrom !== undefined,
     parameters: Object.fromEntries(governed.map((parameter) => [parameter, spec.consensus[parameter]])),
     requiredRegions: required ?? Object.fromEntries(regions.map((region) => [region, 1])),
     protocolVersion: spec.protocolVersion,
@@ -161,7 +163,7 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
     chainId: "",
     epoch: status.epoch,
     ...(snapshot.genesis ? { power: { total, available, fault, faultBudgetLeft: power.budgetLeft } } : {}),
-    seats: seats.map(({ seat, region, power: held, role, voting, identity, generation, replacedAt }) => ({
+    seats: seats.map(({ seat, region, power: held, role, voting, identity, generation, replacedAt, runBy }) => ({
       name: seat,
       region,
       power: held,
@@ -170,7 +172,9 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
       identity,
       generation,
       ...(replacedAt === undefined ? {} : { replacedAt }),
+      ...(runBy === undefined ? {} : { runBy }),
     })),
+    ...(snapshot.genesis && { sites: [...status.sites], requiredRegions: [...status.requiredRegions] }),
     ...(lock ? { disruptionLock: serializeLock(lock) } : {}),
     ...(lock && change
       ? {

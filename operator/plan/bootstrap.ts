@@ -6,7 +6,6 @@ import { isRollingBack } from "./blue-green/rollout-state.ts";
 import { type Facts, type Identity, keysOf, type Seat } from "./derived-facts.ts";
 import { identityName } from "./desired-state.ts";
 import type { MemberChange } from "./governance-transaction-types.ts";
-import type { SetMember, ValidatorSet } from "./observed-state-types.ts";
 import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export const servicesOf = (swarm: string) => [
@@ -123,40 +122,40 @@ export function planKeys({ identities, snapshot }: Facts): readonly Decision[] {
   });
 }
 
+/** The seats for the site's card; undefined until all have keys, and once the site is on a chain. */
+export function seatsOfCard({ layout, seats, chain, standing }: Facts): readonly MemberChange[] | undefined {
+  if (layout.kind === "refused" || (chain && standing !== "candidate")) return undefined;
+  const members = layout.seats.flatMap(({ id, power, region, zones }): MemberChange[] => {
+    const keys = seats.find((seat) => seat.id === id)?.candidate?.keys;
+    if (!keys) return [];
+    const { blsKey, peerKey, proofOfPossession } = keys;
+    return [{ id, power, region, zones, keys: { blsKey, peerKey }, proofOfPossession }];
+  });
+  return members.length === layout.seats.length ? members : undefined;
+}
+
 export function planGenesis(facts: Facts): readonly Decision[] {
   const { layout, seats, snapshot, desired } = facts;
   if (snapshot.genesis) return provideGenesis(facts);
   if (layout.kind === "refused") return [];
-  const ready = layout.seats.map((plan) => ({ plan, identity: seats.find(({ id }) => id === plan.id)?.candidate }));
-  const missing = ready.filter(({ identity }) => !identity?.keys);
-  if (missing.length > 0) {
-    const names = missing.map(({ plan, identity }) => identity?.name ?? plan.id).join(", ");
+  const members = seatsOfCard(facts);
+  if (!members) {
+    const missing = seats.filter(({ plan, candidate }) => plan && !candidate?.keys);
+    const names = missing.map(({ id, candidate }) => candidate?.name ?? id).join(", ");
     const message = `The chain starts once ${names} report their public keys. See why their pods do not answer.`;
     return [wait("Bootstrap", "KeysMissing", message)];
   }
-  const own = ready.flatMap(({ plan, identity }): MemberChange[] => {
-    if (!identity?.keys) return [];
-    const { id, power, region, zones } = plan;
-    const { blsKey, peerKey, proofOfPossession } = identity.keys;
-    return [{ id, power, region, zones, keys: { blsKey, peerKey }, proofOfPossession }];
-  });
-  const others = desired.members.map(
-    ({ blsKey, peerKey, ...member }): MemberChange => ({ ...member, keys: { blsKey, peerKey } }),
-  );
-  const members = [...own, ...others];
-  const set: ValidatorSet = {
-    epoch: 0,
-    members: members.map(({ id, power, region, zones, keys }, i): SetMember => {
-      return { id, power, region, zones, ...keys, managed: i < own.length };
-    }),
-    learners: [],
-    parameters: desired.parameters,
-    requiredRegions: desired.requiredRegions,
-    degradedRegions: [],
-    protocol: { version: desired.protocolVersion },
-  };
-  const message = `${own.length} seats reported their keys, ${others.length} members run elsewhere: the chain can start.`;
-  return [act("Bootstrap", { kind: "write-genesis", members, set, reason: "KeysComplete", message })];
+  const hidden = members.filter(({ id }) => snapshot.connectivity?.endpoints.every(({ seat }) => seat !== id));
+  if (hidden.length > 0) {
+    const message = `The card needs addresses for ${hidden.map(({ id }) => id).join(", ")}. Wait for the load balancers of these Services, or set exposure.announce.`;
+    return [wait("Bootstrap", "AddressesMissing", message)];
+  }
+  if (desired.joins && !snapshot.isJoinRequested) {
+    const message = `The seats have their keys, and wait for \`swarm join ${desired.name} FILE\`.`;
+    return [wait("Bootstrap", "AwaitingGenesis", message)];
+  }
+  const message = `${members.length} seats reported their keys: the chain can start.`;
+  return [act("Bootstrap", { kind: "write-genesis", members, reason: "KeysComplete", message })];
 }
 
 function provideGenesis({ identities }: Facts): readonly Decision[] {

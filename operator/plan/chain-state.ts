@@ -56,9 +56,11 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   if (!genesis) return undefined;
   const fresh = freshReports(snapshot, now);
   const certified = snapshot.reports.flatMap(({ sets }) => (sets.kind === "verified" ? [sets.value] : []));
-  const views = [{ current: genesis.set, pending: undefined }, ...certified];
+  const remote = snapshot.remote ? [{ current: snapshot.remote.set, pending: undefined }] : [];
+  const views = [{ current: genesis.set, pending: undefined }, ...certified, ...remote];
   const newest = views.reduce((best, each) => (each.current.epoch > best.current.epoch ? each : best));
-  const current = withManagers(newest.current, desired, snapshot);
+  const current = { ...newest.current, sites: newest.current.sites ?? genesis.set.sites };
+  const { faultModel = desired.faultModel } = current;
   const pendings = views.filter((each) => each.current.epoch === current.epoch).map((each) => each.pending);
   const pending = pendings.find((set) => set !== undefined);
   const known = snapshot.memory?.epoch ?? 0;
@@ -66,7 +68,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
 
   const { total, fault, quorum } = computeThresholds(
     current.members.map((member) => ({ power: power(member.power) })),
-    desired.faultModel,
+    faultModel,
   );
   const own = (member: SetMember) => fresh.find((report) => provesKey(report, member.blsKey));
   const here = current.members.flatMap((member): Reporter[] => {
@@ -78,7 +80,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   const reporting = powerOf(reporters.map(({ member }) => member));
   // When more than F power hears a member, at least one correct member does. In the crash model no member lies, and one
   // is enough.
-  const threshold = desired.faultModel === "Crash" ? 0 : fault;
+  const threshold = faultModel === "Crash" ? 0 : fault;
   const liveness = (member: SetMember) => livenessOf(member, reporters);
   const isHeard = (member: SetMember) => liveness(member).by > threshold;
   const liveMembers = new Set(reporting >= quorum ? current.members.filter(isHeard).map(({ id }) => id) : []);
@@ -105,19 +107,9 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
     voting,
     liveMembers,
     available: powerOf(current.members.filter((member) => voting.get(member.id) === "yes")),
-    height: heights.filter(Number.isSafeInteger).reduce((max, each) => Math.max(max, each), 0),
+    height: heights.filter(Number.isSafeInteger).reduce((max, each) => Math.max(max, each), snapshot.remote?.block?.height ?? 0),
     named: new Set([current, ...pendings].flatMap((set) => set?.members.map((member) => member.blsKey) ?? [])),
   };
-}
-
-/**
- * Says which members are run here. The chain only knows whose keys act for them: a seat without an owner may be another
- * institution's, and the delegate of a seat here may be getting another key.
- */
-function withManagers({ members, ...set }: ValidatorSet, desired: Desired, { volumes }: Snapshot): ValidatorSet {
-  const isHere = ({ id, blsKey, managed }: SetMember) =>
-    desired.members.every((other) => other.id !== id) && (managed || volumeOf(volumes, blsKey) !== undefined);
-  return { ...set, members: members.map((member) => ({ ...member, managed: isHere(member) })) };
 }
 
 /** Whether the chain has convicted the member of equivocation. No other member is without power. */
@@ -160,7 +152,7 @@ interface Reporter {
 function externalReporters(
   { epoch, members }: ValidatorSet,
   fresh: readonly Report[],
-  { pods }: Snapshot,
+  { pods, remote }: Snapshot,
   now: number,
 ): readonly Reporter[] {
   const ready = new Set(pods.filter((pod) => pod.ready).map(({ uid }) => uid));
@@ -169,6 +161,14 @@ function externalReporters(
   const voters = following.filter(({ role, voting, podUid }) => role === "validator" && voting && ready.has(podUid));
   // While a green that holds the only seat is down, its blue still hears the others.
   const observers = voters.length > 0 ? voters : following.filter(({ role }) => role === "learner");
+  // A finalization shows who voted a moment ago: too little to take a seat down, so it counts only if none is up.
+  const isUp = (uid: string) => fresh.every(({ podUid, role }) => podUid !== uid || role === "validator");
+  const block = observers.length === 0 && remote?.set.epoch === epoch && ![...ready].some(isUp) && remote.block;
+  if (block && now - block.time <= maxBlockAgeMs) {
+    const signers = members.filter(({ managed, id }) => !managed && block.signers.includes(id));
+    const [liveMembers, perhaps] = [signers.map(({ id }) => id), members.map(({ id }) => id)];
+    return signers.map((member) => ({ member, liveMembers, perhaps }));
+  }
   const perhaps = observers.flatMap(({ liveMembers }) => liveMembers);
   const liveMembers = perhaps.filter((id) => observers.every((each) => each.liveMembers.includes(id)));
   return members

@@ -17,6 +17,7 @@ import type {
   Volume,
 } from "./observed-state-types.ts";
 import { type Layout, type SeatPlan, solveLayout } from "./placement.ts";
+import { grantedState, isGoverned, type Standing, standingOf } from "./sites.ts";
 
 export interface Identity {
   readonly name: string;
@@ -66,6 +67,9 @@ export interface Seat {
 }
 
 export interface Facts {
+  readonly spec: Desired;
+  readonly standing: Standing;
+  /** The spec, as far as the chain grants it. */
   readonly desired: Desired;
   readonly snapshot: Snapshot;
   readonly now: number;
@@ -78,10 +82,12 @@ export interface Facts {
 
 export const emptyMemory: PlannerState = { seats: [], lost: [], epoch: 0, refused: undefined };
 
-export function deriveFacts(desired: Desired, snapshot: Snapshot, now: number): Facts {
+export function deriveFacts(spec: Desired, snapshot: Snapshot, now: number): Facts {
   const memory = snapshot.memory ?? emptyMemory;
-  const layout = solveLayout(desired, snapshot.nodes);
-  const chain = readChain(desired, snapshot, now);
+  const chain = readChain(spec, snapshot, now);
+  const desired = grantedState(spec, chain);
+  const standing = standingOf(spec, chain, snapshot, now);
+  const layout = solveLayout(desired, snapshot.nodes, chain?.current.members.filter(({ managed }) => !managed));
   const collected = collectIdentities(desired, snapshot, memory, chain, now);
   const identities = withAbandonedGreens(collected, memory, chain, now);
   const plans = layout.kind === "placed" ? layout.seats : [];
@@ -90,11 +96,12 @@ export function deriveFacts(desired: Desired, snapshot: Snapshot, now: number): 
   );
   const ids = new Set([...plans, ...members].map(({ id }) => id).concat(identities.map(({ seat }) => seat)));
   const seats = [...ids].toSorted(byName).map((id) => describeSeat(id, plans, chain, identities, memory));
-  return { desired, snapshot, now, memory, layout, chain, identities, seats: limitToOneReplacement(seats) };
+  return { spec, standing, desired, snapshot, now, memory, layout, chain, identities, seats: limitToOneReplacement(seats) };
 }
 
 /** Residency zones that regions of the spec name, and that the running chain never gets. */
-export function unknownZones({ desired, snapshot }: Facts): readonly string[] {
+export function unknownZones({ desired, snapshot, chain }: Facts): readonly string[] {
+  if (isGoverned(desired, chain)) return [];
   const { zones } = snapshot.genesis ?? {};
   const named = new Set(desired.regions.flatMap((region) => region.zones));
   return zones === undefined ? [] : [...named].filter((zone) => !zones.includes(zone));

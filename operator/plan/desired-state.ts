@@ -20,17 +20,6 @@ export interface DesiredRegion {
   readonly zones: readonly string[];
 }
 
-/** A seat that another institution runs. */
-export interface ExternalMember {
-  readonly id: string;
-  readonly power: number;
-  readonly region: string;
-  readonly zones: readonly string[];
-  readonly blsKey: string;
-  readonly peerKey: string;
-  readonly proofOfPossession: string;
-}
-
 /** A trial of overrides on a few seats, as the spec asks for it. */
 export interface DesiredCanary {
   /** Identifies the trial: changes with the overrides, the number of seats and the revision underneath. */
@@ -88,7 +77,10 @@ export interface Desired {
   readonly replicas: number;
   readonly regions: readonly DesiredRegion[];
   readonly surviveRegionLoss: boolean;
-  readonly members: readonly ExternalMember[];
+  /** Present if the spec describes one site of a shared chain. */
+  readonly site?: { readonly chainName: string; readonly owner: string } | undefined;
+  /** True if the genesis comes from `swarm join`: for a site, and for a restore. */
+  readonly joins?: boolean;
   /** Governed parameters that the spec names. */
   readonly parameters: Readonly<Record<string, number | string>>;
   readonly requiredRegions: Readonly<Record<string, number>>;

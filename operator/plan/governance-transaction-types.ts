@@ -1,7 +1,8 @@
 /**
  * Transactions that the planner requests. The executor turns each into a governance transaction and signs it as the
- * delegate.
+ * site's operator.
  */
+import type { SiteProfile } from "../../protocol/ledger/site.ts";
 
 /** The public half of an identity, in lower-case hexadecimal: 48, 32 and 96 bytes. */
 export interface PublicKeys {
@@ -42,6 +43,7 @@ export type TransactionBody =
       readonly admit: readonly { readonly seat: string; readonly learner: string; readonly peerKey: string }[];
       readonly dismiss: readonly string[];
     }
+  | { readonly kind: "set-site-profile"; readonly profile: SiteProfile }
   | { readonly kind: "set-parameters"; readonly parameters: Readonly<Record<string, number | string>> }
   | { readonly kind: "activate-protocol"; readonly version: number; readonly height: number };
 

@@ -6,7 +6,7 @@ import { blueName } from "./blue-green/rollout-state.ts";
 import type { Chain } from "./chain-state.ts";
 import { type Facts, type Identity, isConvicted, isKept } from "./derived-facts.ts";
 import type { TransactionBody } from "./governance-transaction-types.ts";
-import type { RefusedTransaction, SetLearner, SetMember } from "./observed-state-types.ts";
+import type { RefusedTransaction, SetLearner } from "./observed-state-types.ts";
 import { type Decision, type Topic, wait } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 
@@ -14,6 +14,8 @@ import { formatTime } from "./time.ts";
 export const maxLearnerLag = 64;
 /** How long to wait before a refused request is repeated, ms; a change of the spec repeats it at once. */
 const refusalBackoffMs = 600_000;
+/** The same among several sites, where another site's change or absence is the usual cause. */
+const sharedRefusalBackoffMs = 30_000;
 
 interface MembershipRequest {
   readonly topic: Topic;
@@ -54,13 +56,14 @@ export function waitIfChainBusy(facts: Facts, chain: Chain, urgent = false): Dec
       `The validator set of epoch ${chain.epoch + 1} is decided, and starts with that epoch.`,
     );
   const { refused } = memory;
-  const again = !refused || refused.generation !== snapshot.swarm.generation || now - refused.at >= refusalBackoffMs;
+  const backoffMs = (chain.current.sites?.length ?? 0) > 1 ? sharedRefusalBackoffMs : refusalBackoffMs;
+  const again = !refused || refused.generation !== snapshot.swarm.generation || now - refused.at >= backoffMs;
   return again || (urgent && !wasUrgent(facts, refused))
     ? undefined
     : wait(
         "Membership",
         "ChainRefused",
-        `The chain refused "${refused.id}": ${refused.reason}. The operator tries again at ${formatTime(refused.at + refusalBackoffMs)}, or when the spec changes.`,
+        `The chain refused "${refused.id}": ${refused.reason}. The operator tries again at ${formatTime(refused.at + backoffMs)}, or when the spec changes.`,
       );
 }
 
@@ -106,7 +109,7 @@ export function claimAdmission(
   const names = open.map(({ learner }) => learner);
   // These would stand in the way: a seat has two learners at most, and no two have one name.
   const dismiss = findObsoleteLearners(facts, chain).filter((id) =>
-    open.some(({ seat }) => id.startsWith(`${seat}-g`)),
+    open.some(({ seat }) => id === seat || id.startsWith(`${seat}-g`)),
   );
   return membershipClaim({
     topic,
@@ -174,36 +177,11 @@ function findObsoleteLearners(facts: Facts, chain: Chain): readonly string[] {
   const kept = new Map(
     facts.identities.filter((each) => isKept(facts, each)).map(({ name, keys }) => [name, keys?.peerKey]),
   );
-  const isNeeded = ({ id, peerKey }: SetLearner) => kept.has(id) && (kept.get(id) ?? peerKey) === peerKey;
-  const own = chain.current.learners.filter(({ id }) => isOurs(facts.desired.name, chain, id));
+  // The learners of a card are named after their seats.
+  const keys = new Set(kept.values());
+  const isNeeded = ({ id, peerKey }: SetLearner) => keys.has(peerKey) || (kept.has(id) && kept.get(id) === undefined);
+  const own = chain.current.learners.filter(({ id }) => id.startsWith(facts.desired.seatPrefix));
   return own.filter((learner) => !isNeeded(learner)).map(({ id }) => id);
-}
-
-/** Whether this operator named the learner. Another institution's operator gives its own names of the same form. */
-function isOurs(swarm: string, { current }: Chain, learner: string): boolean {
-  const [, seat] = /^(.+)-g\d+$/.exec(learner) ?? [];
-  const isElsewhere = current.members.some(({ id, managed }) => id === seat && !managed);
-  return seat?.startsWith(`${swarm}-`) === true && !isElsewhere;
-}
-
-/**
- * Compares members run elsewhere with the spec. The operator never changes them: where spec and chain differ, their
- * institutions have to agree.
- */
-export function planExternalMembers({ chain, desired }: Facts): readonly Decision[] {
-  if (!chain) return [];
-  const shape = ({ id, power, region, zones, blsKey }: Omit<SetMember, "peerKey" | "managed">) =>
-    `${id} ${power} ${region} ${zones.toSorted()} ${blsKey}`;
-  const others = new Set(chain.current.members.filter(({ managed }) => !managed).map(shape));
-  const wanted = new Set(desired.members.map(shape));
-  const name = (text: string) => text.split(" ")[0] ?? "";
-  const differ = [...wanted]
-    .filter((each) => !others.has(each))
-    .concat([...others].filter((each) => !wanted.has(each)));
-  const ids = [...new Set(differ.map(name))];
-  if (ids.length === 0) return [];
-  const message = `spec.members and the chain differ on ${ids.join(", ")}. The operator never changes other institutions' seats: have the governance keys sign the change, or correct spec.members.`;
-  return [wait("Membership", "GovernanceRequired", message)];
 }
 
 /** Asks the chain for the governed parameters that differ from the spec. */

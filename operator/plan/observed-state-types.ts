@@ -5,6 +5,8 @@
  */
 
 import type { DialFailure } from "../../lib/net/dial-failures.ts";
+import type { FaultModel } from "../../protocol/consensus/types.ts";
+import type { Site, SiteProfile } from "../../protocol/ledger/site.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
 import type { Tally, Verdict } from "../analysis/promote-or-abort-verdict.ts";
 import type { FailedRollout, GreenRollout } from "./blue-green/rollout-state.ts";
@@ -109,7 +111,7 @@ export interface SetMember {
   readonly zones: readonly string[];
   readonly blsKey: string;
   readonly peerKey: string;
-  /** Whether the operator is the member's delegate. Members of other institutions are counted, never managed. */
+  /** Whether it belongs to this site. Other members are counted, never managed. */
   readonly managed: boolean;
   /** Name of the site that runs it. */
   readonly site?: string | undefined;
@@ -127,7 +129,12 @@ export interface SetLearner {
 export interface ValidatorSet {
   readonly epoch: number;
   readonly members: readonly SetMember[];
+  /** This site's learners. */
   readonly learners: readonly SetLearner[];
+  /** Absent while they are not proven. */
+  readonly sites?: readonly Site[] | undefined;
+  /** Absent: that of the spec. */
+  readonly faultModel?: FaultModel;
   /** Governed parameters in force (docs/reference/parameters.md). */
   readonly parameters: Readonly<Record<string, number | string>>;
   /** Minimum power that must sign from each region before a block settles. */
@@ -231,6 +238,16 @@ export interface TransactionOutcome {
   readonly reason: string;
 }
 
+/** The chain as other sites have proven it, while no validator here follows it. */
+export interface RemoteView {
+  /** The newest proven set. */
+  readonly set: ValidatorSet;
+  /** Its newest proven block, with the ids of the members that finalized it. `time`: ms since the Unix epoch. */
+  readonly block: { readonly height: number; readonly time: number; readonly signers: readonly string[] } | undefined;
+  /** Why no other site has proven a block, in sentences; "" if one has. */
+  readonly problem: string;
+}
+
 /** The disruption for which the lock is acquired. */
 export interface Disruption {
   /** Identifies the disruption: the same act has the same id in every plan. */
@@ -261,6 +278,7 @@ export interface DisruptionLock extends Disruption {
 /** The genesis as its object holds it. The planner wrote it and trusts it. */
 export interface GenesisRecord {
   readonly set: ValidatorSet;
+  readonly chainName?: string;
   /** Names of the fields in which the spec differs; absent when it does not. */
   readonly differs?: readonly string[];
   /** Residency zones of the chain, which never change. Absent for a restored chain, whose checkpoint has them. */
@@ -407,6 +425,11 @@ export interface Snapshot {
   /** resourceVersion of the lock's object; "" when there is none. */
   readonly lockVersion: string;
   readonly reports: readonly Report[];
+  readonly remote?: RemoteView | undefined;
+  /** How other sites reach and recognise this one now; absent without `spec.site`. */
+  readonly connectivity?: Omit<SiteProfile, "protocolVersion"> | undefined;
+  /** True once `swarm join` has handed over a genesis. */
+  readonly isJoinRequested?: boolean;
   /** Measurements of the seats, while `Plan.watch` asks for them. */
   readonly analysis?: Samples;
   /** Checkpoints outside the volumes; absent when the spec has no destination for them. */

@@ -49,12 +49,14 @@ export function faultPower(members: readonly { readonly power: number }[], fault
   ).fault;
 }
 
-/** Places every seat, or says why that is impossible. */
-export function solveLayout(desired: Desired, nodes: readonly Node[] | undefined): Layout {
-  return findRefusal(desired, nodes) ?? placeSeats(desired, nodes);
+type Placed = WeightedMember & Zoned;
+
+/** Places every seat, or says why that is impossible. `others`: the members that run elsewhere. */
+export function solveLayout(desired: Desired, nodes: readonly Node[] | undefined, others?: readonly Placed[]): Layout {
+  return findRefusal(desired, nodes) ?? placeSeats(desired, nodes, others);
 }
 
-function placeSeats(desired: Desired, nodes: readonly Node[] | undefined): Layout {
+function placeSeats(desired: Desired, nodes: readonly Node[] | undefined, others?: readonly Placed[]): Layout {
   const seats = desired.regions.flatMap((region, i) => {
     const count = seatsOf(i, desired.replicas, desired.regions.length);
     const places = spreadSeats(region.name, count, nodes);
@@ -68,15 +70,19 @@ function placeSeats(desired: Desired, nodes: readonly Node[] | undefined): Layou
       }),
     );
   });
-  return { kind: "placed", seats, message: describeLayout(desired, seats) };
+  const message =
+    desired.site && !others
+      ? `${seats.length} seats in ${desired.regions.length} regions; \`swarm found\` checks the whole chain.`
+      : describeLayout([...seats, ...(others ?? [])], desired.faultModel);
+  return { kind: "placed", seats, message };
 }
 
-function describeLayout(desired: Desired, seats: readonly SeatPlan[]): string {
-  const all = [...seats, ...desired.members];
-  const fault = faultPower(all, desired.faultModel);
+/** Says which failures the members of a chain survive. */
+export function describeLayout(all: readonly Placed[], faultModel: FaultModel): string {
+  const fault = faultPower(all, faultModel);
   const heaviest = regionPowers(all).reduce((max, [, held]) => Math.max(max, held), 0);
   const seat = all.find((each) => each.power > fault);
-  const shape = `${seats.length} seats in ${desired.regions.length} regions, F = ${fault}`;
+  const shape = `${all.length} seats in ${regionPowers(all).length} regions, F = ${fault}`;
   if (seat)
     return `${shape}; ${seat.id} holds ${seat.power} > F, so no seat of its weight can be replaced while the swarm runs: for development only.`;
   return heaviest <= fault
@@ -132,7 +138,7 @@ const refuse = (reason: string, message: string): Layout => ({ kind: "refused", 
 /** Rules in order; the first that refuses names the reason. */
 const rules: readonly Rule[] = [
   function everyRegionHasASeat({ replicas, regions }) {
-    if (regions.length === 0) return refuse("NoRegion", "The spec names no region. Name at least one.");
+    if (regions.length === 0) return refuse("NoRegion", "The spec names no region that the chain grants. Name at least one.");
     if (replicas >= regions.length) return undefined;
     return refuse(
       "TooFewSeats",
@@ -187,10 +193,8 @@ function findRefusal(desired: Desired, nodes: readonly Node[] | undefined): Layo
   return undefined;
 }
 
-const weights = (desired: Desired): readonly WeightedMember[] => [
-  ...desired.regions.map((region) => ({ id: region.name, power: region.weight, region: region.name })),
-  ...desired.members,
-];
+const weights = ({ regions }: Desired): readonly WeightedMember[] =>
+  regions.map((region) => ({ id: region.name, power: region.weight, region: region.name }));
 
 /** Power by region, in the order in which members first name it. */
 export function regionPowers(members: readonly WeightedMember[]): readonly (readonly [string, number])[] {

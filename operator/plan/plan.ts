@@ -5,20 +5,22 @@
 import type { Action } from "./actions.ts";
 import { type GatewayRevisions, gatewayRevisions } from "./blue-green/gateways.ts";
 import { planBlueGreen } from "./blue-green/plan.ts";
-import { planGenesis, planIdentities, planKeys, planServices } from "./bootstrap.ts";
+import { planGenesis, planIdentities, planKeys, planServices, seatsOfCard } from "./bootstrap.ts";
 import { planCanary, type SamplingRequest, samplingRequestOf } from "./canary.ts";
 import { deriveFacts, type Facts } from "./derived-facts.ts";
 import type { Desired } from "./desired-state.ts";
 import { type Claim, planLock } from "./disruption-lock.ts";
 import { planConvictions } from "./equivocator-key-replacement.ts";
 import { planDeletion, planFinalizer, planHibernation } from "./hibernation-and-deletion.ts";
-import { planDismissals, planExternalMembers, planParameters } from "./learner-and-parameter-changes.ts";
+import { planDismissals, planParameters } from "./learner-and-parameter-changes.ts";
 import type { Snapshot } from "./observed-state-types.ts";
 import { planBudgets } from "./pod-disruption-budgets.ts";
 import { planProtocol } from "./protocol-upgrade.ts";
 import { planPods, planReplacements, planRetirement } from "./repair.ts";
 import { planRollout } from "./rolling-update.ts";
 import { planScale } from "./scale.ts";
+import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
+import type { MemberChange } from "./governance-transaction-types.ts";
 import { computeStatus, type SwarmStatus } from "./status.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
@@ -33,6 +35,8 @@ export interface Plan {
   readonly watch: SamplingRequest | undefined;
   /** Revisions that gateways are made from. */
   readonly gateways: GatewayRevisions;
+  /** Seats of the card to publish; undefined for none. */
+  readonly card: readonly MemberChange[] | undefined;
   /** Every decision with its reason, for `explainPlan`. */
   readonly decisions: readonly Decision[];
 }
@@ -42,6 +46,7 @@ type SubPlanner = (facts: Facts) => readonly Decision[];
 /** Sub-planners in order of urgency, which is the order in which claims are granted. */
 const activePlanners: readonly SubPlanner[] = [
   planFinalizer,
+  planStanding,
   planPlacement,
   planServices,
   planBudgets,
@@ -51,21 +56,22 @@ const activePlanners: readonly SubPlanner[] = [
   planGenesis,
   planReplacements,
   planConvictions,
+  planProfile,
   planBlueGreen,
   planScale,
   planDismissals,
   planParameters,
   planProtocol,
-  planExternalMembers,
   planRollout,
   planCanary,
   planRetirement,
+  planUngranted,
 ];
 
 export function plan(desired: Desired, snapshot: Snapshot, now: number): Plan {
   const facts = deriveFacts(desired, snapshot, now);
-  const decided = selectPlanners(facts).flatMap((concern) => concern(facts));
-  const inactive = desired.hibernate || snapshot.swarm.deleting || desired.paused;
+  const decided = selectPlanners(facts).flatMap((concern) => concern(facts)).filter(({ kind }) => kind !== "claim" || facts.standing === "member");
+  const inactive = desired.hibernate || snapshot.swarm.deleting || desired.paused || facts.standing === "expelled";
   const claims = decided.filter((each): each is Claim => each.kind === "claim");
   const lockPlan = inactive ? { actions: [], waits: [] } : planLock(facts, claims);
   const decisions = [...decided, ...lockPlan.waits];
@@ -76,15 +82,16 @@ export function plan(desired: Desired, snapshot: Snapshot, now: number): Plan {
     requeueAfterMs: requeueDelayMs(facts, decisions),
     watch: samplingRequestOf(facts),
     gateways: gatewayRevisions(facts),
+    card: desired.joins ? seatsOfCard(facts) : undefined,
     decisions,
   };
 }
 
-function selectPlanners({ desired, snapshot }: Facts): readonly SubPlanner[] {
+function selectPlanners({ desired, snapshot, standing }: Facts): readonly SubPlanner[] {
   if (snapshot.swarm.deleting) return [planDeletion];
   if (desired.paused) return [];
   if (desired.hibernate) return [planFinalizer, planHibernation];
-  return activePlanners;
+  return standing === "expelled" ? [planFinalizer, planStanding, planPods] : activePlanners;
 }
 
 function planPlacement({ layout }: Facts): readonly Decision[] {

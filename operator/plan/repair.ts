@@ -6,7 +6,7 @@ import { revisionFor } from "./blue-green/revision-for-pod.ts";
 import { describeLoss } from "./bootstrap.ts";
 import type { Chain } from "./chain-state.ts";
 import { isNodeReachable } from "./chain-state.ts";
-import { type Facts, type Identity, isConvicted, isGivenUp, isKept, type Seat } from "./derived-facts.ts";
+import { type Facts, type Identity, isConvicted, isKept, type Seat } from "./derived-facts.ts";
 import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
 import type { Pod, Snapshot } from "./observed-state-types.ts";
 import { powerOf } from "./placement.ts";
@@ -108,28 +108,18 @@ export function planReplacements(facts: Facts): readonly Decision[] {
       return seat.candidate ? planReplacement(facts, chain, seat, seat.candidate) : [];
     }),
     ...(orphans.length > 0 && chain.available < chain.quorum
-      ? [waitForExternalAdmission(facts, chain) ?? reportQuorumLost(chain)]
+      ? [waitForOtherSites(chain, facts.snapshot) ?? reportQuorumLost(chain)]
       : []),
   ];
 }
 
-/** Reason of a wait for another institution, which alone can have a new validator admitted. */
-export const admissionRequired = "AdmissionRequired";
-
-/**
- * Says that the chain goes on without the seats here, none of which is left to ask it for successors. Undefined while
- * one may come back, or a successor is admitted already and catches up.
- */
-function waitForExternalAdmission({ seats }: Facts, { current, quorum }: Chain): Decision | undefined {
-  const mayAsk = seats.some(
-    ({ member, holder, candidate }) =>
-      (member && holder && !isGivenUp(holder)) || candidate?.report?.sets.kind === "verified",
-  );
-  if (mayAsk || powerOf(current.members.filter(({ managed }) => !managed)) < quorum) return undefined;
+/** Says that the chain may go on unseen; undefined if it is seen, or cannot go on without the seats here. */
+export function waitForOtherSites({ current, quorum, trusted }: Chain, { remote }: Snapshot): Decision | undefined {
+  if (trusted || powerOf(current.members.filter(({ managed }) => !managed)) < quorum) return undefined;
   return wait(
     "Repair",
-    admissionRequired,
-    "No validator is left here that could ask the chain to admit a new one. Another institution has to submit the admission: docs/operations/governance.md says how.",
+    "ChainNotSeen",
+    `No quorum is seen voting from here. The other sites may be down, not started or unreachable, or may have expelled this one: ask them. ${remote?.problem ?? ""}`.trimEnd(),
   );
 }
 

@@ -11,6 +11,7 @@ import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from
 import { type Change, diffPowers, movedPower, stepTowards } from "./membership-steps.ts";
 import type { SetMember } from "./observed-state-types.ts";
 import { regionPower } from "./placement.ts";
+import { isGoverned, ownSite } from "./sites.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
 /** The next set on the way to the layout, or the reason why it waits. */
@@ -29,7 +30,7 @@ export function planScale(facts: Facts): readonly Decision[] {
   const ready = new Map(blockers.filter(({ blocker }) => !blocker).map(({ identity }) => [identity.seat, identity]));
   const goal = goalOf(facts, chain, ready);
   const changes = diffPowers(chain.current.members, goal);
-  const regions = requiredNow(desired.requiredRegions, goal);
+  const regions = requiredNow(desired, chain, goal);
   const rules = sameRecord(regions, chain.current.requiredRegions) && haveZones(chain.current.members, goal);
   if (changes.length === 0 && joining.length === 0 && rules) return [];
   if (busy) return [busy];
@@ -51,11 +52,12 @@ function goalOf(facts: Facts, chain: Chain, ready: ReadonlyMap<string, Identity>
   const unknown = unknownZones(facts);
   const own = new Map(members.filter(({ managed }) => managed).map((member) => [member.id, member]));
   const planned = layout.kind === "placed" ? layout.seats : [];
+  const granted = (isGoverned(desired, chain) && ownSite(desired, chain)?.regions) || desired.regions;
   const goal = new Map<string, SetMember>();
   const stay: SetMember[] = [];
   for (const region of new Set([...planned, ...own.values()].map((each) => each.region))) {
     const able = planned.filter((plan) => plan.region === region && (own.has(plan.id) || ready.has(plan.id)));
-    const wanted = planned.some((plan) => plan.region === region);
+    const wanted = granted.some(({ name }) => name === region);
     // A region keeps its present seats while all of its planned ones are still to come.
     if (wanted && able.length === 0)
       stay.push(...members.filter((member) => member.managed && member.region === region));
@@ -138,7 +140,7 @@ function setMembers(
 /** The transaction that asks for the set. `ready`: the identities that bring new keys, by seat. */
 export function setMembersBody(
   desired: Desired,
-  { current }: Chain,
+  chain: Chain,
   next: readonly SetMember[],
   ready: ReadonlyMap<string, Identity>,
 ): TransactionBody {
@@ -151,22 +153,24 @@ export function setMembersBody(
         region: member.region,
         zones: member.zones,
         keys: { blsKey: member.blsKey, peerKey: member.peerKey },
-        proofOfPossession: current.members.some(({ blsKey }) => blsKey === member.blsKey)
+        proofOfPossession: chain.current.members.some(({ blsKey }) => blsKey === member.blsKey)
           ? undefined
           : ready.get(member.id)?.keys?.proofOfPossession,
       }),
     ),
-    requiredRegions: requiredNow(desired.requiredRegions, next),
+    requiredRegions: requiredNow(desired, chain, next),
   };
 }
 
 /** Required regions that the members can serve; the others become required once their seats are there. */
 function requiredNow(
-  required: Readonly<Record<string, number>>,
+  desired: Desired,
+  chain: Chain,
   members: readonly SetMember[],
 ): Record<string, number> {
+  if (isGoverned(desired, chain)) return chain.current.requiredRegions;
   return Object.fromEntries(
-    Object.entries(required)
+    Object.entries(desired.requiredRegions)
       .filter(([region, minPower]) => regionPower(members, region) >= minPower)
       .toSorted(([a], [b]) => (a < b ? -1 : 1)),
   );

@@ -16,13 +16,16 @@ import { describeConviction, seatConvicted } from "./equivocator-key-replacement
 import type { Condition, ConditionType, PlannerState, SeatMemory } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
 import { evictionsOf } from "./pod-disruption-budgets.ts";
-import { admissionRequired } from "./repair.ts";
+import { waitForOtherSites } from "./repair.ts";
+import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 
 export interface SeatStatus {
   readonly seat: string;
   readonly region: string;
+  /** For a seat that runs elsewhere: its site, or "" if it has none. */
+  readonly runBy?: string;
   /** Power in the current set; 0 when the seat is not in it. */
   readonly power: number;
   /** The identity that holds the seat, or is to take it; "" when there is none. */
@@ -49,6 +52,8 @@ export interface SwarmStatus {
     readonly budgetLeft: number;
   };
   readonly seats: readonly SeatStatus[];
+  readonly sites: readonly SiteStatus[];
+  readonly requiredRegions: readonly { readonly name: string; readonly power: number }[];
   /** What the disruption lock is held for; "" when it is free. */
   readonly disruption: string;
   /** Undefined when the spec asks for no canary. */
@@ -76,6 +81,8 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
       budgetLeft: chain ? Math.max(0, chain.available - chain.quorum) : 0,
     },
     seats: [...here.map((seat) => seatStatus(facts, seat)), ...(chain ? externalSeats(chain, here) : [])],
+    sites: describeSites(facts.desired, chain),
+    requiredRegions: Object.entries(chain?.current.requiredRegions ?? {}).map(([name, power]) => ({ name, power })),
     disruption: snapshot.lock?.id ?? "",
     conditions: computeConditions(facts, decisions, rollouts, now),
     canary: describeCanary(facts, trial, decisions),
@@ -107,8 +114,8 @@ function seatStatus({ chain, desired }: Facts, { id, plan, member, holder, candi
 const externalSeats = ({ current, voting }: Chain, here: readonly Seat[]): readonly SeatStatus[] =>
   current.members
     .filter(({ managed, id }) => !managed && here.every((seat) => seat.id !== id))
-    .map(({ id, region, power }): SeatStatus => {
-      const held = { identity: "", generation: 0, replacedAt: undefined };
+    .map(({ id, region, power, site = "" }): SeatStatus => {
+      const held = { identity: "", generation: 0, replacedAt: undefined, runBy: site };
       return { ...held, seat: id, region, power, role: "validator", voting: voting.get(id) ?? "unknown" };
     });
 
@@ -171,7 +178,7 @@ function computeConditions(
     GenesisMatches: genesisCondition(facts),
     Degraded: degradedCondition(facts),
     PlacementSatisfied: placementCondition(facts),
-    QuorumAvailable: quorumCondition(facts, decisions),
+    QuorumAvailable: quorumCondition(facts),
     RolloutHealthy: rolloutCondition(facts, decisions, rollouts),
     EvictionAllowed: evictionCondition(facts),
     ZonesAvailable: zonesCondition(facts),
@@ -193,7 +200,7 @@ function readyCondition(facts: Facts, decisions: readonly Decision[]): Condition
   if (layout.kind === "refused" && !chain) return no(layout.reason, layout.message);
   if (!chain)
     return no("Starting", firstWait(decisions, "Bootstrap")?.message ?? "Volumes and pods are being created.");
-  const stopped = quorumCondition(facts, decisions);
+  const stopped = quorumCondition(facts);
   if (stopped.status !== "True") return { ...stopped, status: "False" };
   const convicted = convictionCondition(facts);
   if (convicted) return { ...convicted, status: "False" };
@@ -236,6 +243,7 @@ function progressingCondition(facts: Facts, decisions: readonly Decision[]): Con
 function genesisCondition({ snapshot, desired }: Facts): ConditionValue {
   if (!snapshot.genesis) return unknown("NoChain", "The chain has not started.");
   const { differs = [] } = snapshot.genesis;
+  if (desired.site) return yes("Joined", `The site has the genesis of chain ${snapshot.genesis.chainName}.`);
   if (differs.length === 0) return yes("AsSpecified", "The chain started from spec.genesis.");
   const more = differs.length > 5 ? ` and ${differs.length - 5} more` : "";
   return no(
@@ -278,7 +286,7 @@ function placementCondition(facts: Facts): ConditionValue {
       "ZoneUnknown",
       `The chain has no residency zone ${unknown.join(" and no ")}, only those that it began with: ${snapshot.genesis?.zones?.join(", ") || "none"}. Correct spec.regions; until then the seats of its regions keep their present zones.`,
     );
-  if (chain && desired.surviveRegionLoss) {
+  if (chain && facts.spec.surviveRegionLoss) {
     const fault = faultPower(chain.current.members, desired.faultModel);
     const heavy = regionPowers(chain.current.members).find(([, held]) => held > fault);
     if (heavy)
@@ -290,16 +298,25 @@ function placementCondition(facts: Facts): ConditionValue {
   return yes("Placed", layout.message);
 }
 
-function quorumCondition({ chain, desired, snapshot }: Facts, decisions: readonly Decision[]): ConditionValue {
+/** Names the other sites whose seats do not vote, with a leading space; "" if there are none. */
+function describeAbsent(desired: Facts["desired"], chain: Chain): string {
+  const absent = describeSites(desired, chain).filter(
+    ({ own, seats, voting }) => !own && seats > 0 && (voting === "no" || voting === "partly"),
+  );
+  return absent.length === 0 ? "" : ` Sites with absent seats: ${absent.map(({ name }) => name).join(", ")}.`;
+}
+
+function quorumCondition({ chain, desired, snapshot, standing }: Facts): ConditionValue {
   if (desired.hibernate) return hibernating;
   if (!chain) return no("NoChain", "The chain has not started.");
-  if (chain.available >= chain.quorum) return yes("QuorumVoting", quorumNumbers(chain));
-  // No local validator sees the chain any more, but it continues elsewhere.
-  const cutOff = decisions.find((each) => each.kind === "wait" && each.reason === admissionRequired);
-  if (cutOff?.kind === "wait") return unknown(cutOff.reason, cutOff.message);
+  const outside = describeStanding(standing, desired, snapshot);
+  if (outside) return unknown(outside.reason, outside.message);
+  if (chain.available >= chain.quorum) return yes("QuorumVoting", quorumNumbers(chain) + describeAbsent(desired, chain));
   const waiting = snapshot.reports.filter(({ role }) => role === "waiting").length;
   if (!chain.trusted && chain.reporting === 0 && waiting > 0)
     return unknown("GenesisRequested", `${waiting} validators are still receiving their genesis document.`);
+  const cutOff = waitForOtherSites(chain, snapshot);
+  if (cutOff?.kind === "wait") return unknown(cutOff.reason, cutOff.message);
   if (!chain.trusted)
     return unknown(
       "TooFewReports",

@@ -46,7 +46,7 @@ export function bookRange(before: Books | undefined, range: BlockRange, upTo = r
   const genesis = genesisSchema.safeParse(parseCanonicalJson(range.genesis)).data;
   const next = (before?.height ?? 0) + 1;
   if (range.first !== next) return refuse(`the range begins at height ${range.first}, the books need ${next}`);
-  const restored = genesis?.restored?.statement;
+  const restored = genesis?.restored;
   if (
     before &&
     before.chainId !== chainId &&

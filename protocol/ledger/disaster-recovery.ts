@@ -2,46 +2,56 @@
  * Restores a chain from a checkpoint of another one whose validators and keys are lost: the statement by which its
  * governance set allows this, and the state that the new chain begins with.
  *
- * Accounts, institutions, governance, zones, money issued, the history and the executed keys carry over, so heights
- * continue and nothing executes twice. The chain's id, the validator set, epochs, coverage and the beacon start anew.
+ * Accounts, institutions, governance keys, zones, money issued, the history and the executed keys carry over, so heights
+ * continue and nothing executes twice. The id, sites, validators, epochs, coverage and the beacon start anew.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
-import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { hexToBytes } from "@noble/hashes/utils.js";
 import { concat } from "../codec/binary-reader-writer.ts";
 import { domain } from "../codec/certificate.ts";
 import { type Digest, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { initialChainState } from "./chain-state.ts";
-import { canonicalJson, type Genesis, type Recovery } from "./genesis.ts";
+import { type Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
 import type { Governance } from "./governance-transaction.ts";
 import type { SnapshotContent } from "./snapshot-codec.ts";
 
-/** Returns the bytes that the governance set signs: the statement's hash under a domain of its own, 32 bytes. */
-export function recoveryBytes(statement: Recovery["statement"]): Uint8Array {
-  return sha256(concat(domain("recovery"), sha256(utf8ToBytes(canonicalJson(statement)))));
+/**
+ * A recovery statement allows one genesis. The signatures are no part of that document, so different signers cannot
+ * start different chains from it.
+ */
+export interface Recovery {
+  /** SHA-256 of the new genesis document, which is the new chain's id; hexadecimal. */
+  readonly genesis: string;
+  /** ed25519 signatures of `recoveryBytes`, with their public keys; hexadecimal. */
+  readonly signatures: readonly { readonly key: string; readonly signature: string }[];
 }
 
+type Verify = (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+
+/** Returns the 32 bytes that the governance set signs. */
+export const recoveryBytes = (genesis: string): Uint8Array => sha256(concat(domain("recovery"), hexToBytes(genesis)));
+
 /**
- * Returns why the statement is not valid under the governance set of the restored state; "" if it is. Without
- * governance keys, an operator's signature is enough.
+ * Returns why the statement does not allow the chain `chainId` under the governance set of the restored state; "" if it
+ * does. Without governance keys, the operators of all sites have to sign.
  */
 export function checkRecoveryStatement(
-  { statement, signatures }: Recovery,
-  { keys, threshold, sites = [] }: Pick<Governance, "keys" | "threshold" | "sites">,
-  verify: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean,
+  { genesis, signatures }: Recovery,
+  chainId: string,
+  { keys, threshold, sites = [] }: Pick<Governance, "keys" | "threshold"> & Partial<Pick<Governance, "sites">>,
+  verify: Verify,
 ): string {
-  const bytes = recoveryBytes(statement);
-  const [signers, needed] = keys.length > 0 ? [keys, threshold] : [sites.map(({ operator }) => operator), 1];
-  const good = new Set(
-    signatures.flatMap(({ key, signature }) => {
-      const publicKey = signers[key];
-      return publicKey !== undefined && verify(hexToBytes(publicKey), bytes, hexToBytes(signature)) ? [key] : [];
-    }),
+  if (genesis !== chainId) return `the recovery statement allows another genesis, ${genesis}`;
+  const operators = sites.flatMap(({ operator }) => operator ?? []);
+  const [signers, needed] = keys.length > 0 ? [keys, threshold] : [operators, Math.max(1, sites.length)];
+  const good = signers.filter((signer) =>
+    signatures.some(
+      ({ key, signature }) => key === signer && verify(hexToBytes(key), recoveryBytes(chainId), hexToBytes(signature)),
+    ),
   );
-  if (good.size < needed)
-    return `the recovery statement has ${good.size} good signatures of the ${needed} that governance asks for`;
-  if (statement.settledHeight < statement.height) return "the recovery statement settles less than it restores";
-  return "";
+  if (good.length >= needed) return "";
+  return `the recovery statement has ${good.length} good signatures of the ${needed} that governance asks for`;
 }
 
 export type RestoredState =
@@ -66,6 +76,7 @@ export function restoredState(content: SnapshotContent, genesis: Genesis, chainI
   const reused = first.set.usedKeys.find((key) => state.set.usedKeys.includes(key));
   if (reused !== undefined) return { kind: "refused", reason: "a member's key was used on the chain that is restored" };
   const { zones, expiryWindow, duplicateWindow, institutions, governance, issued, settledPayments } = state;
+  const { keys, threshold, protocol } = governance;
   const set = { ...first.set, usedKeys: [...state.set.usedKeys, ...first.set.usedKeys] };
   const restored = {
     ...first,
@@ -74,7 +85,7 @@ export function restoredState(content: SnapshotContent, genesis: Genesis, chainI
     expiryWindow,
     duplicateWindow,
     institutions,
-    governance: { ...governance, sites: first.governance.sites, usedCards: first.governance.usedCards },
+    governance: { ...first.governance, keys, threshold, protocol },
     issued,
     settledPayments,
   };

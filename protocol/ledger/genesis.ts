@@ -128,27 +128,17 @@ export const accountSchema = z.strictObject({
   perDayLimit: amount.optional(),
 });
 
-const maxKeyIndex = maxGovernanceKeys - 1;
-const recoverySignature = z.strictObject({ key: z.int().min(0).max(maxKeyIndex), signature: hex(64) });
-
-/** The statement by which a chain's governance set allows another chain to continue from one of its checkpoints. */
-export const recoverySchema = z.strictObject({
-  statement: z.strictObject({
-    action: z.literal("restore-chain"),
-    /** Id of the chain that is restored. */
-    chainId: hex(32),
-    height: z.int().min(1),
-    /** State root certified at that height. */
-    stateRoot: hex(32),
-    /** The last height known to have settled. Payments above `height` up to this one have to be submitted again. */
-    settledHeight: z.int().min(1),
-    /** Name of the chain that continues. */
-    chainName: name,
-  }),
-  /** ed25519 signatures, by position in the governance set of the restored state (`disaster-recovery.ts`). */
-  signatures: z.array(recoverySignature).min(1).max(maxGovernanceKeys),
+/** The checkpoint of another chain from which a chain continues (`disaster-recovery.ts`). */
+export const restorePointSchema = z.strictObject({
+  /** Id of the chain that is restored. */
+  chainId: hex(32),
+  height: z.int().min(1),
+  /** State root certified at that height. */
+  stateRoot: hex(32),
+  /** The last height known to have settled. Payments above `height` up to this one have to be submitted again. */
+  settledHeight: z.int().min(1),
 });
-export type Recovery = z.output<typeof recoverySchema>;
+export type RestorePoint = z.output<typeof restorePointSchema>;
 
 const governanceSchema = z.strictObject({
   threshold: z.int().min(1),
@@ -191,7 +181,7 @@ export const genesisSchema = z
      * Present if the chain continues a restored state. Institutions, accounts, zones, governance and both windows
      * then come from that state.
      */
-    restored: recoverySchema.optional(),
+    restored: restorePointSchema.optional(),
   })
   .superRefine((genesis, context) => {
     const issue = (path: (string | number)[], message: string) => context.addIssue({ code: "custom", path, message });
@@ -249,8 +239,8 @@ export const genesisSchema = z
     if (keys.length === 0 && (sites.length !== 1 || !sites[0]?.operator))
       issue(["governance"], "needs a key, or a single site with an operator");
     const { restored } = genesis;
-    if (restored && restored.statement.chainName !== genesis.chainName)
-      issue(["restored", "statement", "chainName"], `allows another chain than ${genesis.chainName}`);
+    if (restored && restored.settledHeight < restored.height)
+      issue(["restored", "settledHeight"], "is below the checkpoint's height");
     if (restored && genesis.institutions.length + genesis.accounts.length > 0)
       issue(["restored"], "brings institutions and accounts of its own: the document has none");
   });

@@ -165,7 +165,7 @@ export async function readArchivedRange(
   { first, fromEpoch, knownDirectory }: RangeQuery,
 ): Promise<RangeResult | undefined> {
   const { head, blobs, directory, directoryRef, directoryPath } = snapshot;
-  const start = (genesis.restored?.statement.height ?? 0) + 1;
+  const start = (genesis.restored?.height ?? 0) + 1;
   if (first < Math.max(start, head.from)) throw new BlockPrunedError(Math.max(start, head.from));
   if (first > head.height) return undefined;
   const { range } = await segmentAt(snapshot, first);

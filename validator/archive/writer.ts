@@ -74,7 +74,7 @@ export async function extendArchive(context: WriterContext): Promise<boolean> {
 /** A restored chain continues the earlier chain's archive from the restored height, if that is in the same store. */
 async function firstHead({ chain, blobs, onProblem }: WriterContext): Promise<ArchiveHead> {
   if (!chain.genesis.restored) return emptyHead;
-  const { chainId, height } = chain.genesis.restored.statement;
+  const { chainId, height } = chain.genesis.restored;
   const earlier = await loadHead(blobs.store, chainId);
   if (!earlier || earlier.height < height || earlier.from > height) {
     if (earlier) onProblem(`the archive of chain ${chainId} lacks the restored height ${height}, and is not continued`);

@@ -70,8 +70,8 @@ const schema = z.strictObject({
   manifest: manifestKey.optional(),
   /** SHA-256 of the manifest, hexadecimal. */
   manifestDigest: hash.optional(),
-  /** State to restore to the validators: the height and the root (hexadecimal) in the recovery statement. */
-  restore: z.strictObject({ height: z.int().min(1), stateRoot: hash }).optional(),
+  /** State to restore to the validators: its height and root (hexadecimal), and the signed recovery statement (JSON). */
+  restore: z.strictObject({ height: z.int().min(1), stateRoot: hash, recovery: z.string().max(65_536) }).optional(),
   /** Timeout for requests to validators, ms. Each received checkpoint part extends it by one second. */
   timeout: z.int().min(1_000).max(86_400_000).default(3_600_000),
 });

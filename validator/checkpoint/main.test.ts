@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
-import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { startBucket } from "./testing/fake-bucket.ts";
 import { archiveCheckpoint } from "./testing/recorded-checkpoint.ts";
@@ -33,24 +32,20 @@ async function run(cwd: string, config: object, ...args: readonly string[]) {
   return { code, stdout, stderr };
 }
 
-test("finds a checkpoint in the store without its cluster, and signs a recovery statement for it", async () => {
+test("finds a checkpoint in the store without its cluster, with all that `swarm found --from` needs", async () => {
   const folder = makeFolder();
   const { chain } = await archiveCheckpoint(join(folder, "store"), join(folder, "scratch"));
   const genesis = encodeGenesis(chain.genesis);
   const config = { chainId: sha256Hex(genesis), destination: { directory: "store" } };
-  const { manifest, manifestDigest, height } = JSON.parse((await run(folder, config, "list")).stdout);
-  for (const key of ["1", "2"]) writeFileSync(join(folder, `${key}.hex`), key.repeat(64));
-  const statement = ["--settled-height", `${height}`, "--chain-name", "next"];
-  const keys = ["--sign", "0:1.hex", "--sign", "1:2.hex"];
-  const { stdout } = await run(folder, { ...config, manifest, manifestDigest }, "recovery", ...statement, ...keys);
-  expect(parseRecovery(stdout)).toMatchObject({
-    statement: { chainId: config.chainId, height, settledHeight: height, chainName: "next" },
-    signatures: [{ key: 0 }, { key: 1 }],
+  expect(JSON.parse((await run(folder, config, "list")).stdout)).toMatchObject({
+    chainId: config.chainId,
+    height: expect.any(Number),
+    stateRoot: expect.stringMatching(/^[0-9a-f]{64}$/),
   });
 });
 
-test("signing a statement without naming a checkpoint reports an error", async () => {
-  const args = ["recovery", "--settled-height", "8", "--chain-name", "next"];
+test("verifying without naming a checkpoint reports an error", async () => {
+  const args = ["verify"];
   expect(await run(makeFolder(), { destination: { directory: "store" } }, ...args)).toMatchObject({
     code: 1,
     stderr: expect.stringContaining("names no manifest"),

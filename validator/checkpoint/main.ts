@@ -2,27 +2,22 @@
  * The checkpoint program: `checkpoint COMMAND --config FILE`. It runs in a pod of its own, so that no validator has the
  * credentials of a store.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { pino } from "pino";
-import { openGovernanceKey } from "../../lib/keys/governance-key.ts";
-import { createKeyring } from "../../lib/keys/keyring.ts";
 import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
-import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import {
   catchStoreError,
   runBackup,
   runPruning,
   runTrailArchival,
   runVerification,
-  toFailedOutcome,
 } from "./backup-run.ts";
 import { type CheckpointConfig, readConfig } from "./config.ts";
 import { openDestination } from "./object-store-factory.ts";
 import { type RestoreOptions, restoreChain } from "./restore.ts";
 import { type ListedCheckpoint, listCheckpoints } from "./retention.ts";
 import { createValidatorSource } from "./validator-checkpoint-reader.ts";
-import { openManifest } from "./verify.ts";
 
 /** Exit code for a configuration that cannot work, so that a restart is pointless. */
 const exConfig = 78;
@@ -35,9 +30,6 @@ trails  archive new parts of the validators' audit trails; take does that too
 prune   remove old checkpoints, never the last verified one
 list    one line of JSON per checkpoint, ascending by height
 restore give the members of a restored chain the state of the one that \`manifest\` names
-recovery --settled-height N --chain-name NAME --sign POSITION:FILE [--sign …] [--recovery FILE]
-        print the statement that allows a chain of that name to go on from \`manifest\`, signed with keys of the
-        governance set (docs/operations/hardware-keys.md says what FILE may hold); --recovery adds to the signatures of another
 `;
 
 const log = pino({ name: "checkpoint", level: process.env["LOG_LEVEL"] ?? "info" }, pino.destination(2));
@@ -57,27 +49,6 @@ const commands: Readonly<Record<string, Command>> = {
   prune: runPruning,
   trails: runTrailArchival,
   restore: restoreChain,
-  recovery: async ({ config, store }) => {
-    const { manifest, manifestDigest } = config;
-    if (manifest === undefined) return noManifestOutcome;
-    const opened = await openManifest(store, manifest, { chainId: config.chainId, digest: manifestDigest });
-    if (opened.kind === "failed") return toFailedOutcome(opened);
-    const settledHeight = Number(values["settled-height"]);
-    const chainName = values["chain-name"] ?? "";
-    const keyring = createKeyring();
-    try {
-      const signers = await Promise.all((values.sign ?? []).map((text) => openGovernanceKey(keyring, text)));
-      const before = values.recovery === undefined ? undefined : readFileSync(values.recovery, "utf8");
-      const text = JSON.stringify(await signRecovery(opened.manifest, { settledHeight, chainName }, signers, before));
-      if (!parseRecovery(text)) throw new Error("the options make no statement: see --help");
-      process.stdout.write(`${text}\n`);
-      return {};
-    } catch (error) {
-      return { failure: { reason: "Refused", message: error instanceof Error ? error.message : String(error) } };
-    } finally {
-      keyring.close();
-    }
-  },
   list: async ({ config, store }) => {
     for await (const each of listCheckpoints(store, config.chainId)) process.stdout.write(`${formatListEntry(each)}\n`);
     return {};
@@ -86,19 +57,15 @@ const commands: Readonly<Record<string, Command>> = {
 
 function formatListEntry(each: ListedCheckpoint): string {
   if (each.kind === "unreadable") return JSON.stringify({ manifest: each.key, failure: each.failure });
-  const { height, epoch, stateRoot, time } = each.manifest;
+  const { chainId, height, epoch, stateRoot, time } = each.manifest;
   const { key: manifest, digest: manifestDigest, verification } = each;
-  return JSON.stringify({ manifest, manifestDigest, height, epoch, stateRoot, time, verification });
+  return JSON.stringify({ manifest, manifestDigest, chainId, height, epoch, stateRoot, time, verification });
 }
 
 const { values, positionals } = parseArgs({
   options: {
     config: { type: "string" },
     help: { type: "boolean", short: "h" },
-    "settled-height": { type: "string" },
-    "chain-name": { type: "string" },
-    sign: { type: "string", multiple: true },
-    recovery: { type: "string" },
   },
   allowPositionals: true,
 });

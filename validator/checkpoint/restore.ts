@@ -34,10 +34,10 @@ export async function restoreChain(options: RestoreOptions): Promise<RunOutcome>
   while (waiting.size > 0 && !deadline.aborted) {
     for (const member of [...waiting]) {
       // A large state from a slow store may outlast the deadline, so a transfer in progress is not aborted.
-      let sent = await sendState(store, opened, member, options.signal);
+      let sent = await sendState(options, opened, member);
       // A member that restarted has lost the earlier parts and rejects the rest. Resend everything once.
       if (sent.kind === "failed" && sent.reason === "Forged")
-        sent = await sendState(store, opened, member, options.signal);
+        sent = await sendState(options, opened, member);
       if (sent.kind === "sent") waiting.delete(member);
       else last = sent;
       if (last.reason === "Forged") return toFailedOutcome(last);
@@ -72,10 +72,9 @@ async function openRestoreManifest(
 type SendResult = { readonly kind: "sent" } | Failure;
 
 async function sendState(
-  store: ObjectStore,
+  { store, config, signal }: RestoreOptions,
   { manifest }: OpenedManifest,
   member: RestoreTarget,
-  signal: AbortSignal,
 ): Promise<SendResult> {
   try {
     const phase = await member.getPhase(signal);
@@ -88,7 +87,7 @@ async function sendState(
         if (read.kind === "failed") return read;
         await member.provideState(index++, { case: kind, value: read.bytes }, signal);
       }
-    await member.provideState(index, { case: "end", value: true }, signal);
+    await member.provideState(index, { case: "end", value: Buffer.from(config.restore?.recovery ?? "") }, signal);
     return { kind: "sent" };
   } catch (error) {
     if (error instanceof StoreError) return failed(error.reason, error.message);

@@ -77,9 +77,7 @@ export interface RestoreTarget {
   /** Sends the state. Rejects with `ConnectError`; with FAILED_PRECONDITION when the member refuses. */
   provideState(
     index: number,
-    part:
-      | { readonly case: "state" | "keys"; readonly value: Uint8Array }
-      | { readonly case: "end"; readonly value: true },
+    part: { readonly case: "state" | "keys" | "end"; readonly value: Uint8Array },
     signal: AbortSignal,
   ): Promise<void>;
 }

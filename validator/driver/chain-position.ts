@@ -38,7 +38,7 @@ interface ChainPositionOptions {
 export function openChainPosition(options: ChainPositionOptions, ownKey: string): ChainPosition {
   const { chain, store, peerName, parameters } = options;
   const kept = store.recovered.checkpoint;
-  const statement = chain.genesis.restored?.statement;
+  const statement = chain.genesis.restored;
   const opened = kept ? ledgerFromCheckpoint(chain, store.keys, kept.parts) : ledgerFromGenesis(chain, store.keys);
   if (!opened) throw new Error(`the checkpoint at height ${kept?.height} is no snapshot`);
   let ledger = opened;

@@ -88,8 +88,7 @@ export function routeBackup(
     calls.unary(async ({ index, part }, context) => {
       if (!mayOperate(context.values.get(callerKey), readers)) throw forbidden("provide a restored state");
       if (part.case === undefined) throw invalid("part", "is missing");
-      const content = part.case === "end" ? new Uint8Array(0) : part.value;
-      const result = await host.provideState({ index, kind: part.case, content });
+      const result = await host.provideState({ index, kind: part.case, content: part.value });
       if (result.kind === "refused") throw new ConnectError(result.reason, Code.FailedPrecondition);
       return result.kind === "more"
         ? {}

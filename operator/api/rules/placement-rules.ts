@@ -27,6 +27,13 @@ const celUnknown = `${celRequired}.filter(n, !(n in ${cel.regionNames}))`;
 const celOver = `${celRequired}.filter(n, n in ${cel.regionNames} && ${celRequired}[n] > ${cel.powerOf("n")})`;
 const ifRequired = (rule: string) => `!has(${celRequired}) || ${rule}`;
 
+/** A site's spec shows only a part of the chain, so `swarm found` and the planner check such a rule instead. */
+const ofWholeChain = (rule: Rule<Spec>): Rule<Spec> => ({
+  ...rule,
+  cel: `has(self.site) || ${rule.cel}`,
+  holds: (spec) => spec.site !== undefined || rule.holds(spec),
+});
+
 /** Rules in the order in which they are reported. */
 export const placementRules: readonly Rule<Spec>[] = [
   {
@@ -53,7 +60,7 @@ export const placementRules: readonly Rule<Spec>[] = [
     },
     holds: (spec) => findUnderweightRegion(spec, spec.replicas) === undefined,
   },
-  {
+  ofWholeChain({
     field: "placement.surviveRegionLoss",
     cel: `!self.placement.surviveRegionLoss || size(${celOverweight}) == 0`,
     sentence: {
@@ -66,19 +73,19 @@ export const placementRules: readonly Rule<Spec>[] = [
       },
     },
     holds: (spec) => !spec.placement.surviveRegionLoss || findOverweightRegion(spec) === undefined,
-  },
-  {
+  }),
+  ofWholeChain({
     field: "consensus.coverage.requiredRegions",
     cel: ifRequired(`size(${celUnknown}) == 0`),
     sentence: {
-      plain: "A required region does not exist. Name regions of spec.regions or spec.members.",
+      plain: "A required region does not exist. Name regions of spec.regions.",
       cel: `'No region is named %s. Use one of %s.'.format([${celUnknown}[0], self.regions.map(r, r.name)])`,
       of: (spec) =>
         `No region is named ${unknownRequired(spec)}. Use one of [${spec.regions.map(({ name }) => `"${name}"`).join(", ")}].`,
     },
     holds: (spec) => unknownRequired(spec) === undefined,
-  },
-  {
+  }),
+  ofWholeChain({
     field: "consensus.coverage.requiredRegions",
     cel: ifRequired(`size(${celOver}) == 0`),
     sentence: {
@@ -90,24 +97,16 @@ export const placementRules: readonly Rule<Spec>[] = [
       },
     },
     holds: (spec) => overRequired(spec) === undefined,
-  },
-  {
-    field: "members",
-    cel: "self.members.all(m, self.members.exists_one(o, o.blsKey == m.blsKey) && self.members.exists_one(o, o.peerKey == m.peerKey))",
-    sentence: "Two members share a key. Give each seat the keys of its own volume.",
-    holds: ({ members }) =>
-      new Set(members.map(({ blsKey }) => blsKey)).size === members.length &&
-      new Set(members.map(({ peerKey }) => peerKey)).size === members.length,
-  },
+  }),
   {
     field: "exposure.type",
-    cel: "size(self.members) == 0 || self.exposure.type != 'ClusterIP' || size(self.exposure.announce) >= self.replicas",
+    cel: "!has(self.site) || self.exposure.type == 'LoadBalancer' || size(self.exposure.announce) >= self.replicas",
     sentence:
-      "Members outside the cluster cannot connect to a ClusterIP. Set it to NodePort or LoadBalancer, or list every seat in exposure.announce.",
-    holds: ({ members, exposure, replicas }) =>
-      members.length === 0 || exposure.type !== "ClusterIP" || exposure.announce.length >= replicas,
+      "Other sites need an address for every seat. Set it to LoadBalancer, or list every seat in exposure.announce.",
+    holds: ({ site, exposure, replicas }) =>
+      !site || exposure.type === "LoadBalancer" || exposure.announce.length >= replicas,
   },
-  {
+  ofWholeChain({
     field: "rollout.promotion.stepPower",
     cel: `!has(self.rollout.promotion.stepPower) || self.rollout.promotion.stepPower <= ${cel.fault}`,
     sentence: {
@@ -117,8 +116,8 @@ export const placementRules: readonly Rule<Spec>[] = [
         `A step of ${spec.rollout.promotion.stepPower} power is more than F = ${faultOf(spec)}. Lower it, or remove it to use F.`,
     },
     holds: (spec) => (spec.rollout.promotion.stepPower ?? 0) <= faultOf(spec),
-  },
-  {
+  }),
+  ofWholeChain({
     field: "canary.seats",
     cel: `!has(self.canary) || ${celCanaryPower} <= ${cel.fault}`,
     sentence: {
@@ -128,7 +127,7 @@ export const placementRules: readonly Rule<Spec>[] = [
         `${spec.canary?.seats} canary seats hold at least ${canaryPower(spec)} power, more than F = ${faultOf(spec)}. Use fewer, or add seats.`,
     },
     holds: (spec) => canaryPower(spec) <= faultOf(spec),
-  },
+  }),
   {
     field: "autoscaling.maxSeats",
     cel: "!has(self.autoscaling) || self.autoscaling.minSeats <= self.autoscaling.maxSeats",

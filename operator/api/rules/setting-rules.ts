@@ -89,22 +89,21 @@ export const unknownInstitutionMessage = (bic: string | undefined): string =>
   `No institution has the BIC ${bic}. Add it under spec.genesis.institutions, or correct it.`;
 
 const emptyZoneMessage = (zone = "", bic = "") =>
-  `No seat may hold private data of ${zone}, the residency zone of ${bic}. Add the zone to a region or a member, or correct it.`;
+  `No seat may hold private data of ${zone}, the residency zone of ${bic}. Add the zone to a region, or correct it.`;
 
 /** Requires a seat in each institution's residency zone: with a misspelled zone, no seat would store the data. */
 function zonesHaveSeats(part: "genesis" | "gateway"): Rule<Spec> {
-  const hasSeat = (seats: string) => `self.${seats}.exists(s, has(s.zones) && i.zone in s.zones)`;
-  const celMisplaced = `self.${part}.institutions.filter(i, has(i.zone) && !(${hasSeat("regions")} || ${hasSeat("members")}))`;
+  const celMisplaced = `self.${part}.institutions.filter(i, has(i.zone) && !self.regions.exists(s, has(s.zones) && i.zone in s.zones))`;
   /** The first institution whose residency zone has no seat. */
   const misplaced = (spec: Spec) => {
-    const zones = new Set([...spec.regions, ...spec.members].flatMap((each) => each.zones));
+    const zones = new Set(spec.regions.flatMap((each) => each.zones));
     return [...spec[part].institutions].find(({ zone }) => zone !== undefined && !zones.has(zone));
   };
   return {
     field: `${part}.institutions`,
     cel: `size(${celMisplaced}) == 0`,
     sentence: {
-      plain: "No seat is in the residency zone of an institution. Add the zone to a region or a member, or correct it.",
+      plain: "No seat is in the residency zone of an institution. Add the zone to a region, or correct it.",
       cel: `${celMisplaced}.map(i, '${emptyZoneMessage("%s", "%s")}'.format([i.zone, i.bic]))[0]`,
       of: (spec) => {
         const { zone, bic } = misplaced(spec) ?? {};

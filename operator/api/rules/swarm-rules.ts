@@ -137,11 +137,11 @@ export const objectChangeRules: readonly ChangeRule<SwarmVersion>[] = [
   ),
   {
     // The chain identifies the checkpoint by its root, so its location may be corrected.
-    field: "spec.restoreFrom.recoverySecret",
-    cel: `!(${celStarted}) || (has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom) && (!has(self.spec.restoreFrom) || self.spec.restoreFrom.recoverySecret == oldSelf.spec.restoreFrom.recoverySecret))`,
+    field: "spec.restoreFrom",
+    cel: `!(${celStarted}) || has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom)`,
     sentence: "This cannot change: the chain has started. Set it back, or start a new swarm with it.",
     holds: ({ spec }, old) =>
-      !isStarted(old) || spec.restoreFrom?.recoverySecret === old.spec.restoreFrom?.recoverySecret,
+      !isStarted(old) || !spec.restoreFrom === !old.spec.restoreFrom,
   },
 ];
 
@@ -223,16 +223,10 @@ export const plannerRules: readonly PlannerRule[] = [
       return isSumRepresentable(currency, balances) ? [] : [{ field: "spec.genesis.accounts", message }];
     });
   },
-  function zonesAreWithinLimit({ spec: { regions, members } }) {
-    const zones = new Set([...regions, ...members].flatMap((each) => each.zones));
-    const message = `Regions and members name ${zones.size} residency zones, but a chain can have at most ${maxZones}. Remove some.`;
+  function zonesAreWithinLimit({ spec: { regions } }) {
+    const zones = new Set(regions.flatMap((each) => each.zones));
+    const message = `Regions name ${zones.size} residency zones, but a chain can have at most ${maxZones}. Remove some.`;
     return zones.size <= maxZones ? [] : [{ field: "spec.regions", message }];
-  },
-  function membersAvoidSeatNames({ metadata, spec }) {
-    return spec.members.flatMap(({ id }, i) => {
-      const message = `${id} is the name of one of the swarm's own seats. Give the member another name.`;
-      return isSeatName(metadata.name, spec.regions, id) ? [{ field: `spec.members.${i}.id`, message }] : [];
-    });
   },
   function announcementsNameSeats({ metadata, spec }) {
     return spec.exposure.announce.flatMap(({ seat }, i) => {

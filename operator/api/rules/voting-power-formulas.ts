@@ -2,7 +2,7 @@
 import { maxRegions } from "../spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 
-type PowerSpec = Pick<ValidatorSwarmSpec, "regions" | "members" | "faultModel">;
+type PowerSpec = Pick<ValidatorSwarmSpec, "regions" | "faultModel">;
 
 /** F, the largest power that may fail, and Q, the power that a decision needs (docs/decisions/consensus-choices.md). */
 export function faultBudget(total: number, faultModel: ValidatorSwarmSpec["faultModel"]): { F: number; Q: number } {
@@ -10,23 +10,17 @@ export function faultBudget(total: number, faultModel: ValidatorSwarmSpec["fault
   return { F, Q: total - F };
 }
 
-/** F of all regions and members in the spec. */
+/** F of all regions in the spec. */
 export const faultOf = (spec: PowerSpec) =>
   faultBudget(
     regionNames(spec).reduce((sum, name) => sum + powerOf(spec, name), 0),
     spec.faultModel,
   ).F;
 
-/** Power of a region in the spec: its weight and the members run elsewhere. */
-export const powerOf = ({ regions, members }: PowerSpec, name: string) =>
-  [...regions.filter((each) => each.name === name).map(({ weight }) => weight)]
-    .concat(members.filter(({ region }) => region === name).map(({ power }) => power))
-    .reduce((sum, power) => sum + power, 0);
+/** Power of a region in the spec. */
+export const powerOf = ({ regions }: PowerSpec, name: string) => regions.find((each) => each.name === name)?.weight ?? 0;
 
-/** Names of all regions in the spec, once each, the listed ones first. */
-export const regionNames = ({ regions, members }: PowerSpec): readonly string[] => [
-  ...new Set([...regions.map(({ name }) => name), ...members.map(({ region }) => region)]),
-];
+export const regionNames = ({ regions }: PowerSpec): readonly string[] => regions.map(({ name }) => name);
 
 /** Number of seats of the region at this position: the first regions take one more when seats do not divide evenly. */
 export function seatsOf(region: number, replicas: number, regions: number): number {
@@ -56,12 +50,11 @@ const celWeights = (regions = "self.regions") => `${regions}.map(r, has(r.weight
 export const cel = {
   /** `i` is a CEL expression for the position of a listed region. */
   weight: (i: string) => `${celWeights()}[${i}]`,
-  fault: `((${celWeights()} + self.members.map(m, m.power)).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)`,
-  /** The list may contain a region more than once. */
-  regionNames: "(self.regions.map(r, r.name) + self.members.map(m, m.region))",
+  fault: `(${celWeights()}.sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)`,
+  regionNames: "self.regions.map(r, r.name)",
   /** `name` is a CEL expression of type string. */
   powerOf: (name: string) =>
-    `(${celWeights(`self.regions.filter(r, r.name == ${name})`)} + self.members.filter(m, m.region == ${name}).map(m, m.power)).sum()`,
+    `${celWeights(`self.regions.filter(r, r.name == ${name})`)}.sum()`,
   positions,
   seatsOf: celSeatsOf,
   lightestSeat: `${positions}.map(i, ${celWeights()}[i] / (${celSeatsOf("i")} > 0 ? ${celSeatsOf("i")} : 1)).min()`,

@@ -131,6 +131,7 @@ export const genesis = z.strictObject({
     .meta({ description: "Institutions that can pay. Governance can add more later." }),
   accounts: listMap(accountSchema, ["institution", "currency"], 2_000)
     .overwrite((all) => all.toSorted(by(({ institution, currency }) => `${institution} ${currency}`)))
+    .default([])
     .meta({ description: "Settlement accounts with their opening balances. Governance can open more later." }),
   delegate,
   governance,

@@ -5,7 +5,7 @@ import { archive } from "./archive.ts";
 import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
 import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
-import { members } from "./external-members.ts";
+import { site } from "./site.ts";
 import { genesis } from "./genesis.ts";
 import { authority } from "./operator-chain-authority.ts";
 import { podTemplate } from "./pod-template.ts";
@@ -36,12 +36,12 @@ export const spec = z.strictObject({
   placement: placement.meta({ description: "Failures that the layout of the seats must survive." }),
   genesis: genesis.meta({
     description:
-      "Institutions, accounts and governance with which the chain starts. Later changes go through governance.",
+      "Institutions, accounts and governance with which the chain starts. Later changes go through governance. With `site`, list only the site's own institutions and their delegate.",
   }),
-  authority: authority.meta({ description: "The operator's key on chain, and the institution for which it acts." }),
-  members: members.meta({
+  authority: authority.meta({ description: "The operator's key on chain." }),
+  site: site.optional().meta({
     description:
-      "Seats that other institutions run. They count towards quorums, but the operator does not manage them.",
+      "Makes the swarm one site of a chain that several clusters share (docs/operations/sites.md). The operator publishes a card and waits for `swarm join`; weights, zones and governed parameters then need governance. Default: the swarm starts a chain of its own.",
   }),
   consensus: consensus.meta({ description: "Parameters of the protocol (docs/reference/parameters.md)." }),
   rollout: rollout.meta({ description: "How a new image or configuration reaches the seats." }),
@@ -55,7 +55,7 @@ export const spec = z.strictObject({
   }),
   restoreFrom: restoreFrom.optional().meta({
     description:
-      "Checkpoint from which the chain starts; `genesis` must be that of the checkpoint's swarm. Default: a new chain.",
+      "Checkpoint from which the chain starts; the operator then waits for `swarm join` (docs/operations/checkpoints.md). Default: a new chain.",
   }),
   capacity: capacity.meta({
     description: "Load from which default memory requests and volumes are computed (docs/operations/sizing.md).",

@@ -137,8 +137,4 @@ export const restoreFrom = z.strictObject({
     .extend({ manifest: anyText(1_024).meta({ description: "Key of the checkpoint's manifest in the bucket." }) })
     .optional()
     .meta({ description: "Checkpoint in an object store." }),
-  recoverySecret: objectName().meta({
-    description:
-      "Secret whose `recovery` is the statement of the last settled height, signed by the governance keys (`swarm sign-recovery`). The restored chain gets a new ID that is bound to it.",
-  }),
 });

@@ -16,7 +16,7 @@ const reachable = { "spec.exposure.type": "LoadBalancer" };
 const unknownField = "Unknown field. Remove it or correct its spelling.";
 const unknownCurrency = "Must be a currency of ISO 4217 such as EUR.";
 const noSeatInZone = (zone: string, bic: string) =>
-  `No seat may hold private data of ${zone}, the residency zone of ${bic}. Add the zone to a region or a member, or correct it.`;
+  `No seat may hold private data of ${zone}, the residency zone of ${bic}. Add the zone to a region, or correct it.`;
 const invalidSchedule =
   "Must be a schedule of five fields in UTC: minute, hour, day of month, month, day of week, such as 0 */6 * * *.";
 const secretEnv = [{ name: "A", valueFrom: { secretKeyRef: { name: "production-operator", key: "key" } } }];

@@ -2,9 +2,10 @@
  * Performs the planner's actions on the model with the API's preconditions, and detects acts that must never happen.
  */
 import type { Action } from "../actions.ts";
+import type { MemberChange } from "../governance-transaction-types.ts";
 import type { SetMember, ValidatorSet } from "../observed-state-types.ts";
 import { budgetVersion } from "./disruption-budgets.ts";
-import { editRegionOf, keysFor, type ModelChain, now, type World } from "./world.ts";
+import { editRegionOf, keysFor, type ModelChain, type ModelSpec, now, type World } from "./world.ts";
 import { podVersion, versionOf } from "./world-to-snapshot.ts";
 
 /** `changed` says whether the world changed; `breach` names a rule that the act itself broke. */
@@ -16,7 +17,7 @@ const applied: Performed = { changed: true, breach: undefined };
 const refused: Performed = { changed: false, breach: undefined };
 
 /** Changes `world` in place. */
-export function perform(world: World, action: Action): Performed {
+export function perform(world: World, action: Action, spec?: ModelSpec): Performed {
   switch (action.kind) {
     case "add-finalizer":
       return setFinalizer(world, true);
@@ -34,16 +35,8 @@ export function perform(world: World, action: Action): Performed {
       world.chain = undefined;
       return applied;
     case "write-genesis":
-      if (world.chain) return refused;
-      world.chain = {
-        genesis: action.set,
-        current: action.set,
-        pending: undefined,
-        mempool: [],
-        refused: [],
-        formerKeys: [],
-        predecessors: [],
-      };
+      if (world.chain || !spec) return refused;
+      world.chain = foundChain(spec, action.members);
       return applied;
     case "acquire-lock":
       if (world.lock || versionOf(world.lock) !== action.version) return refused;
@@ -73,6 +66,32 @@ export function perform(world: World, action: Action): Performed {
     default:
       return performOnIdentity(world, action);
   }
+}
+
+function foundChain(spec: ModelSpec, own: readonly MemberChange[]): ModelChain {
+  const { name, regions, members: others = [], parameters, requiredRegions } = spec;
+  const siteOf = (site: string, granted: ModelSpec["regions"]) => ({
+    name: site,
+    owner: "owner",
+    regions: granted.map((region) => ({ ...region, zones: [...region.zones] })),
+    institutions: [],
+    profile: { endpoints: [], authorities: [], subjects: [], protocolVersion: 2 },
+  });
+  const sites = others.map(({ id, region, power, zones }) => siteOf(id, [{ name: region, weight: power, zones }]));
+  const set: ValidatorSet = {
+    epoch: 0,
+    members: [
+      ...own.map(({ keys, proofOfPossession: _, ...member }) => ({ ...member, ...keys, managed: true, site: name })),
+      ...others.map((member) => ({ ...member, managed: false, site: member.id })),
+    ],
+    learners: [],
+    ...(sites.length > 0 && { sites: [siteOf(name, regions), ...sites] }),
+    parameters,
+    requiredRegions,
+    degradedRegions: [],
+    protocol: { version: spec.protocolVersion },
+  };
+  return { genesis: set, current: set, pending: undefined, mempool: [], refused: [], formerKeys: [], predecessors: [] };
 }
 
 function setFinalizer(world: World, value: boolean): Performed {
@@ -219,6 +238,7 @@ export function execute(chain: ModelChain): ValidatorSet | undefined {
           zones,
           ...keys,
           managed: current.members.find((member) => member.id === id)?.managed ?? true,
+          site: current.members.find((member) => member.id === id)?.site ?? id.split("-")[0],
           ...(current.members.some(({ blsKey, offender }) => offender && blsKey === keys.blsKey) && { offender: true }),
         }),
       );
@@ -240,6 +260,8 @@ export function execute(chain: ModelChain): ValidatorSet | undefined {
       const come = body.admit.map(({ learner, peerKey }) => ({ id: learner, peerKey }));
       return { ...next, learners: [...stay, ...come] };
     }
+    case "set-site-profile":
+      return { ...next, sites: current.sites?.map((site, i) => (i === 0 ? { ...site, profile: body.profile } : site)) };
     case "set-parameters":
       return { ...next, parameters: { ...current.parameters, ...body.parameters } };
     case "activate-protocol":

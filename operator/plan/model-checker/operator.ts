@@ -47,7 +47,7 @@ export function performPrefix(
   for (const action of actions.slice(0, count)) {
     const before = after ?? measure();
     const again = next.lock?.submittedAt !== undefined;
-    const result = perform(next, action);
+    const result = perform(next, action, spec);
     breach ??= result.breach;
     if (!result.changed) break;
     performed += 1;

@@ -2,10 +2,10 @@
 import type { Desired } from "../desired-state.ts";
 import { progressEvents } from "./events.ts";
 import { performPrefix, planFor, sameMemory } from "./operator.ts";
-import { emptyWorld, keysFor, type Scenario, tick, type World } from "./world.ts";
+import { emptyWorld, keysFor, type ModelSpec, type Scenario, tick, type World } from "./world.ts";
 
 /** A spec with regions `r0`, `r1`, … of these weights. */
-export function specOf(weights: readonly number[], replicas: number, change: Partial<Desired> = {}): Desired {
+export function specOf(weights: readonly number[], replicas: number, change: Partial<ModelSpec> = {}): ModelSpec {
   return {
     name: "s",
     seatPrefix: "s-",
@@ -13,7 +13,6 @@ export function specOf(weights: readonly number[], replicas: number, change: Par
     replicas,
     regions: weights.map((weight, i) => ({ name: `r${i}`, weight, zones: [] })),
     surviveRegionLoss: true,
-    members: [],
     parameters: { epochBlocks: 100 },
     requiredRegions: {},
     protocolVersion: 1,
@@ -37,21 +36,28 @@ export function specOf(weights: readonly number[], replicas: number, change: Par
     hibernate: false,
     replaced: [],
     identityTimeout: 300_000,
+    ...(change.members && { site: { chainName: "chain", owner: "owner" } }),
     ...change,
   };
 }
 
-export function createScenario(name: string, specs: readonly Desired[], more: Partial<Scenario> = {}): Scenario {
+export function createScenario(name: string, specs: readonly ModelSpec[], more: Partial<Scenario> = {}): Scenario {
   return { name, specs, nodes: 2, deletes: false, namespaced: false, ...more };
 }
+
+/** Members of other sites, `bank-1` and so on. */
+export const banksOf = (count: number, power = 2) =>
+  Array.from({ length: count }, (_, i) => `bank-${i + 1}`).map((id) => {
+    return { id, power, region: id, zones: [], ...keysFor(`key ${id}`) };
+  });
 
 const equal = (regions: number, weight: number) => Array.from({ length: regions }, () => weight);
 
 /** All scenarios for `seats` from 4 to 7, with equal and unequal powers. */
 export function scenariosOf(seats: number): readonly Scenario[] {
   const base = specOf(equal(4, 2), seats);
-  const bank = { id: "bank-1", power: 2, region: "bank", zones: [], ...keysFor("key bank-1") };
-  const three = specOf(equal(3, 2), seats - 1, { members: [bank] });
+  const single = specOf([2], 1, { members: banksOf(seats - 1) });
+  const three = specOf(equal(3, 2), seats - 1, { members: banksOf(1) });
   // The first region has at least two seats, and settlement waits for one of them.
   // Settlement also waits for a residency zone, of the first three regions.
   const covered = {
@@ -92,8 +98,9 @@ export function scenariosOf(seats: number): readonly Scenario[] {
     createScenario("consortium", [
       three,
       { ...three, podRevision: "b" },
-      { ...three, members: [{ ...bank, power: 1 }] },
+      { ...three, replicas: seats === 7 ? 5 : seats },
     ]),
+    createScenario("a site with one seat", [single, { ...single, podRevision: "b" }, { ...single, replicas: 2 }]),
     createScenario("weights and regions", [
       specOf(equal(4, 4), seats),
       specOf([5, 4, 4, 4], seats, { requiredRegions: { r0: 4, r1: 1 } }),

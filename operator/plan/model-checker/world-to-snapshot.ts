@@ -25,6 +25,8 @@ export const podVersion = ({ uid, state, healthy, wedged, deleting }: ModelPod) 
 
 export function observe(world: World, scenario: Scenario): Snapshot {
   const region = world.regions.map(observeRegion);
+  const reports = reportsOf(world, scenario);
+  const remote = remoteView(world, scenario, reports);
   return {
     swarm: { generation: world.generation, deleting: world.deleting, finalizer: world.finalizer },
     memory: world.memory,
@@ -37,10 +39,21 @@ export function observe(world: World, scenario: Scenario): Snapshot {
     genesis: world.chain && { set: world.chain.genesis },
     lock: world.lock && { ...world.lock, version: versionOf(world.lock) },
     lockVersion: versionOf(world.lock),
-    reports: reportsOf(world, scenario),
+    reports,
+    remote,
     analysis: generateSamples(world, scenario),
     checkpoints: scenario.checkpoints ? [world.checkpoint].filter((each) => each !== undefined) : undefined,
   };
+}
+
+/** What other sites prove while no validator here follows the chain. */
+function remoteView(world: World, scenario: Scenario, reports: readonly Report[]): Snapshot["remote"] {
+  const follows = ({ role, blockTime }: Report) => blockTime && (role === "validator" || role === "learner");
+  if (!world.chain?.current.sites || reports.some(follows)) return undefined;
+  const signers = externalVoters(world).map(({ id }) => id);
+  const isLive = votingPower(world, false) >= quorumOf(world, scenario);
+  const block = isLive ? { height: tipOf(scenario), time: now, signers } : undefined;
+  return { set: world.chain.current, block, problem: "" };
 }
 
 type Objects = Pick<Snapshot, "pods" | "volumes"> & { readonly nodes: readonly Node[] };
@@ -169,7 +182,7 @@ function reportOf(
     protocolVersions: [1, 2],
     liveMembers,
     outcomes:
-      follows && chain.refused.length > 0
+      chain && (follows || chain.current.sites) && chain.refused.length > 0
         ? {
             kind: "verified",
             value: chain.refused.map((id) => ({ id, outcome: "refused" as const, reason: "the model says so" })),

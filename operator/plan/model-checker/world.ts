@@ -5,7 +5,7 @@
  */
 import { type Desired, seatsOf } from "../desired-state.ts";
 import type { PublicKeys, Transaction } from "../governance-transaction-types.ts";
-import type { CheckpointSummary, DisruptionLock, PlannerState, ValidatorSet } from "../observed-state-types.ts";
+import type { CheckpointSummary, DisruptionLock, PlannerState, SetMember, ValidatorSet } from "../observed-state-types.ts";
 
 /** Time of every snapshot, ms since the Unix epoch. */
 export const now = 1_800_000_000_000;
@@ -139,10 +139,15 @@ export interface ModelChain {
  */
 export type Flaw = "never starts" | "differs" | "crashes" | "stalls" | "dies" | "dies late";
 
+/** A spec, with the members that other sites bring to its genesis. Each is a site of its own name. */
+export interface ModelSpec extends Desired {
+  readonly members?: readonly Omit<SetMember, "managed">[];
+}
+
 /** A swarm to explore, with the specs that it may change between; the first is the start. */
 export interface Scenario {
   readonly name: string;
-  readonly specs: readonly Desired[];
+  readonly specs: readonly ModelSpec[];
   /** Nodes per region. */
   readonly nodes: number;
   /** Whether the swarm may be deleted, which counts as a change of the spec. */
@@ -303,7 +308,8 @@ export function canonicalKey(world: World, roles: ReadonlyMap<string, string>): 
   return global.replaceAll(/r\d+/g, (name) => names.get(name) ?? name) + signed.map(({ text }) => text).join("\n");
 }
 
-const governedFields = ({ epoch, parameters, requiredRegions, protocol }: ValidatorSet) => [
+const governedFields = ({ epoch, parameters, requiredRegions, protocol, sites }: ValidatorSet) => [
+  sites?.[0]?.profile,
   epoch,
   parameters,
   requiredRegions,

@@ -79,15 +79,7 @@ function proveHeight(ledger: SettlementLedger, at: number, time: number): RangeP
 export function restorePoint(ledger: SettlementLedger) {
   const content = unwrap(decodeSnapshot(ledger.snapshot()));
   const { height, root: stateRoot } = ledger.executed;
-  const statement = {
-    action: "restore-chain",
-    chainId: ledger.state.chainId,
-    height,
-    stateRoot,
-    settledHeight: height,
-    chainName: "test",
-  } as const;
-  const restored = { statement, signatures: [{ key: 0, signature: "00".repeat(64) }] };
+  const restored = { chainId: ledger.state.chainId, height, stateRoot, settledHeight: height };
   const chain = testGenesis({
     members: membersNamed("restored"),
     institutions: [],

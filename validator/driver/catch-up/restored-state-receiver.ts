@@ -4,9 +4,10 @@
  */
 
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { parseRecovery } from "../../../protocol/checkpoint/recovery-statement.ts";
 import { digest, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { checkRecoveryStatement, restoredState } from "../../../protocol/ledger/disaster-recovery.ts";
-import type { Recovery } from "../../../protocol/ledger/genesis.ts";
+import type { RestorePoint } from "../../../protocol/ledger/genesis.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Chain, openFork } from "../execution/open-ledger.ts";
@@ -17,6 +18,7 @@ import { type KeyReceiver, receiveKeys } from "./executed-key-receiver.ts";
 export interface StatePart {
   readonly index: number;
   readonly kind: "state" | "keys" | "end";
+  /** For `end`: the signed recovery statement, JSON. */
   readonly content: Uint8Array;
 }
 
@@ -34,7 +36,7 @@ export interface StateReceiver {
 const refused = (reason: string) => ({ kind: "refused", reason }) as const;
 const more: StateReceiverResult = { kind: "more" };
 
-export function createStateReceiver(chain: Chain, { statement, signatures }: Recovery, store: Store): StateReceiver {
+export function createStateReceiver(chain: Chain, statement: RestorePoint, store: Store): StateReceiver {
   let next = 0;
   let state: Uint8Array[] = [];
   let stateBytes = 0;
@@ -74,11 +76,13 @@ export function createStateReceiver(chain: Chain, { statement, signatures }: Rec
     return more;
   }
 
-  async function finish(): Promise<StateReceiverResult> {
+  async function finish(signed: Uint8Array): Promise<StateReceiverResult> {
     const found = openOriginalState();
     if (!found) return refused("the state is not the one that the recovery statement names");
     const { content, ledger } = found;
-    const fault = checkRecoveryStatement({ statement, signatures }, content.state.governance, verifyEd25519);
+    const recovery = parseRecovery(new TextDecoder().decode(signed));
+    if (!recovery) return refused("the recovery statement is missing or malformed");
+    const fault = checkRecoveryStatement(recovery, chain.chainId, content.state.governance, verifyEd25519);
     if (fault !== "") return refused(fault);
     const wrong = await (receiver ?? (await receiveKeys(ledger, { staged }))).finish();
     if (wrong) return refused(`the executed keys: ${wrong}`);
@@ -106,7 +110,7 @@ export function createStateReceiver(chain: Chain, { statement, signatures }: Rec
       }
       if (kind === "keys") return addKeys(content);
       try {
-        return await finish();
+        return await finish(content);
       } finally {
         await reset();
       }

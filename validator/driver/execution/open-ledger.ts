@@ -20,7 +20,7 @@ export interface Chain {
 }
 
 /** Returns the height below the chain's first block: 0, or that of the checkpoint from which the chain was restored. */
-export const baseHeight = ({ genesis }: Chain): number => genesis.restored?.statement.height ?? 0;
+export const baseHeight = ({ genesis }: Chain): number => genesis.restored?.height ?? 0;
 
 const crypto = { verifyEd25519, verifyBls, provesPossession: verifyPossession };
 

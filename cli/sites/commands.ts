@@ -1,0 +1,57 @@
+/** Commands that found, join and restore a chain. Each command's code is loaded only when it runs. */
+import { parseCount, parseName, parseSeconds } from "../parsing/arguments.ts";
+import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
+import type { CardOptions } from "./card.ts";
+import type { FoundOptions } from "./found.ts";
+import type { JoinOptions } from "./join.ts";
+
+const keyHelp = "key files, or what a key file can contain (docs/operations/hardware-keys.md)";
+const timeout = ["--timeout <seconds>", "how long to wait for the operator", parseSeconds, 600] as const;
+const yes = ["--yes", "do not ask for confirmation", false] as const;
+
+export function addSiteCommands({ command, onCluster, inCluster, run }: CommandBuilder, plugin: boolean): void {
+  onCluster(command("card", "Print a site's signed card, with which it founds or joins a chain."))
+    .argument("[name]", "name of a swarm that is applied already", parseName)
+    .option("-f, --filename <file>", "the site's manifest, which is applied first")
+    .requiredOption("--sign <file>", "key of spec.site.owner: a key file, or what a key file can contain")
+    .option(...timeout)
+    .action((named: string | undefined, options: ClusterCommandOptions<CardOptions>) =>
+      inCluster(options, async (cluster, output) => (await import("./card.ts")).printCard(cluster, named, options, output)),
+    );
+  onCluster(
+    command(
+      "found",
+      "Print the genesis of these terms and cards, offline. With --context A,B,C and --sign, also apply a manifest to each of these clusters, and join them all.",
+    ),
+  )
+    .argument("<terms>", "YAML file with the terms (docs/operations/sites.md); to restore a single cluster, its new manifest")
+    .argument("[files...]", "the sites' cards; with --sign, their manifests in the order of the contexts, by default CONTEXT.yaml beside the terms")
+    .option("--sign <file...>", `the sites' owners, and for --from the governance keys: ${keyHelp}`)
+    .option("--from <checkpoint>", "continue from a verified SwarmCheckpoint, or from a .json file with a line of `checkpoint list`")
+    .option("--settled-height <height>", "last height that is known to be settled; default: the checkpoint's", parseCount)
+    .option(...yes)
+    .option(...timeout)
+    .action((terms: string, files: string[], options: ClusterCommandOptions<FoundOptions>) =>
+      run(options, async (output) => (await import("./found.ts")).foundChain(terms, files, { ...options, plugin }, output)),
+    );
+  onCluster(command("join", "Show who holds power, who governs and what money there is, then join that chain."))
+    .argument("<name>", "name of the swarm", parseName)
+    .argument("<file>", "genesis from swarm found, or invitation from swarm invite")
+    .option("--recovery <file...>", "for a restore: statements from swarm sign-recovery")
+    .option(...yes)
+    .option(...timeout)
+    .action((named: string, file: string, options: ClusterCommandOptions<JoinOptions>) =>
+      inCluster(options, async (cluster, output) => (await import("./join.ts")).joinFromFile(cluster, named, file, options, output)),
+    );
+  onCluster(command("invite", "Print the file with which another site joins this swarm's chain. It holds no secret."))
+    .argument("<name>", "name of the swarm", parseName)
+    .action((named: string, options: ClusterCommandOptions) =>
+      inCluster(options, async (cluster, output) => (await import("./join.ts")).printInvitation(cluster, named, output)),
+    );
+  command("sign-recovery", "Print a signed statement that allows one genesis to continue a chain from its checkpoint.")
+    .argument("<file>", "genesis from swarm found --from")
+    .requiredOption("--sign <file...>", `governance keys of the old chain: ${keyHelp}`)
+    .action((file: string, options: ClusterCommandOptions<{ sign: string[] }>) =>
+      run(options, async (output) => (await import("./recovery.ts")).printRecovery(file, options.sign, output)),
+    );
+}

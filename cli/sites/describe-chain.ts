@@ -1,0 +1,106 @@
+/** Shows a person what they agree to by joining a chain, and asks them. */
+import { createInterface } from "node:readline/promises";
+import { describeLayout, faultPower, powerOf, regionPower } from "../../operator/plan/placement.ts";
+import type { OfferedChain } from "../../operator/sites/join.ts";
+import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
+import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import type { Genesis } from "../../protocol/ledger/genesis.ts";
+import { bold, table, yellow } from "../client/terminal-formatting.ts";
+import { money } from "../output/money.ts";
+
+const columns = (...titles: readonly string[]) => titles.map((title) => ({ title }));
+
+export function describeChain(chain: OfferedChain): string {
+  const { genesis, directory, fingerprint } = chain;
+  const { restored } = genesis;
+  return [
+    `${bold(`Chain ${genesis.chainName}`)}  ${directory.chainId}`,
+    ...(fingerprint ? [`Trust anchor ${fingerprint}, epoch ${directory.epoch}`] : []),
+    "",
+    ...powerLines(chain),
+    "",
+    ...(restored && !fingerprint ? [] : [...governanceLines(chain), ""]),
+    ...(restored
+      ? [
+          `It continues chain ${restored.chainId} from height ${restored.height}, root ${restored.stateRoot}, with the money, institutions and governance keys of that checkpoint. Last settled height: ${restored.settledHeight}.`,
+        ]
+      : moneyLines(genesis)),
+    ...(fingerprint ? [] : ruleLines(genesis)),
+    ...warnings(chain).map((warning) => yellow(`Warning: ${warning}`)),
+  ].join("\n");
+}
+
+function powerLines({ genesis: { faultModel }, directory: { sites, members } }: OfferedChain): readonly string[] {
+  const total = powerOf(members);
+  const names = new Set([...sites.map(({ name }) => name), ...members.map(({ site }) => site)]);
+  const rows = [...names].map((name) => {
+    const [site, seats] = [sites.find((each) => each.name === name), members.filter((each) => each.site === name)];
+    return [
+      name ?? "(no site)",
+      `${powerOf(seats)} (${Math.round((100 * powerOf(seats)) / total)} %)`,
+      String(seats.length),
+      [...new Set(seats.map(({ region, zones }) => [region, ...zones].join(" ")))].join(", "),
+      site?.institutions.join(" ") ?? "",
+    ];
+  });
+  return [
+    ...table(columns("site", "power", "seats", "regions and zones", "acts for"), rows),
+    `A quorum is ${total - faultPower(members, faultModel)} of ${total} power. ${describeLayout(members, faultModel)}`,
+  ];
+}
+
+function governanceLines({ directory: { governors, sites } }: OfferedChain): readonly string[] {
+  const owned = (key: string) => sites.flatMap(({ owner, name }) => (owner === key ? name : [])).join(", ");
+  return [
+    `Any ${governors.threshold} of these ${governors.keys.length} keys can create money, and admit or expel sites:`,
+    ...governors.keys.map((key) => `  ${key}  owner of ${owned(key) || "no site"}`),
+  ];
+}
+
+function moneyLines({ accounts }: Genesis): readonly string[] {
+  const rows = accounts.map(({ institution, currency, openingBalance, debitCap, perPaymentLimit, perDayLimit }) => [
+    institution,
+    ...[openingBalance, debitCap, perPaymentLimit, perDayLimit].map((amount) => (amount === undefined ? "none" : money(amount, currency))),
+  ]);
+  return table(columns("account at genesis", "balance", "debit cap", "payment limit", "day limit"), rows);
+}
+
+function ruleLines({ members, requiredRegions, parameters, protocolVersion, duplicateWindow, restored }: Genesis): readonly string[] {
+  const required = Object.entries(requiredRegions ?? Object.fromEntries(members.map(({ region }) => [region, 1])));
+  const fragile = required.flatMap(([name, least]) =>
+    members.some(({ region, power }) => region === name && regionPower(members, name) - power < least) ? name : [],
+  );
+  const rules = [
+    `Required regions: ${required.map((entry) => entry.join(" ")).join(", ") || "none"}`,
+    ...(restored ? [] : [`protocol version ${protocolVersion}`, `duplicate window ${duplicateWindow / dayMs} days`]),
+    ...parameterTable.flatMap(({ name }) => (parameters[name] === defaultParameters[name] ? [] : `${name} ${parameters[name]}`)),
+  ];
+  const pause = `Warning: settlement pauses while a seat in ${fragile.join(", ")} restarts, which needs disruption.allowSettlementPause.`;
+  return ["", `${rules.join("; ")}.`, ...(fragile.length > 0 ? [yellow(pause)] : [])];
+}
+
+function warnings({ genesis, directory: { sites, members, governors }, fingerprint }: OfferedChain): readonly string[] {
+  if (sites.length < 2) return [];
+  const fault = faultPower(members, genesis.faultModel);
+  const byOwner = [...Map.groupBy(sites, ({ owner }) => owner).values()].flatMap((owned) => {
+    const names = owned.map(({ name }) => name);
+    const power = powerOf(members.filter(({ site = "" }) => names.includes(site)));
+    if (power <= fault) return names.length > 1 ? `${names.join(", ")} have the same owner.` : [];
+    return `the owner of ${names.join(", ")} ${power >= powerOf(members) - fault ? "is a quorum" : "can stop the chain"} alone.`;
+  });
+  const knowsGovernors = !genesis.restored || fingerprint !== undefined;
+  return [
+    ...byOwner,
+    ...(knowsGovernors && governors.threshold === 1 ? ["a single key governs."] : []),
+    ...(genesis.faultModel === "Crash" ? ["the fault model is Crash, so one dishonest site can fork the chain."] : []),
+  ];
+}
+
+/** Returns false without a terminal. */
+export async function confirm(question: string): Promise<boolean> {
+  if (!process.stdin.isTTY) return false;
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
+  return /^y(es)?$/i.test((await terminal.question(`${question} [y/N] `).catch(() => "")).trim());
+}
+
+export const notConfirmed = "Nothing was joined. Confirm on a terminal, or pass --yes.";

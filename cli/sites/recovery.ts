@@ -1,0 +1,76 @@
+/** Restoring a chain: the checkpoint that `swarm found --from` names, and `swarm sign-recovery`. */
+import { hash } from "node:crypto";
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { tryParseJson } from "../../lib/json.ts";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
+import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
+import { openChain } from "../../operator/sites/join.ts";
+import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
+import { recoveryBytes } from "../../protocol/ledger/disaster-recovery.ts";
+import { restorePointSchema } from "../../protocol/ledger/genesis.ts";
+import { readInput } from "../client/read-file.ts";
+import { failed } from "../cluster/api-error-messages.ts";
+import { getObject } from "../cluster/api-reads.ts";
+import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import { describeChain } from "./describe-chain.ts";
+import { withSigners } from "./signers.ts";
+
+/** `from`: the name of a SwarmCheckpoint, or a .json file with a line of `checkpoint list`. */
+export async function readRestorePoint(from: string, settledHeight: number | undefined, open: OpenAccess) {
+  const read = from.endsWith(".json") ? readListEntry(from) : await readCheckpoint(from, open);
+  if (read.kind === "failed") return read;
+  const { chainId, height, stateRoot } = Object(read.fields);
+  const point = restorePointSchema.safeParse({ chainId, height, stateRoot, settledHeight: settledHeight ?? height }).data;
+  return point && read.isVerified
+    ? ({ kind: "point", point } as const)
+    : failed(exitCodes.refused, `Checkpoint ${from} is not verified: it is not proven that a swarm can start from it.`);
+}
+
+function readListEntry(file: string) {
+  const fields = tryParseJson(readInput(file)?.toString("utf8") ?? "");
+  if (fields === undefined) return failed(exitCodes.usage, `${file} cannot be read as JSON.`);
+  return { kind: "read", fields, isVerified: Boolean(Object(fields).verification) } as const;
+}
+
+async function readCheckpoint(name: string, open: OpenAccess) {
+  const access = open();
+  if (access.kind === "none") return failed(access.code, access.reason);
+  const got = await getObject(access.cluster, swarmCheckpoints, name, `checkpoint ${name}`);
+  if (got.kind === "failed") return got;
+  const fields = readCheckpointStatus(got.object["status"]);
+  const isVerified = fields?.conditions.some(({ type, status }) => type === "Verified" && status === "True");
+  return { kind: "read", fields, isVerified } as const;
+}
+
+export async function printRecovery(file: string, keys: readonly string[], output: Output): Promise<ExitCode> {
+  const genesis = readInput(file)?.toString("utf8").trim();
+  if (genesis === undefined) return output.fail(exitCodes.usage, `${file} cannot be read.`);
+  const chain = openChain({ genesis }, Date.now());
+  if (chain.kind === "invalid") return output.fail(exitCodes.usage, chain.reason);
+  if (!chain.genesis.restored) return output.fail(exitCodes.usage, `${file} restores no checkpoint: see swarm found --from.`);
+  output.error(describeChain(chain));
+  const signed = await withSigners(keys, (signers) => signRecovery(chain.directory.chainId, signers));
+  if ("kind" in signed) return output.fail(signed.code, signed.reason);
+  output.error("Pass this statement on only if you agree. Never sign a second genesis: both would have the same money.");
+  writeJson(output, signed);
+  return exitCodes.ok;
+}
+
+/** Merges the files' signatures for this genesis document. Validators check whether they are enough. */
+export function mergeRecoveries(files: readonly string[], document: string) {
+  const genesis = hash("sha256", document);
+  const signatures = new Map<string, { readonly key: string; readonly signature: string }>();
+  for (const file of files) {
+    const statement = parseRecovery(readInput(file)?.toString("utf8") ?? "");
+    if (!statement) return failed(exitCodes.usage, `${file} holds no recovery statement.`);
+    for (const each of statement.signatures) {
+      if (!verifyEd25519(hexToBytes(each.key), recoveryBytes(genesis), hexToBytes(each.signature)))
+        return failed(exitCodes.refused, `${file} is signed for another genesis.`);
+      signatures.set(each.key, each);
+    }
+  }
+  return { kind: "merged", text: JSON.stringify({ genesis, signatures: [...signatures.values()] }) } as const;
+}

@@ -1,0 +1,51 @@
+/** Chooses a swarm's genesis: its own, or the one that `swarm join` has handed over. */
+import { swarmSubject } from "../objects/names.ts";
+import type { MemberChange } from "../plan/governance-transaction-types.ts";
+import type { Snapshot } from "../plan/observed-state-types.ts";
+import { buildCard } from "../sites/card.ts";
+import { foundAlone } from "../sites/found.ts";
+import { checkJoin } from "../sites/join.ts";
+import { joinRecord } from "../sites/records.ts";
+import type { ApplyContext } from "./context.ts";
+import type { InstitutionKeys, KeyResult } from "./read-key-secrets.ts";
+
+export interface GenesisContext extends ApplyContext {
+  readonly snapshot: Snapshot;
+  readonly operatorKey: KeyResult;
+  /** Public keys of the institutions whose keys the spec leaves out. */
+  readonly institutionKeys: () => Promise<InstitutionKeys>;
+  /** ms since the Unix epoch. */
+  readonly now: () => number;
+}
+
+/** Collects what a card is made of, or says which key is missing. */
+export async function cardInputOf(context: GenesisContext, members: readonly MemberChange[]) {
+  const { swarm, spec, platform, operatorKey, snapshot } = context;
+  const { name, namespace = "default" } = swarm.metadata;
+  if (operatorKey.kind === "missing") return operatorKey;
+  const institutions = await context.institutionKeys();
+  if (institutions.kind === "missing") return institutions;
+  return {
+    kind: "ok",
+    name,
+    spec,
+    members,
+    operatorKey: operatorKey.key.publicKey,
+    institutionKeys: institutions.keys,
+    swarmSubject: platform.tlsSecret(name) && swarmSubject(name, namespace),
+    connectivity: snapshot.connectivity,
+  } as const;
+}
+
+/** Returns the document's bytes, or a reason. The card is built anew, because users can write its ConfigMap. */
+export async function chooseGenesis(context: GenesisContext, members: readonly MemberChange[]) {
+  const { swarm, spec, objects } = context;
+  const input = await cardInputOf(context, members);
+  if (input.kind !== "ok") return input;
+  if (!spec.site && !spec.restoreFrom) return foundAlone({ ...input, time: context.now() });
+  const built = buildCard(input);
+  if (built.kind !== "ok") return built;
+  const request = joinRecord.read(swarm, objects) ?? { genesis: "" };
+  const checked = checkJoin(request, built.card, spec.restoreFrom !== undefined, context.now());
+  return checked.kind === "ok" ? ({ kind: "ok", bytes: Buffer.from(request.genesis) } as const) : checked;
+}

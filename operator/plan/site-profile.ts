@@ -1,0 +1,50 @@
+/** Keeps the site's profile on chain current, and reports what the site cannot change alone. */
+import type { SiteProfile } from "../../protocol/ledger/site.ts";
+import type { Facts } from "./derived-facts.ts";
+import { membershipClaim, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
+import { versionToPublish } from "./protocol-upgrade.ts";
+import { describeStanding, findUngranted, ownSite } from "./sites.ts";
+import { type Decision, wait } from "./sub-planner-decision-types.ts";
+
+export function planProfile(facts: Facts): readonly Decision[] {
+  const { chain, desired, snapshot } = facts;
+  const published = ownSite(desired, chain)?.profile;
+  if (!chain || !published) return [];
+  const protocolVersion = versionToPublish(facts, chain, published.protocolVersion);
+  const profile: SiteProfile = { ...published, ...snapshot.connectivity, protocolVersion };
+  const [before, after] = [partsOf(published), partsOf(profile)];
+  const changed = [...after].flatMap(([part, text]) => (before.get(part) === text ? [] : part)).join(", ");
+  if (changed === "") return [];
+  return [
+    waitIfChainBusy(facts, chain) ??
+      membershipClaim({
+        topic: "Membership",
+        purpose: "parameters",
+        epoch: chain.epoch,
+        what: changed,
+        body: { kind: "set-site-profile", profile },
+        reason: "ProfileChanged",
+        message: `The site's profile on chain is outdated: ${changed}.`,
+      }),
+  ];
+}
+
+const partsOf = ({ endpoints, authorities, subjects, protocolVersion }: SiteProfile) =>
+  new Map([
+    ["addresses", endpoints.map(({ seat, p2p, rpc }) => `${seat} ${p2p} ${rpc}`).join("\n")],
+    ["authorities", authorities.toSorted().join("\n")],
+    ["subjects", subjects.toSorted().join("\n")],
+    ["protocol version", String(protocolVersion)],
+  ]);
+
+export function planStanding({ standing, desired, snapshot }: Facts): readonly Decision[] {
+  const outside = describeStanding(standing, desired, snapshot);
+  return outside ? [wait("Membership", outside.reason, outside.message)] : [];
+}
+
+export function planUngranted({ spec, chain, snapshot }: Facts): readonly Decision[] {
+  const fields = chain?.state === "current" ? findUngranted(spec, chain, snapshot) : [];
+  if (fields.length === 0) return [];
+  const message = `The spec differs from what governance has granted: ${fields.join("; ")}. The operator follows the chain. Correct the spec, or propose the change with \`swarm propose\`.`;
+  return [wait("Membership", "GovernanceRequired", message)];
+}

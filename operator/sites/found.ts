@@ -1,0 +1,107 @@
+/** Founds a chain: the same terms and cards give the same genesis, in whatever order the cards come. */
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { verifyPossession } from "../../protocol/crypto/bls.ts";
+import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import { canonicalJson, encodeGenesis, type Genesis, parseGenesis, type RestorePoint } from "../../protocol/ledger/genesis.ts";
+import { type Card, checkCard } from "../../protocol/ledger/site-card.ts";
+import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
+import { faultPower, powerOf, regionPowers } from "../plan/placement.ts";
+import { buildCard, type CardInput, cardLifetimeMs, type UnsignedCard } from "./card.ts";
+import { type Terms, termsOf } from "./terms.ts";
+
+export type GenesisResult =
+  | { readonly kind: "ok"; readonly genesis: Genesis; readonly bytes: Uint8Array; readonly chainId: string }
+  | Invalid;
+
+/** How far a signer's clock may be ahead, ms. The chain starts that much earlier, so its first block need not wait. */
+const maxClockLeadMs = 300_000;
+
+/** Checks the cards at `now` (ms), which has no effect on the bytes: the chain's time begins with its newest card. */
+export function foundFromCards(terms: Terms, cards: readonly Card[], now: number, restored?: RestorePoint): GenesisResult {
+  const startOf = ({ content }: Card) => content.expiresAt - cardLifetimeMs - maxClockLeadMs;
+  for (const card of cards) {
+    const crypto = { verifyEd25519, provesPossession: verifyPossession };
+    const fault = checkCard(card, { chainName: terms.chainName, time: now }, crypto);
+    if (fault !== "") return invalid(`A card is not valid: ${fault}.`);
+    if (startOf(card) > now) return invalid(`The card of ${card.content.site.name} is dated in the future.`);
+  }
+  return found(terms, cards.map(({ content }) => content), Math.max(...cards.map(startOf)), restored);
+}
+
+/** Builds the genesis of a single cluster. `time`: start of the chain, ms since the Unix epoch. */
+export function foundAlone(input: CardInput & { readonly time: number }): GenesisResult {
+  const built = buildCard(input);
+  return built.kind === "ok" ? found(termsOf(input.name, input.spec), [built.card], input.time) : built;
+}
+
+/** Builds the genesis in its canonical bytes. With `restored`, institutions and accounts come from that checkpoint. */
+export function found(terms: Terms, given: readonly UnsignedCard[], time: number, restored?: RestorePoint): GenesisResult {
+  const cards = given.toSorted((a, b) => (a.site.name < b.site.name ? -1 : 1));
+  const fault = checkCards(cards) || checkPlacement(terms, cards);
+  if (fault !== "") return invalid(fault);
+  const accounts = terms.accounts.map(convertAccount);
+  const wrong = accounts.find((account) => account.kind === "invalid");
+  if (wrong) return wrong;
+  const sites = cards.map(({ site }) => site);
+  const members = cards.flatMap(({ site, seats }) => seats.map((seat) => ({ ...seat, site: site.name })));
+  const institutions = new Map(cards.flatMap((card) => card.institutions).map((each) => [each.bic, each]));
+  const { keys = [...new Set(sites.flatMap(({ owner }) => owner ?? []))] } = terms.governance;
+  const { threshold = Math.ceil((2 * keys.length) / 3) } = terms.governance;
+  const { coverage, gossip: _, ...parameters } = terms.consensus;
+  const parsed = parseGenesis({
+    chainName: terms.chainName,
+    time,
+    faultModel: terms.faultModel,
+    members,
+    requiredRegions: coverage.requiredRegions,
+    parameters,
+    protocolVersion: terms.protocolVersion,
+    governance: { threshold, keys, sites },
+    zones: [...new Set(members.flatMap(({ zones }) => zones))].sort(),
+    restored,
+    ...(!restored && {
+      institutions: [...institutions.values()].sort((a, b) => (a.bic < b.bic ? -1 : 1)),
+      accounts: accounts.flatMap((account) => (account.kind === "ok" ? [account.account] : [])),
+    }),
+    expiryWindow: terms.expiryWindowSeconds * 1_000,
+    duplicateWindow: terms.duplicateWindowDays * dayMs,
+  });
+  if (parsed.kind === "refused") return invalid(parsed.reasons.join(" "));
+  const { genesis, chainId } = parsed;
+  return { kind: "ok", genesis, bytes: encodeGenesis(genesis), chainId };
+}
+
+function checkCards(cards: readonly UnsignedCard[]): string {
+  const registered = new Map<string, { readonly site: string; readonly text: string }>();
+  for (const [i, { site, seats, institutions }] of cards.entries()) {
+    if (cards[i - 1]?.site.name === site.name) return `There are two cards of site ${site.name}.`;
+    for (const { id, blsKey, peerKey, proofOfPossession } of seats)
+      if (!verifyPossession(hexToBytes(blsKey), hexToBytes(peerKey), hexToBytes(proofOfPossession)))
+        return `${id} does not prove that it holds its key.`;
+    for (const institution of institutions) {
+      const text = canonicalJson(institution);
+      const first = registered.get(institution.bic) ?? { site: site.name, text };
+      if (first.text !== text)
+        return `${first.site} and ${site.name} register ${institution.bic} with different keys, subjects or delegates.`;
+      registered.set(institution.bic, first);
+    }
+  }
+  return "";
+}
+
+/** Checks the rules about the whole chain, which no single site's spec can show. */
+function checkPlacement(terms: Terms, cards: readonly UnsignedCard[]): string {
+  const members = cards.flatMap(({ seats }) => seats);
+  const fault = faultPower(members, terms.faultModel);
+  const guarantees = [
+    ["surviveSiteLoss", "site", cards.map(({ site, seats }) => [site.name, powerOf(seats)] as const)],
+    ["surviveRegionLoss", "region", regionPowers(members)],
+  ] as const;
+  for (const [field, unit, powers] of guarantees) {
+    const heavy = terms[field] && powers.find(([, power]) => power > fault);
+    if (heavy)
+      return `The ${unit} ${heavy[0]} holds ${heavy[1]} of ${powerOf(members)} power, more than F = ${fault}: it could stop the chain alone. Use at least ${terms.faultModel === "Byzantine" ? 4 : 3} ${unit}s of equal weight, lower its weight, or set ${field} to false in the terms.`;
+  }
+  return "";
+}

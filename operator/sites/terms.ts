@@ -1,0 +1,45 @@
+/** The terms on which sites found a chain: everything in a genesis that is on no card. */
+import { parse } from "yaml";
+import { z } from "zod";
+import { parameterTable } from "../../protocol/consensus/parameters.ts";
+import { genesis } from "../api/spec/genesis.ts";
+import { site } from "../api/spec/site.ts";
+import { spec, type ValidatorSwarmSpec } from "../api/spec/spec.ts";
+import { issueToProblems } from "../api/validation-errors.ts";
+import { type Invalid, invalid } from "../genesis-document.ts";
+
+const { threshold, keys } = genesis.shape.governance.unwrap().shape;
+
+const termsSchema = z.strictObject({
+  chainName: site.shape.chainName,
+  ...spec.pick({ faultModel: true, protocolVersion: true, consensus: true }).shape,
+  ...genesis.pick({ accounts: true, expiryWindowSeconds: true, duplicateWindowDays: true }).shape,
+  /** Default: the sites' owners, and two thirds of them. */
+  governance: z.strictObject({ threshold: threshold.unwrap().optional(), keys: keys.unwrap().optional() }).prefault({}),
+  surviveRegionLoss: z.boolean().default(false),
+  surviveSiteLoss: z.boolean().default(true),
+});
+
+export type Terms = z.output<typeof termsSchema>;
+
+/** Parses the YAML of a terms file. */
+export function parseTerms(text: string): { readonly kind: "ok"; readonly terms: Terms } | Invalid {
+  let document: unknown;
+  try {
+    document = parse(text, { maxAliasCount: 100 });
+  } catch (error) {
+    return invalid(`The terms are not valid YAML: ${String(error).split("\n")[0]}`);
+  }
+  const { data, error } = termsSchema.safeParse(document, { reportInput: true });
+  if (error) return invalid(error.issues.flatMap(issueToProblems).map(({ field, message }) => `${field}: ${message}`).join(" "));
+  const isShared = (field: string) =>
+    field === "coverage" || parameterTable.some(({ name, scope }) => name === field && scope === "governed");
+  const local = Object.keys(Object(document).consensus ?? {}).find((field) => !isShared(field));
+  return local ? invalid(`consensus.${local}: Each site sets this in its own spec.`) : { kind: "ok", terms: data };
+}
+
+/** The terms of a single cluster. Admission has checked its placement. */
+export function termsOf(chainName: string, { faultModel, protocolVersion, consensus, genesis }: ValidatorSwarmSpec): Terms {
+  const { institutions: _, delegate: __, ...shared } = genesis;
+  return { chainName, faultModel, protocolVersion, consensus, ...shared, surviveRegionLoss: false, surviveSiteLoss: false };
+}

@@ -15,6 +15,7 @@ import {
   shells,
 } from "./parsing/completion.ts";
 import { addAnchorCommands, addArchiveCommands, addPaymentCommands, addProofCommands } from "./payments/commands.ts";
+import { addSiteCommands } from "./sites/commands.ts";
 import { addGovernanceCommands, addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
 
 export interface Program {
@@ -114,6 +115,8 @@ function addCommands(program: Command, builder: CommandBuilder): void {
   program.commandsGroup("Operating a swarm:");
   addSwarmCommands(builder);
   addObjectCommands(builder);
+  program.commandsGroup("Sites and restores:");
+  addSiteCommands(builder);
   program.commandsGroup("Rollouts:");
   addRolloutCommands(builder);
   program.commandsGroup("Governance and keys:");

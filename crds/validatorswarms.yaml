@@ -242,11 +242,10 @@ spec:
                         - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
                           message: Must be the key of a label, such as topology.kubernetes.io/zone.
                 genesis:
-                  description: Institutions, accounts and governance with which the chain starts. Later changes go through governance.
+                  description: Institutions, accounts and governance with which the chain starts. Later changes go through governance. With `site`, list only the site's own institutions and their delegate.
                   type: object
                   required:
                     - institutions
-                    - accounts
                   properties:
                     institutions:
                       description: Institutions that can pay. Governance can add more later.
@@ -304,6 +303,7 @@ spec:
                     accounts:
                       description: Settlement accounts with their opening balances. Governance can open more later.
                       type: array
+                      default: []
                       maxItems: 2000
                       items:
                         type: object
@@ -457,7 +457,7 @@ spec:
                       minimum: 3
                       maximum: 30
                 authority:
-                  description: The operator's key on chain, and the institution for which it acts.
+                  description: The operator's key on chain.
                   type: object
                   default: {}
                   properties:
@@ -468,103 +468,27 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
-                    seatOwner:
-                      description: "Public key of the institution that owns the operator's seats, hexadecimal. The operator's key is then its delegate: it may rotate and repair the seats, and every other change needs the governance set. If unset, the seats have no owner."
+                site:
+                  description: "Makes the swarm one site of a chain that several clusters share (docs/operations/sites.md). The operator publishes a card and waits for `swarm join`; weights, zones and governed parameters then need governance. Default: the swarm starts a chain of its own."
+                  type: object
+                  required:
+                    - chainName
+                    - owner
+                  properties:
+                    chainName:
+                      description: Name of the chain, the same at all sites.
+                      type: string
+                      maxLength: 40
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
+                          message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
+                    owner:
+                      description: Ed25519 public key that signs the site's card, hexadecimal. Keep its private key outside the cluster.
                       type: string
                       maxLength: 64
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9a-f]{64}$')
                           message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
-                members:
-                  description: Seats that other institutions run. They count towards quorums, but the operator does not manage them.
-                  type: array
-                  default: []
-                  maxItems: 64
-                  items:
-                    type: object
-                    required:
-                      - id
-                      - power
-                      - region
-                      - blsKey
-                      - peerKey
-                      - proofOfPossession
-                      - addresses
-                    properties:
-                      id:
-                        description: Name of the seat on chain.
-                        type: string
-                        maxLength: 63
-                        x-kubernetes-validations:
-                          - rule: self.matches('^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$')
-                            message: Must be lower-case letters, digits and dashes, at most 63 characters.
-                      power:
-                        description: Voting power of the seat.
-                        type: integer
-                        format: int32
-                        minimum: 1
-                        maximum: 1000000
-                      region:
-                        description: Region of the seat. `regions` need not list it; the operator then runs no seat there.
-                        type: string
-                        maxLength: 40
-                        x-kubernetes-validations:
-                          - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
-                            message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
-                      zones:
-                        description: Residency zones whose private data the seat may hold.
-                        type: array
-                        maxItems: 8
-                        items:
-                          type: string
-                          maxLength: 32
-                          x-kubernetes-validations:
-                            - rule: self.matches('^[A-Z][A-Z0-9-]{0,31}$')
-                              message: Must be upper-case, such as EU.
-                        x-kubernetes-list-type: set
-                      blsKey:
-                        description: BLS12-381 public key with which the seat votes, hexadecimal.
-                        type: string
-                        maxLength: 96
-                        x-kubernetes-validations:
-                          - rule: self.matches('^[0-9a-f]{96}$')
-                            message: Must be a BLS12-381 public key, 96 lower-case hexadecimal digits.
-                      peerKey:
-                        description: Ed25519 public key by which other members identify the seat, and with which it signs proposals and some votes, hexadecimal.
-                        type: string
-                        maxLength: 64
-                        x-kubernetes-validations:
-                          - rule: self.matches('^[0-9a-f]{64}$')
-                            message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
-                      proofOfPossession:
-                        description: Proof that the seat holds the private key of `blsKey`, hexadecimal.
-                        type: string
-                        maxLength: 192
-                        x-kubernetes-validations:
-                          - rule: self.matches('^[0-9a-f]{192}$')
-                            message: Must be a BLS12-381 proof of possession, 192 lower-case hexadecimal digits.
-                      owner:
-                        description: Public key of the institution that owns the seat, hexadecimal. If unset, only the governance set can act for the seat.
-                        type: string
-                        maxLength: 64
-                        x-kubernetes-validations:
-                          - rule: self.matches('^[0-9a-f]{64}$')
-                            message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
-                      addresses:
-                        description: Multiaddresses at which other members reach the seat.
-                        type: array
-                        minItems: 1
-                        maxItems: 8
-                        items:
-                          type: string
-                          maxLength: 300
-                          x-kubernetes-validations:
-                            - rule: self.matches('^\\/(ip4|ip6|dns|dns4|dns6)\\/[A-Za-z0-9.:-]+\\/tcp\\/([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
-                              message: Must be a TCP multiaddress such as /dns4/seat.example.org/tcp/7100.
-                        x-kubernetes-list-type: set
-                  x-kubernetes-list-type: map
-                  x-kubernetes-list-map-keys:
-                    - id
                 consensus:
                   description: Parameters of the protocol (docs/reference/parameters.md).
                   type: object
@@ -1509,10 +1433,8 @@ spec:
                             maximum: 86400
                       x-kubernetes-list-type: atomic
                 restoreFrom:
-                  description: "Checkpoint from which the chain starts; `genesis` must be that of the checkpoint's swarm. Default: a new chain."
+                  description: "Checkpoint from which the chain starts; the operator then waits for `swarm join` (docs/operations/checkpoints.md). Default: a new chain."
                   type: object
-                  required:
-                    - recoverySecret
                   properties:
                     checkpoint:
                       description: SwarmCheckpoint in the same namespace.
@@ -1564,13 +1486,6 @@ spec:
                           description: Key of the checkpoint's manifest in the bucket.
                           type: string
                           maxLength: 1024
-                    recoverySecret:
-                      description: Secret whose `recovery` is the statement of the last settled height, signed by the governance keys (`swarm sign-recovery`). The restored chain gets a new ID that is bound to it.
-                      type: string
-                      maxLength: 253
-                      x-kubernetes-validations:
-                        - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
-                          message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                 capacity:
                   description: Load from which default memory requests and volumes are computed (docs/operations/sizing.md).
                   type: object
@@ -2631,31 +2546,28 @@ spec:
                   message: The weight of a region is lower than its number of seats. Raise its weight, or lower replicas.
                   messageExpression: "[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31].filter(i, i < size(self.regions)).filter(i, self.regions.map(r, has(r.weight) ? r.weight : 1)[i] < (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0))).map(i, 'Weight %d cannot be split among the %d seats of %s. Set it to at least %d.'.format([self.regions.map(r, has(r.weight) ? r.weight : 1)[i], (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)), self.regions[i].name, (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0))]))[0]"
                   fieldPath: .regions
-                - rule: "!self.placement.surviveRegionLoss || size((self.regions.map(r, r.name) + self.members.map(m, m.region)).filter(n, (self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1) + self.members.filter(m, m.region == n).map(m, m.power)).sum() > ((self.regions.map(r, has(r.weight) ? r.weight : 1) + self.members.map(m, m.power)).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2))) == 0"
+                - rule: "has(self.site) || !self.placement.surviveRegionLoss || size(self.regions.map(r, r.name).filter(n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum() > (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2))) == 0"
                   message: A region holds more power than may fail. Use more regions of equal weight, or set surviveRegionLoss to false.
-                  messageExpression: "(self.regions.map(r, r.name) + self.members.map(m, m.region)).filter(n, (self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1) + self.members.filter(m, m.region == n).map(m, m.power)).sum() > ((self.regions.map(r, has(r.weight) ? r.weight : 1) + self.members.map(m, m.power)).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)).map(n, '%s holds %d power, more than F = %d: losing it would stop the swarm. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, (self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1) + self.members.filter(m, m.region == n).map(m, m.power)).sum(), ((self.regions.map(r, has(r.weight) ? r.weight : 1) + self.members.map(m, m.power)).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2), self.faultModel == 'Byzantine' ? 4 : 3]))[0]"
+                  messageExpression: "self.regions.map(r, r.name).filter(n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum() > (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)).map(n, '%s holds %d power, more than F = %d: losing it would stop the swarm. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum(), (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2), self.faultModel == 'Byzantine' ? 4 : 3]))[0]"
                   fieldPath: .placement.surviveRegionLoss
-                - rule: "!has(self.consensus.coverage.requiredRegions) || size(self.consensus.coverage.requiredRegions.filter(n, !(n in (self.regions.map(r, r.name) + self.members.map(m, m.region))))) == 0"
-                  message: A required region does not exist. Name regions of spec.regions or spec.members.
-                  messageExpression: "'No region is named %s. Use one of %s.'.format([self.consensus.coverage.requiredRegions.filter(n, !(n in (self.regions.map(r, r.name) + self.members.map(m, m.region))))[0], self.regions.map(r, r.name)])"
+                - rule: has(self.site) || !has(self.consensus.coverage.requiredRegions) || size(self.consensus.coverage.requiredRegions.filter(n, !(n in self.regions.map(r, r.name)))) == 0
+                  message: A required region does not exist. Name regions of spec.regions.
+                  messageExpression: "'No region is named %s. Use one of %s.'.format([self.consensus.coverage.requiredRegions.filter(n, !(n in self.regions.map(r, r.name)))[0], self.regions.map(r, r.name)])"
                   fieldPath: .consensus.coverage.requiredRegions
-                - rule: "!has(self.consensus.coverage.requiredRegions) || size(self.consensus.coverage.requiredRegions.filter(n, n in (self.regions.map(r, r.name) + self.members.map(m, m.region)) && self.consensus.coverage.requiredRegions[n] > (self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1) + self.members.filter(m, m.region == n).map(m, m.power)).sum())) == 0"
+                - rule: "has(self.site) || !has(self.consensus.coverage.requiredRegions) || size(self.consensus.coverage.requiredRegions.filter(n, n in self.regions.map(r, r.name) && self.consensus.coverage.requiredRegions[n] > self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum())) == 0"
                   message: A region is required to sign with more power than it holds. Lower the requirement.
-                  messageExpression: "self.consensus.coverage.requiredRegions.filter(n, n in (self.regions.map(r, r.name) + self.members.map(m, m.region)) && self.consensus.coverage.requiredRegions[n] > (self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1) + self.members.filter(m, m.region == n).map(m, m.power)).sum()).map(n, '%s holds %d power, less than the %d that are required. Lower the requirement.'.format([n, (self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1) + self.members.filter(m, m.region == n).map(m, m.power)).sum(), self.consensus.coverage.requiredRegions[n]]))[0]"
+                  messageExpression: "self.consensus.coverage.requiredRegions.filter(n, n in self.regions.map(r, r.name) && self.consensus.coverage.requiredRegions[n] > self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum()).map(n, '%s holds %d power, less than the %d that are required. Lower the requirement.'.format([n, self.regions.filter(r, r.name == n).map(r, has(r.weight) ? r.weight : 1).sum(), self.consensus.coverage.requiredRegions[n]]))[0]"
                   fieldPath: .consensus.coverage.requiredRegions
-                - rule: self.members.all(m, self.members.exists_one(o, o.blsKey == m.blsKey) && self.members.exists_one(o, o.peerKey == m.peerKey))
-                  message: Two members share a key. Give each seat the keys of its own volume.
-                  fieldPath: .members
-                - rule: size(self.members) == 0 || self.exposure.type != 'ClusterIP' || size(self.exposure.announce) >= self.replicas
-                  message: Members outside the cluster cannot connect to a ClusterIP. Set it to NodePort or LoadBalancer, or list every seat in exposure.announce.
+                - rule: "!has(self.site) || self.exposure.type == 'LoadBalancer' || size(self.exposure.announce) >= self.replicas"
+                  message: Other sites need an address for every seat. Set it to LoadBalancer, or list every seat in exposure.announce.
                   fieldPath: .exposure.type
-                - rule: "!has(self.rollout.promotion.stepPower) || self.rollout.promotion.stepPower <= ((self.regions.map(r, has(r.weight) ? r.weight : 1) + self.members.map(m, m.power)).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)"
+                - rule: "has(self.site) || !has(self.rollout.promotion.stepPower) || self.rollout.promotion.stepPower <= (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)"
                   message: A step may move at most F power. Lower it, or remove it to use F.
-                  messageExpression: "'A step of %d power is more than F = %d. Lower it, or remove it to use F.'.format([self.rollout.promotion.stepPower, ((self.regions.map(r, has(r.weight) ? r.weight : 1) + self.members.map(m, m.power)).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)])"
+                  messageExpression: "'A step of %d power is more than F = %d. Lower it, or remove it to use F.'.format([self.rollout.promotion.stepPower, (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)])"
                   fieldPath: .rollout.promotion.stepPower
-                - rule: "!has(self.canary) || self.canary.seats * [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31].filter(i, i < size(self.regions)).map(i, self.regions.map(r, has(r.weight) ? r.weight : 1)[i] / ((self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) > 0 ? (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) : 1)).min() <= ((self.regions.map(r, has(r.weight) ? r.weight : 1) + self.members.map(m, m.power)).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)"
+                - rule: "has(self.site) || !has(self.canary) || self.canary.seats * [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31].filter(i, i < size(self.regions)).map(i, self.regions.map(r, has(r.weight) ? r.weight : 1)[i] / ((self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) > 0 ? (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) : 1)).min() <= (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)"
                   message: Canary seats may hold at most F power. Use fewer.
-                  messageExpression: "'%d canary seats hold at least %d power, more than F = %d. Use fewer, or add seats.'.format([self.canary.seats, self.canary.seats * [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31].filter(i, i < size(self.regions)).map(i, self.regions.map(r, has(r.weight) ? r.weight : 1)[i] / ((self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) > 0 ? (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) : 1)).min(), ((self.regions.map(r, has(r.weight) ? r.weight : 1) + self.members.map(m, m.power)).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)])"
+                  messageExpression: "'%d canary seats hold at least %d power, more than F = %d. Use fewer, or add seats.'.format([self.canary.seats, self.canary.seats * [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31].filter(i, i < size(self.regions)).map(i, self.regions.map(r, has(r.weight) ? r.weight : 1)[i] / ((self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) > 0 ? (self.replicas / size(self.regions) + (i < self.replicas % size(self.regions) ? 1 : 0)) : 1)).min(), (self.regions.map(r, has(r.weight) ? r.weight : 1).sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)])"
                   fieldPath: .canary.seats
                 - rule: "!has(self.autoscaling) || self.autoscaling.minSeats <= self.autoscaling.maxSeats"
                   message: maxSeats is below minSeats. Raise it.
@@ -2681,13 +2593,13 @@ spec:
                   message: The institution of an account is missing from genesis.institutions. Add it there, or correct the BIC.
                   messageExpression: "'No institution has the BIC %s. Add it under spec.genesis.institutions, or correct it.'.format([self.genesis.institutions.map(i, i.bic)].map(known, self.genesis.accounts.filter(a, !(a.institution in known))[0].institution))"
                   fieldPath: .genesis.accounts
-                - rule: size(self.genesis.institutions.filter(i, has(i.zone) && !(self.regions.exists(s, has(s.zones) && i.zone in s.zones) || self.members.exists(s, has(s.zones) && i.zone in s.zones)))) == 0
-                  message: No seat is in the residency zone of an institution. Add the zone to a region or a member, or correct it.
-                  messageExpression: self.genesis.institutions.filter(i, has(i.zone) && !(self.regions.exists(s, has(s.zones) && i.zone in s.zones) || self.members.exists(s, has(s.zones) && i.zone in s.zones))).map(i, 'No seat may hold private data of %s, the residency zone of %s. Add the zone to a region or a member, or correct it.'.format([i.zone, i.bic]))[0]
+                - rule: size(self.genesis.institutions.filter(i, has(i.zone) && !self.regions.exists(s, has(s.zones) && i.zone in s.zones))) == 0
+                  message: No seat is in the residency zone of an institution. Add the zone to a region, or correct it.
+                  messageExpression: self.genesis.institutions.filter(i, has(i.zone) && !self.regions.exists(s, has(s.zones) && i.zone in s.zones)).map(i, 'No seat may hold private data of %s, the residency zone of %s. Add the zone to a region, or correct it.'.format([i.zone, i.bic]))[0]
                   fieldPath: .genesis.institutions
-                - rule: size(self.gateway.institutions.filter(i, has(i.zone) && !(self.regions.exists(s, has(s.zones) && i.zone in s.zones) || self.members.exists(s, has(s.zones) && i.zone in s.zones)))) == 0
-                  message: No seat is in the residency zone of an institution. Add the zone to a region or a member, or correct it.
-                  messageExpression: self.gateway.institutions.filter(i, has(i.zone) && !(self.regions.exists(s, has(s.zones) && i.zone in s.zones) || self.members.exists(s, has(s.zones) && i.zone in s.zones))).map(i, 'No seat may hold private data of %s, the residency zone of %s. Add the zone to a region or a member, or correct it.'.format([i.zone, i.bic]))[0]
+                - rule: size(self.gateway.institutions.filter(i, has(i.zone) && !self.regions.exists(s, has(s.zones) && i.zone in s.zones))) == 0
+                  message: No seat is in the residency zone of an institution. Add the zone to a region, or correct it.
+                  messageExpression: self.gateway.institutions.filter(i, has(i.zone) && !self.regions.exists(s, has(s.zones) && i.zone in s.zones)).map(i, 'No seat may hold private data of %s, the residency zone of %s. Add the zone to a region, or correct it.'.format([i.zone, i.bic]))[0]
                   fieldPath: .gateway.institutions
                 - rule: self.consensus.minTimeout <= self.consensus.maxTimeout
                   message: maxTimeout is below minTimeout. Raise it.
@@ -2931,7 +2843,7 @@ spec:
                   description: All seats that the spec or the chain names.
                   type: array
                   default: []
-                  maxItems: 200
+                  maxItems: 1224
                   items:
                     type: object
                     required:
@@ -2949,6 +2861,10 @@ spec:
                         maxLength: 63
                       region:
                         description: Region of the seat.
+                        type: string
+                        maxLength: 63
+                      runBy:
+                        description: "The other site that runs the seat; empty: none does. Unset: this swarm."
                         type: string
                         maxLength: 63
                       power:
@@ -2988,6 +2904,82 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                sites:
+                  description: Sites of the chain. Unset before genesis.
+                  type: array
+                  maxItems: 256
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - own
+                      - weight
+                      - power
+                      - seats
+                      - voting
+                      - protocolVersion
+                    properties:
+                      name:
+                        description: Name of the site's ValidatorSwarm.
+                        type: string
+                        maxLength: 63
+                      own:
+                        description: Whether it is this swarm.
+                        type: boolean
+                      weight:
+                        description: Voting power that governance has granted.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      power:
+                        description: Voting power in the current validator set.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      seats:
+                        description: Number of its seats in that set.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      voting:
+                        description: Whether its seats vote, as seen from here. While one does not, other sites may postpone maintenance.
+                        type: string
+                        enum:
+                          - "yes"
+                          - partly
+                          - "no"
+                          - unknown
+                      protocolVersion:
+                        description: Newest protocol version that the site has published as known.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                  x-kubernetes-list-type: atomic
+                requiredRegions:
+                  description: Regions that settlement waits for. Unset before genesis.
+                  type: array
+                  maxItems: 1024
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - power
+                    properties:
+                      name:
+                        description: Region.
+                        type: string
+                        maxLength: 63
+                      power:
+                        description: Voting power that must sign.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                  x-kubernetes-list-type: atomic
                 disruptionLock:
                   description: The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.
                   type: object
@@ -3062,6 +3054,7 @@ spec:
                         - rotate-seat
                         - change-learners
                         - set-parameters
+                        - set-site-profile
                         - activate-protocol
                     epoch:
                       description: Epoch in which the transaction is valid.
@@ -4217,8 +4210,8 @@ spec:
               message: "This cannot change: the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction."
               reason: FieldValueForbidden
               fieldPath: .spec.genesis
-            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom) && (!has(self.spec.restoreFrom) || self.spec.restoreFrom.recoverySecret == oldSelf.spec.restoreFrom.recoverySecret))"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom)"
               message: "This cannot change: the chain has started. Set it back, or start a new swarm with it."
               reason: FieldValueForbidden
-              fieldPath: .spec.restoreFrom.recoverySecret
+              fieldPath: .spec.restoreFrom
           description: A swarm of validators that settles payments with Byzantine-fault-tolerant finality.

@@ -3,13 +3,7 @@
  * keys' owners provide them (`operator/apply/read-key-secrets.ts`).
  */
 import { randomBytes } from "node:crypto";
-import {
-  type InstitutionKeys,
-  type KeyResult,
-  type Keys,
-  readRecovery,
-  readSeed,
-} from "../operator/apply/read-key-secrets.ts";
+import { type InstitutionKeys, type KeyResult, type Keys, readSeed } from "../operator/apply/read-key-secrets.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { secrets } from "../operator/kube/kinds.ts";
 import { isRecord, type JsonRecord, pathOf, type StoredObject } from "../operator/kube/object-types-and-accessors.ts";
@@ -63,7 +57,6 @@ export function createDevelopmentKeys(api: ApiClient, signal: AbortSignal): Keys
   }
 
   return {
-    recovery: ({ metadata }, secret) => readRecovery(api, signal, metadata.namespace, secret),
     async operator(swarm, { authority }): Promise<KeyResult> {
       const secret = authority.keySecretName ?? operatorKeySecret(swarm.metadata.name);
       const found = await ensureSeeds(swarm, secret, ["key"]);

@@ -6,9 +6,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { scrapeMetrics, sumOf } from "../bench/scrape-validator-metrics.ts";
 import { writeFile } from "../gateway/testing/pacs008-fixtures.ts";
 import { scaledNow } from "../lib/testing/cpu-speed-clock.ts";
-import { parseValidatorSwarm } from "../operator/api/validator-swarm.ts";
-import { desiredOf } from "../operator/plan/api-conversion.ts";
-import { solveLayout } from "../operator/plan/placement.ts";
+import { found, foundAlone } from "../operator/sites/found.ts";
+import { cardInputOf, sampleCards, valid } from "../operator/sites/testing/cards.ts";
 import { startSwarm } from "../validator/driver/testing/swarm.ts";
 import { submitUntilSettled } from "../validator/driver/testing/swarm-helpers.ts";
 import { findCondition, quickstart, startQuickstart, waitForStatus } from "./rollouts/harness.ts";
@@ -16,22 +15,29 @@ import { findCondition, quickstart, startQuickstart, waitForStatus } from "./rol
 const boundMs = 3_000;
 const manifests = join(import.meta.dirname, "../manifests");
 
-const layouts = readdirSync(manifests).flatMap((file) => {
+function genesisOf(file: string) {
+  if (file === "consortium" || file === "production") {
+    const { terms, cards } = sampleCards(file);
+    return valid(found(terms, cards, 1)).genesis;
+  }
   const text = file.endsWith(".yaml") ? readFileSync(join(manifests, file), "utf8") : "";
-  if (!/^kind: ValidatorSwarm$/m.test(text)) return [];
-  const parsed = parseValidatorSwarm(text);
-  if (parsed.kind !== "ok") throw new Error(`${file} is not valid`);
-  const desired = desiredOf(parsed.swarm.metadata.name, parsed.swarm.spec);
-  const layout = solveLayout(desired, undefined);
-  if (layout.kind !== "placed") throw new Error(layout.message);
-  const seats = [...layout.seats, ...desired.members];
-  return [{ file, desired, seats, regions: [...new Set(seats.map(({ region }) => region))] }];
+  return /^kind: ValidatorSwarm$/m.test(text)
+    ? valid(foundAlone({ ...cardInputOf(text), time: 1 })).genesis
+    : undefined;
+}
+
+const layouts = readdirSync(manifests).flatMap((file) => {
+  const genesis = genesisOf(file);
+  if (!genesis) return [];
+  const regions = [...new Set(genesis.members.map(({ region }) => region))];
+  const { faultModel, requiredRegions = Object.fromEntries(regions.map((region) => [region, 1])) } = genesis;
+  return [{ file, desired: { faultModel, requiredRegions }, seats: genesis.members, regions }];
 });
 
 /** The regions that a sample's zone cannot lose, as its comments and docs/operations/operator.md say. */
 const zoneNeeds: Readonly<Record<string, readonly string[]>> = {
   "quickstart.yaml": ["eu-west", "eu-north"],
-  "consortium.yaml": ["frankfurt", "stockholm"],
+  consortium: ["eu-central", "eu-north"],
 };
 
 test("only the trial has no region to lose", () => {

@@ -1,12 +1,12 @@
-# Autoscalers for manifests/production.yaml. They need a Prometheus adapter configured with
+# Autoscalers for manifests/production/frankfurt.yaml. They need a Prometheus adapter configured with
 # tools/monitoring/prometheus-adapter.yaml. Scale gateways first: they parse, validate and sign, so more gateways accept
 # more files. The operator does not override their replica count.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
-  name: production-gateway
+  name: frankfurt-gateway
 spec:
-  scaleTargetRef: { apiVersion: apps/v1, kind: StatefulSet, name: production-gateway }
+  scaleTargetRef: { apiVersion: apps/v1, kind: StatefulSet, name: frankfurt-gateway }
   minReplicas: 3
   maxReplicas: 12
   metrics:
@@ -22,11 +22,11 @@ spec:
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
-  name: production-seats
+  name: frankfurt-seats
 spec:
-  scaleTargetRef: { apiVersion: validatorswarm.io/v1alpha1, kind: ValidatorSwarm, name: production }
-  minReplicas: 8
-  maxReplicas: 16
+  scaleTargetRef: { apiVersion: validatorswarm.io/v1alpha1, kind: ValidatorSwarm, name: frankfurt }
+  minReplicas: 1
+  maxReplicas: 2
   metrics:
     - type: External
       external:

@@ -31,7 +31,6 @@ test("a new leadership term stops waiting for a write that the backup lacks", as
     keys: {
       operator: async () => ({ kind: "ok", key: modelKey }),
       institutions: async () => ({ kind: "ok", keys: new Map() }),
-      recovery: async () => ({ kind: "missing", reason: "nothing is restored here" }),
     },
   });
   /** Reconciles the swarm with caches that show the backup regardless of writes. */

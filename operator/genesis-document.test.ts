@@ -10,8 +10,11 @@ import { withEdits } from "./api/testing/invalid-specs.ts";
 import { readQuickstart } from "./api/testing/quickstart.ts";
 import { variationsOf } from "./api/testing/single-field-variations.ts";
 import { checkValidatorSwarm } from "./api/validator-swarm.ts";
-import { buildGenesisDocument, diffGenesis, type GenesisInput } from "./genesis-document.ts";
+import { diffGenesis } from "./genesis-document.ts";
 import type { MemberChange } from "./plan/governance-transaction-types.ts";
+import { foundAlone } from "./sites/found.ts";
+
+type GenesisInput = Parameters<typeof foundAlone>[0];
 
 const { spec } = readQuickstart();
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
@@ -35,7 +38,6 @@ const input: GenesisInput = {
   name: "quickstart",
   spec,
   members,
-  managed: new Set(members.map(({ id }) => id)),
   operatorKey: ed25519(0xaa),
   institutionKeys: new Map([
     ...spec.genesis.institutions.map(({ bic }, i) => [bic, ed25519(i + 1)] as const),
@@ -45,7 +47,7 @@ const input: GenesisInput = {
 };
 
 function genesisOf(given: GenesisInput) {
-  const made = buildGenesisDocument(given);
+  const made = foundAlone(given);
   if (made.kind === "invalid") throw new Error(made.reason);
   const read = parseGenesis(JSON.parse(Buffer.from(made.bytes).toString("utf8")));
   if (read.kind !== "ok") throw new Error(read.reasons.join());
@@ -54,7 +56,7 @@ function genesisOf(given: GenesisInput) {
 }
 
 test("the sha256 of the published document is the chain id", () => {
-  const made = buildGenesisDocument(input);
+  const made = foundAlone(input);
   if (made.kind === "invalid") throw new Error(made.reason);
   expect(hash("sha256", made.bytes)).toBe(made.chainId);
 });
@@ -89,7 +91,7 @@ test("a chain begins with the protocol version of its spec", () => {
 });
 
 test("of a retained chain is compared with a later spec", () => {
-  const made = buildGenesisDocument(input);
+  const made = foundAlone(input);
   if (made.kind === "invalid") throw new Error(made.reason);
   const { genesis } = spec;
   const differing = (change: Partial<typeof genesis>, rest: Partial<typeof spec> = {}) =>
@@ -145,13 +147,13 @@ test("a spec differs from the genesis exactly when another genesis would be made
     const read = specSchema.safeParse(Object(withEdits({ spec: { ...spec, consensus, genesis } }, edits)).spec);
     return read.success ? read.data : undefined;
   };
-  const made = buildGenesisDocument({ ...one, spec: specOf({})! });
+  const made = foundAlone({ ...one, spec: specOf({})! });
   if (made.kind === "invalid") throw new Error(made.reason);
   const changed = new Set<string>();
   for (const { path, values } of variationsOf(genesis, "spec.genesis"))
     for (const value of values) {
       const other = specOf({ [path]: value });
-      const next = other && buildGenesisDocument({ ...one, spec: other });
+      const next = other && foundAlone({ ...one, spec: other });
       if (next?.kind !== "ok") continue;
       const isOther = next.chainId !== made.chainId;
       expect(diffGenesis(made.bytes, other!).length > 0, `${path}: ${JSON.stringify(value)}`).toBe(isOther);
@@ -163,7 +165,7 @@ test("a spec differs from the genesis exactly when another genesis would be made
 test("refuses a validator that does not prove that it holds its key", () => {
   const [first, second] = members;
   const stolen = { ...first!, proofOfPossession: second!.proofOfPossession };
-  expect(buildGenesisDocument({ ...input, members: [stolen, ...members.slice(1)] })).toEqual({
+  expect(foundAlone({ ...input, members: [stolen, ...members.slice(1)] })).toEqual({
     kind: "invalid",
     reason: "quickstart-eu-west-0 does not prove that it holds its key.",
   });
@@ -210,7 +212,7 @@ test("can be made of whatever genesis the API admits", () => {
       const checked = checkValidatorSwarm({ ...readQuickstart(), spec: { ...spec, consensus, genesis } });
       seen[checked.kind === "ok" ? "admitted" : "refused"]++;
       if (checked.kind !== "ok") return;
-      const built = buildGenesisDocument({ ...input, members: seat ? [seat] : [], spec: checked.swarm.spec });
+      const built = foundAlone({ ...input, members: seat ? [seat] : [], spec: checked.swarm.spec });
       expect(built).toMatchObject({ kind: "ok" });
     }),
     { numRuns: 300 },

@@ -1,115 +1,20 @@
-/** Builds a swarm's genesis document from the spec and the members' keys. */
+/** Converts a spec's accounts and delegate for a genesis document, and compares the two. */
 import { isDeepStrictEqual } from "node:util";
-import { verifyPossession } from "../protocol/crypto/bls.ts";
 import { currencyOf } from "../protocol/ledger/currencies.ts";
 import { dayMs } from "../protocol/ledger/duplicate-window.ts";
-import {
-  accountSchema,
-  delegateSchema,
-  encodeGenesis,
-  type GenesisDocument,
-  parseGenesis,
-  type Recovery,
-} from "../protocol/ledger/genesis.ts";
-import { regionsOf } from "../protocol/ledger/site.ts";
+import { accountSchema, delegateSchema, type GenesisDocument } from "../protocol/ledger/genesis.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
 import { delegateKey } from "./objects/names.ts";
-import type { MemberChange } from "./plan/governance-transaction-types.ts";
 
-export type GenesisResult =
-  | { readonly kind: "ok"; readonly bytes: Uint8Array; readonly chainId: string }
-  /** A sentence that says what to change in the spec. */
-  | { readonly kind: "invalid"; readonly reason: string };
-
-export interface GenesisInput {
-  readonly name: string;
-  readonly spec: ValidatorSwarmSpec;
-  readonly members: readonly MemberChange[];
-  /** Ids of the members that run here; the operator acts for their seats. */
-  readonly managed: ReadonlySet<string>;
-  /** The operator's ed25519 public key, hexadecimal. */
-  readonly operatorKey: string;
-  /** ed25519 public keys by BIC, hexadecimal, of institutions whose keys the spec leaves out. */
-  readonly institutionKeys: ReadonlyMap<string, string>;
-  /**
-   * Subject of the swarm's own certificate, which authenticates institutions that have registered none. If absent, no
-   * certificate does.
-   */
-  readonly swarmSubject?: string;
-  /** Statement that this chain continues another one, and takes over its institutions, accounts and governance. */
-  readonly restored?: Recovery | undefined;
-  /** Start of the chain's time, ms since the Unix epoch. */
-  readonly time: number;
+/** `reason`: sentences that say what to change. */
+export interface Invalid {
+  readonly kind: "invalid";
+  readonly reason: string;
 }
 
-/** Builds the document in its canonical bytes, or says what is wrong with the spec. */
-export function buildGenesisDocument(input: GenesisInput): GenesisResult {
-  const { name, spec, members, managed, operatorKey, institutionKeys, swarmSubject = "", time, restored } = input;
-  const { faultModel, genesis, consensus, authority } = spec;
-  const impostor = members.find((member) => !provesPossession(member));
-  if (impostor) return invalid(`${impostor.id} does not prove that it holds its key.`);
-
-  const accounts = genesis.accounts.map(convertAccount);
-  const wrong = accounts.find((account) => account.kind === "invalid");
-  if (wrong) return wrong;
-  const delegate = delegateOf(genesis.delegate, institutionKeys);
-  if (delegate?.kind === "invalid") return delegate;
-  const { threshold } = genesis.governance;
-  const regions = regionsOf(members.filter(({ id }) => managed.has(id)));
-  const site = {
-    name,
-    owner: authority.seatOwner,
-    operator: operatorKey,
-    regions,
-    institutions: genesis.institutions.map(({ bic }) => bic),
-  };
-
-  const { coverage, gossip: _, ...parameters } = consensus;
-  const { requiredRegions } = coverage;
-  const document: GenesisDocument = {
-    chainName: name,
-    time,
-    faultModel,
-    members: members.map((member) => {
-      return {
-        id: member.id,
-        power: member.power,
-        region: member.region,
-        zones: [...member.zones],
-        blsKey: member.keys.blsKey,
-        peerKey: member.keys.peerKey,
-        proofOfPossession: member.proofOfPossession ?? "",
-        ...(managed.has(member.id) && { site: name }),
-      };
-    }),
-    ...(requiredRegions === undefined ? {} : { requiredRegions }),
-    parameters,
-    protocolVersion: spec.protocolVersion,
-    governance: { threshold, keys: [...genesis.governance.keys], sites: [site] },
-    zones: [...new Set([...spec.regions, ...spec.members].flatMap(({ zones }) => zones))].sort(),
-    ...(restored
-      ? { restored }
-      : {
-          institutions: genesis.institutions.map(
-            ({ bic, key = institutionKeys.get(bic) ?? "", certificateSubject, reachableParties }) => ({
-              bic,
-              key,
-              certificateSubject: certificateSubject ?? swarmSubject,
-              ...(reachableParties.length > 0 && { reachableParties }),
-              ...(delegate && { delegate: delegate.delegate }),
-            }),
-          ),
-          accounts: accounts.flatMap((account) => (account.kind === "ok" ? [account.account] : [])),
-        }),
-    expiryWindow: genesis.expiryWindowSeconds * 1_000,
-    duplicateWindow: genesis.duplicateWindowDays * dayMs,
-  };
-  const parsed = parseGenesis(document);
-  if (parsed.kind === "refused") return invalid(parsed.reasons.join(" "));
-  return { kind: "ok", bytes: encodeGenesis(parsed.genesis), chainId: parsed.chainId };
-}
+export const invalid = (reason: string): Invalid => ({ kind: "invalid", reason });
 
 /**
  * Lists the fields in which a spec differs from its chain's genesis. A retained volume brings its chain back,
@@ -117,8 +22,8 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
  */
 export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): readonly string[] {
   const original: GenesisDocument = JSON.parse(Buffer.from(document).toString("utf8"));
-  // A restored chain has the accounts of its predecessor.
-  if (original.restored) return [];
+  // A restored chain has the accounts of its predecessor, and a site those of the terms.
+  if (original.restored || spec.site) return [];
   const { genesis, faultModel, restoreFrom } = spec;
   const { threshold, keys } = genesis.governance;
   const governs = isDeepStrictEqual(keys.toSorted(), original.governance.keys.toSorted());
@@ -167,32 +72,12 @@ function diffEntries<Desired, Actual>(
   return [...changed.map(nameOf), ...former.keys()];
 }
 
-/** Chain id of a document from `buildGenesisDocument`, hexadecimal; "" when the document is invalid. */
-export function chainIdOf(document: Uint8Array): string {
-  try {
-    const parsed = parseGenesis(JSON.parse(Buffer.from(document).toString("utf8")));
-    return parsed.kind === "ok" ? parsed.chainId : "";
-  } catch {
-    return "";
-  }
-}
-
-const invalid = (reason: string) => ({ kind: "invalid", reason }) as const;
-
-function provesPossession({ keys, proofOfPossession }: MemberChange): boolean {
-  const bytes = (hex: string) => Buffer.from(hex, "hex");
-  return (
-    proofOfPossession !== undefined &&
-    verifyPossession(bytes(keys.blsKey), bytes(keys.peerKey), bytes(proofOfPossession))
-  );
-}
-
 type GenesisDelegate = NonNullable<NonNullable<GenesisDocument["institutions"]>[number]["delegate"]>;
 
-function delegateOf(
+export function delegateOf(
   delegate: ValidatorSwarmSpec["genesis"]["delegate"],
   keys: ReadonlyMap<string, string>,
-): { readonly kind: "ok"; readonly delegate: GenesisDelegate } | ReturnType<typeof invalid> | undefined {
+): { readonly kind: "ok"; readonly delegate: GenesisDelegate } | Invalid | undefined {
   if (!delegate) return undefined;
   const limits: GenesisDelegate["limits"] = [];
   for (const { currency, payment, day } of delegate.limits) {
@@ -216,9 +101,9 @@ function isDelegate(wanted: ValidatorSwarmSpec["genesis"]["delegate"], began: Ge
 
 type GenesisAccount = NonNullable<GenesisDocument["accounts"]>[number];
 
-type ConvertedAccount = { readonly kind: "ok"; readonly account: GenesisAccount } | ReturnType<typeof invalid>;
+type ConvertedAccount = { readonly kind: "ok"; readonly account: GenesisAccount } | Invalid;
 
-function convertAccount(account: Account): ConvertedAccount {
+export function convertAccount(account: Account): ConvertedAccount {
   const { institution, currency } = account;
   const digits = currencyOf(currency)?.digits;
   if (digits === undefined)

@@ -70,7 +70,6 @@ beforeAll(async () => {
         return { kind: "ok", key: modelKey };
       },
       institutions: async () => ({ kind: "ok", keys: new Map() }),
-      recovery: async () => ({ kind: "missing", reason: "nothing is restored here" }),
     },
   });
   ends.push(operator.done, startModelKubelet(fixture.client("kubelet"), stop.signal).done);

@@ -1,7 +1,8 @@
-/** The measured swarms, derived from a build's own sample manifests. */
+/** The measured swarms, derived from a build's own quickstart and this build's production sample. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { readSample } from "../../operator/api/testing/samples.ts";
 
 /** `replicated` is the quickstart with a second gateway. */
 export type Setup = "quickstart" | "replicated" | "production";
@@ -19,7 +20,7 @@ export const archiveIntervalSeconds = 2;
 /** Returns the sample with the departures that docs/internals/benchmarks.md lists, and no others. */
 export function readManifest(root: string, setup: Setup) {
   const read = (name: string) => parse(readFileSync(join(root, `manifests/${name}.yaml`), "utf8"));
-  const production = read("production");
+  const production = parse(readSample("production"));
   const sample = setup === "production" ? production : read("quickstart");
   const { image: _, monitoring: __, autoscaling: ___, checkpoints: ____, ...spec } = sample.spec;
   const { resources, tls } = production.spec.gateway;

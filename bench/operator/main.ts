@@ -132,7 +132,6 @@ async function runBenchmark(): Promise<readonly Measurement[]> {
     validators,
     keys: {
       operator: async () => ({ kind: "ok", key: modelKey }),
-      recovery: async () => ({ kind: "missing", reason: "nothing is restored here" }),
       institutions: async (_, bics) => ({ kind: "ok", keys: new Map(bics.map((bic) => [bic, modelKey.publicKey])) }),
     },
   });

@@ -1,7 +1,7 @@
 /** Maps API server errors and timeouts to messages and exit codes. */
 import type { ApiFailure } from "../../operator/kube/api-client.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
-import type { ClusterAccess } from "./select-api-server.ts";
+import type { ApiAccess } from "./select-api-server.ts";
 
 /** Why a command failed: a message and the exit code. */
 export interface Failed {
@@ -13,7 +13,7 @@ export interface Failed {
 export const failed = (code: ExitCode, reason: string): Failed => ({ kind: "failed", code, reason });
 
 /** `what` names the object, e.g. `swarm quickstart`, in the not-found message. */
-export function failureOf({ name, namespace, isDevnet }: ClusterAccess, failure: ApiFailure, what: string): Failed {
+export function failureOf({ name, namespace, isDevnet }: ApiAccess, failure: ApiFailure, what: string): Failed {
   const { kind, status, message, causes } = failure;
   switch (kind) {
     case "unreachable":

@@ -3,23 +3,23 @@ import { listPages } from "../../operator/kube/list-pages.ts";
 import { type Kind, pathOf, readObject, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { type Failed, failed, failureOf } from "./api-error-messages.ts";
-import type { ClusterAccess } from "./select-api-server.ts";
+import type { ApiAccess } from "./select-api-server.ts";
 
 /** Time limit of one request, ms. */
 export const requestTimeoutMs = 15_000;
 /** Never aborts: commands end with the process, so only the time limit stops a request. */
 export const noSignal: AbortSignal = new AbortController().signal;
 
-type ApiRequest = Parameters<ClusterAccess["api"]["request"]>[0];
+type ApiRequest = Parameters<ApiAccess["api"]["request"]>[0];
 export type GetResult = { readonly kind: "got"; readonly object: StoredObject } | Failed;
 export type ListResult = { readonly kind: "listed"; readonly objects: readonly StoredObject[] } | Failed;
 
 /** Sends one request with the default time limit. */
-export const sendRequest = ({ api }: ClusterAccess, request: Omit<ApiRequest, "signal" | "deadlineMs">) =>
+export const sendRequest = ({ api }: ApiAccess, request: Omit<ApiRequest, "signal" | "deadlineMs">) =>
   api.request({ ...request, signal: noSignal, deadlineMs: requestTimeoutMs });
 
 /** Gets one object by name; `what` names it in error messages, e.g. `swarm quickstart`. */
-export async function getObject(cluster: ClusterAccess, kind: Kind, name: string, what: string): Promise<GetResult> {
+export async function getObject(cluster: ApiAccess, kind: Kind, name: string, what: string): Promise<GetResult> {
   const answer = await sendRequest(cluster, { method: "GET", path: pathOf(kind, cluster.namespace, name) });
   if (answer.kind === "failed") return failureOf(cluster, answer.failure, what);
   const object = readObject(kind, answer.body);
@@ -29,7 +29,7 @@ export async function getObject(cluster: ClusterAccess, kind: Kind, name: string
 }
 
 /** All objects of the namespace, or those with the given labels, by name. */
-export async function listObjects(cluster: ClusterAccess, kind: Kind, labelSelector?: string): Promise<ListResult> {
+export async function listObjects(cluster: ApiAccess, kind: Kind, labelSelector?: string): Promise<ListResult> {
   const listed = await listPages({
     api: cluster.api,
     selection: { kind, namespace: cluster.namespace, ...(labelSelector === undefined ? {} : { labelSelector }) },

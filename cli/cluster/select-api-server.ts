@@ -30,6 +30,9 @@ export interface ClusterAccess {
   readonly isDevnet: boolean;
 }
 
+/** What plain requests need. */
+export type ApiAccess = Omit<ClusterAccess, "config">;
+
 export type FoundAccess =
   | { readonly kind: "found"; readonly cluster: ClusterAccess }
   | { readonly kind: "none"; readonly code: ExitCode; readonly reason: string };

@@ -34,7 +34,7 @@ test("the Secrets are for the namespace of the swarm, where its operator looks f
 
 test("keeps existing keys, and rejects a file that is not a swarm", async () => {
   using home = createHome();
-  const { out } = await home.run(["make-keys", join(manifests, "production.yaml")]);
+  const { out } = await home.run(["make-keys", join(manifests, "production/frankfurt.yaml")]);
   expect(parseAllDocuments(out).map((document) => document.get("kind"))).toEqual(["Secret", "ValidatorSwarm"]);
   expect((await home.run(["make-keys", "-"], { input: "kind: Pod" })).code).toBe(2);
 });

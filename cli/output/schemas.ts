@@ -122,6 +122,15 @@ const disruptionLock = z.object({
   power: count("Voting power that is taken down in addition to what is unavailable already."),
   acquiredAt: text("When the disruption lock was acquired."),
 });
+const site = z.object({
+  name: text("Name of the site's swarm."),
+  own: flag("Whether it is this swarm."),
+  weight: count("Voting power that governance has granted."),
+  power: count("Voting power in the current validator set."),
+  seats: count("Number of its seats in that set."),
+  voting: text("`yes`, `partly`, `no` or `unknown`: whether its seats vote, as seen from here."),
+  protocolVersion: count("Newest protocol version that the site has published as known."),
+});
 const membershipChange = z.object({
   id: text("Identifies the transaction."),
   kind: text("What the transaction asks the chain for."),
@@ -212,6 +221,7 @@ const swarm = z.object({
     .nullable()
     .meta({ description: "The current disruption lock; null while it is free." }),
   membershipChange: membershipChange.nullable().meta({ description: "The current change of the validator set." }),
+  sites: z.array(site).meta({ description: "Sites of the chain." }),
   archive: archiveStateSchema,
   unreachablePeers,
   lastCheckpoint: checkpoint
@@ -425,4 +435,13 @@ export const outputSchemas = {
 } as const;
 
 /** Parts of a report that are copied from the object's status. Parsing with these schemas drops unknown fields. */
-export const statusParts = { power, disruptionLock, membershipChange, rollout, canary, checkpoint, condition } as const;
+export const statusParts = {
+  site,
+  power,
+  disruptionLock,
+  membershipChange,
+  rollout,
+  canary,
+  checkpoint,
+  condition,
+} as const;

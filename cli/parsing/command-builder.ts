@@ -74,7 +74,7 @@ export function createCommandBuilder(program: Command, { plugin, outputOf, end }
       .option("--cert <file>", "client certificate for the gateway, PEM")
       .option("--key <file>", "private key of the client certificate, PEM")
       .option("--ca <file>", "certificate authority of the gateway, PEM");
-  return { command, onCluster, onSwarm, onGateway, inCluster, withLazyCluster, run };
+  return { command, onCluster, onSwarm, onGateway, inCluster, withLazyCluster, run, plugin };
 }
 
 const describeDefaultKubeconfig = (plugin: boolean) =>

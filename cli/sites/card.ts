@@ -24,7 +24,12 @@ export interface SiteAccess {
   readonly name: string;
 }
 
-export async function printCard(cluster: ClusterAccess, name: string | undefined, options: CardOptions, output: Output): Promise<ExitCode> {
+export async function printCard(
+  cluster: ClusterAccess,
+  name: string | undefined,
+  options: CardOptions,
+  output: Output,
+): Promise<ExitCode> {
   const { filename, sign, timeout } = options;
   if ((name === undefined) === (filename === undefined))
     return output.fail(exitCodes.usage, "Name either a swarm, or its manifest with -f.");
@@ -52,7 +57,12 @@ export async function applySite(cluster: ClusterAccess, file: string, needed: "s
 }
 
 /** Signs with the key that the card names as its owner. `timeout`: seconds. */
-export async function fetchSignedCard({ cluster, name }: SiteAccess, signers: readonly RecoverySigner[], timeout: number, output: Output) {
+export async function fetchSignedCard(
+  { cluster, name }: SiteAccess,
+  signers: readonly RecoverySigner[],
+  timeout: number,
+  output: Output,
+) {
   const got = await awaitCard(cluster, name, timeout * 1_000, output.error);
   if (got.kind === "failed") return got;
   const { site, chainName } = got.card;
@@ -61,6 +71,8 @@ export async function fetchSignedCard({ cluster, name }: SiteAccess, signers: re
   const card = await signCard(got.card, owner.sign, Date.now());
   const weights = site.regions.map((region) => `${region.weight} in ${region.name}`).join(", ");
   const until = new Date(card.content.expiresAt).toISOString().slice(0, 10);
-  output.error(`Signed the card of ${name} for chain ${chainName}: weight ${weights}; ${site.institutions.join(", ")}. It expires on ${until}.`);
+  output.error(
+    `Signed the card of ${name} for chain ${chainName}: weight ${weights}; ${site.institutions.join(", ")}. It expires on ${until}.`,
+  );
   return { kind: "signed", card } as const;
 }

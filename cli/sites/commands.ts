@@ -9,14 +9,16 @@ const keyHelp = "key files, or what a key file can contain (docs/operations/hard
 const timeout = ["--timeout <seconds>", "how long to wait for the operator", parseSeconds, 600] as const;
 const yes = ["--yes", "do not ask for confirmation", false] as const;
 
-export function addSiteCommands({ command, onCluster, inCluster, run }: CommandBuilder, plugin: boolean): void {
+export function addSiteCommands({ command, onCluster, inCluster, run, plugin }: CommandBuilder): void {
   onCluster(command("card", "Print a site's signed card, with which it founds or joins a chain."))
     .argument("[name]", "name of a swarm that is applied already", parseName)
     .option("-f, --filename <file>", "the site's manifest, which is applied first")
     .requiredOption("--sign <file>", "key of spec.site.owner: a key file, or what a key file can contain")
     .option(...timeout)
     .action((named: string | undefined, options: ClusterCommandOptions<CardOptions>) =>
-      inCluster(options, async (cluster, output) => (await import("./card.ts")).printCard(cluster, named, options, output)),
+      inCluster(options, async (cluster, output) =>
+        (await import("./card.ts")).printCard(cluster, named, options, output),
+      ),
     );
   onCluster(
     command(
@@ -24,15 +26,30 @@ export function addSiteCommands({ command, onCluster, inCluster, run }: CommandB
       "Print the genesis of these terms and cards, offline. With --context A,B,C and --sign, also apply a manifest to each of these clusters, and join them all.",
     ),
   )
-    .argument("<terms>", "YAML file with the terms (docs/operations/sites.md); to restore a single cluster, its new manifest")
-    .argument("[files...]", "the sites' cards; with --sign, their manifests in the order of the contexts, by default CONTEXT.yaml beside the terms")
+    .argument(
+      "<terms>",
+      "YAML file with the terms (docs/operations/sites.md); to restore a single cluster, its new manifest",
+    )
+    .argument(
+      "[files...]",
+      "the sites' cards; with --sign, their manifests in the order of the contexts, by default CONTEXT.yaml beside the terms",
+    )
     .option("--sign <file...>", `the sites' owners, and for --from the governance keys: ${keyHelp}`)
-    .option("--from <checkpoint>", "continue from a verified SwarmCheckpoint, or from a .json file with a line of `checkpoint list`")
-    .option("--settled-height <height>", "last height that is known to be settled; default: the checkpoint's", parseCount)
+    .option(
+      "--from <checkpoint>",
+      "continue from a verified SwarmCheckpoint, or from a .json file with a line of `checkpoint list`",
+    )
+    .option(
+      "--settled-height <height>",
+      "last height that is known to be settled; default: the checkpoint's",
+      parseCount,
+    )
     .option(...yes)
     .option(...timeout)
     .action((terms: string, files: string[], options: ClusterCommandOptions<FoundOptions>) =>
-      run(options, async (output) => (await import("./found.ts")).foundChain(terms, files, { ...options, plugin }, output)),
+      run(options, async (output) =>
+        (await import("./found.ts")).foundChain(terms, files, { ...options, plugin }, output),
+      ),
     );
   onCluster(command("join", "Show who holds power, who governs and what money there is, then join that chain."))
     .argument("<name>", "name of the swarm", parseName)
@@ -41,12 +58,16 @@ export function addSiteCommands({ command, onCluster, inCluster, run }: CommandB
     .option(...yes)
     .option(...timeout)
     .action((named: string, file: string, options: ClusterCommandOptions<JoinOptions>) =>
-      inCluster(options, async (cluster, output) => (await import("./join.ts")).joinFromFile(cluster, named, file, options, output)),
+      inCluster(options, async (cluster, output) =>
+        (await import("./join.ts")).joinFromFile(cluster, named, file, options, output),
+      ),
     );
   onCluster(command("invite", "Print the file with which another site joins this swarm's chain. It holds no secret."))
     .argument("<name>", "name of the swarm", parseName)
     .action((named: string, options: ClusterCommandOptions) =>
-      inCluster(options, async (cluster, output) => (await import("./join.ts")).printInvitation(cluster, named, output)),
+      inCluster(options, async (cluster, output) =>
+        (await import("./join.ts")).printInvitation(cluster, named, output),
+      ),
     );
   command("sign-recovery", "Print a signed statement that allows one genesis to continue a chain from its checkpoint.")
     .argument("<file>", "genesis from swarm found --from")

@@ -60,12 +60,21 @@ function governanceLines({ directory: { governors, sites } }: OfferedChain): rea
 function moneyLines({ accounts }: Genesis): readonly string[] {
   const rows = accounts.map(({ institution, currency, openingBalance, debitCap, perPaymentLimit, perDayLimit }) => [
     institution,
-    ...[openingBalance, debitCap, perPaymentLimit, perDayLimit].map((amount) => (amount === undefined ? "none" : money(amount, currency))),
+    ...[openingBalance, debitCap, perPaymentLimit, perDayLimit].map((amount) =>
+      amount === undefined ? "none" : money(amount, currency),
+    ),
   ]);
   return table(columns("account at genesis", "balance", "debit cap", "payment limit", "day limit"), rows);
 }
 
-function ruleLines({ members, requiredRegions, parameters, protocolVersion, duplicateWindow, restored }: Genesis): readonly string[] {
+function ruleLines({
+  members,
+  requiredRegions,
+  parameters,
+  protocolVersion,
+  duplicateWindow,
+  restored,
+}: Genesis): readonly string[] {
   const required = Object.entries(requiredRegions ?? Object.fromEntries(members.map(({ region }) => [region, 1])));
   const fragile = required.flatMap(([name, least]) =>
     members.some(({ region, power }) => region === name && regionPower(members, name) - power < least) ? name : [],
@@ -73,7 +82,9 @@ function ruleLines({ members, requiredRegions, parameters, protocolVersion, dupl
   const rules = [
     `Required regions: ${required.map((entry) => entry.join(" ")).join(", ") || "none"}`,
     ...(restored ? [] : [`protocol version ${protocolVersion}`, `duplicate window ${duplicateWindow / dayMs} days`]),
-    ...parameterTable.flatMap(({ name }) => (parameters[name] === defaultParameters[name] ? [] : `${name} ${parameters[name]}`)),
+    ...parameterTable.flatMap(({ name }) =>
+      parameters[name] === defaultParameters[name] ? [] : `${name} ${parameters[name]}`,
+    ),
   ];
   const pause = `Warning: settlement pauses while a seat in ${fragile.join(", ")} restarts, which needs disruption.allowSettlementPause.`;
   return ["", `${rules.join("; ")}.`, ...(fragile.length > 0 ? [yellow(pause)] : [])];

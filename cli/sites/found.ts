@@ -40,7 +40,12 @@ interface Founding {
 
 type Founded = { readonly kind: "genesis"; readonly text: string; readonly chainId: string } | Failed;
 
-export async function foundChain(terms: string, files: readonly string[], options: FoundOptions, output: Output): Promise<ExitCode> {
+export async function foundChain(
+  terms: string,
+  files: readonly string[],
+  options: FoundOptions,
+  output: Output,
+): Promise<ExitCode> {
   using clients = new DisposableStack();
   const contexts = options.context?.split(",") ?? [];
   const open = (context = contexts[0]) => {
@@ -48,7 +53,8 @@ export async function foundChain(terms: string, files: readonly string[], option
     if (access.kind === "found") clients.defer(() => access.cluster.api.close());
     return access;
   };
-  const from = options.from === undefined ? undefined : await readRestorePoint(options.from, options.settledHeight, open);
+  const from =
+    options.from === undefined ? undefined : await readRestorePoint(options.from, options.settledHeight, open);
   if (from?.kind === "failed") return output.fail(from.code, from.reason);
   const result = await makeGenesis(terms, files, { options, output, contexts, open, restored: from?.point });
   if (result.kind === "failed") return output.fail(result.code, result.reason);
@@ -72,7 +78,10 @@ async function makeGenesis(termsFile: string, files: readonly string[], founding
     return withSigners(options.sign, (signers) => foundInClusters(parsed.terms, manifests, signers, founding));
   }
   if (files.length === 0 || contexts.length > 1)
-    return failed(exitCodes.usage, "Name the sites' cards, or their clusters with --context and their owner with --sign.");
+    return failed(
+      exitCodes.usage,
+      "Name the sites' cards, or their clusters with --context and their owner with --sign.",
+    );
   const cards: Card[] = [];
   for (const file of files) {
     const card = cardSchema.safeParse(parseUnambiguousJson(tryReadFile(file)?.toString("utf8") ?? "")).data;
@@ -98,13 +107,19 @@ async function restoreSingleCluster(manifest: string, { open, options, output, r
   if (access.kind === "none") return failed(access.code, access.reason);
   const site = await applySite(access.cluster, manifest, "restoreFrom", output);
   if (site.kind === "failed") return site;
-  if (site.spec.site) return failed(exitCodes.usage, `${site.name} is one of several sites: name the terms and all cards.`);
+  if (site.spec.site)
+    return failed(exitCodes.usage, `${site.name} is one of several sites: name the terms and all cards.`);
   const got = await awaitCard(site.cluster, site.name, options.timeout * 1_000, output.error);
   if (got.kind === "failed") return got;
   return present(found(termsOf(site.name, site.spec), [got.card], Date.now(), restored), output);
 }
 
-async function foundInClusters(terms: Terms, manifests: readonly string[], signers: readonly RecoverySigner[], founding: Founding): Promise<Founded> {
+async function foundInClusters(
+  terms: Terms,
+  manifests: readonly string[],
+  signers: readonly RecoverySigner[],
+  founding: Founding,
+): Promise<Founded> {
   const { contexts, open, options, output, restored } = founding;
   const timeoutMs = options.timeout * 1_000;
   const sites: SiteAccess[] = [];
@@ -117,8 +132,12 @@ async function foundInClusters(terms: Terms, manifests: readonly string[], signe
   }
   const genesis = await genesisOfSites(terms, sites, signers, founding);
   if (genesis.kind === "failed") return genesis;
-  if (!options.yes && !(await confirm(`Join ${sites.length} sites to this chain?`))) return failed(exitCodes.refused, notConfirmed);
-  const request = { genesis: genesis.text, recovery: restored && JSON.stringify(await signRecovery(genesis.chainId, signers)) };
+  if (!options.yes && !(await confirm(`Join ${sites.length} sites to this chain?`)))
+    return failed(exitCodes.refused, notConfirmed);
+  const request = {
+    genesis: genesis.text,
+    recovery: restored && JSON.stringify(await signRecovery(genesis.chainId, signers)),
+  };
   // Joining is final, so no site does before all would.
   for (const step of [previewJoin, joinChain])
     for (const { cluster, name } of sites) {
@@ -130,7 +149,12 @@ async function foundInClusters(terms: Terms, manifests: readonly string[], signe
 }
 
 /** An interrupted run continues with the genesis that a site has accepted already. */
-async function genesisOfSites(terms: Terms, sites: readonly SiteAccess[], signers: readonly RecoverySigner[], { options, output, restored }: Founding): Promise<Founded> {
+async function genesisOfSites(
+  terms: Terms,
+  sites: readonly SiteAccess[],
+  signers: readonly RecoverySigner[],
+  { options, output, restored }: Founding,
+): Promise<Founded> {
   for (const { cluster, name } of sites) {
     const accepted = await fetchGenesis(cluster, name);
     if (accepted.kind === "failed" && accepted.code === exitCodes.notFound) continue;
@@ -149,13 +173,23 @@ async function genesisOfSites(terms: Terms, sites: readonly SiteAccess[], signer
 }
 
 /** Founds the chain again from its own parts, so that one cluster cannot hand the others a genesis of its choice. */
-function isOfTerms(text: string, terms: Terms, sites: readonly SiteAccess[], restored: RestorePoint | undefined): boolean {
+function isOfTerms(
+  text: string,
+  terms: Terms,
+  sites: readonly SiteAccess[],
+  restored: RestorePoint | undefined,
+): boolean {
   const chain = openChain({ genesis: text }, Date.now());
   if (chain.kind === "invalid") return false;
   const { chainName, members, institutions, time } = chain.genesis;
   const cards = chain.directory.sites
     .filter((site) => sites.some(({ name }) => name === site.name))
-    .map((site) => ({ chainName, site, seats: members.filter((seat) => seat.site === site.name), institutions: institutions.filter(({ bic }) => site.institutions.includes(bic)) }));
+    .map((site) => ({
+      chainName,
+      site,
+      seats: members.filter((seat) => seat.site === site.name),
+      institutions: institutions.filter(({ bic }) => site.institutions.includes(bic)),
+    }));
   const again = found(terms, cards, time, restored);
   return again.kind === "ok" && again.chainId === chain.directory.chainId;
 }

@@ -17,7 +17,13 @@ export interface JoinOptions {
   readonly timeout: number;
 }
 
-export async function joinFromFile(cluster: ClusterAccess, name: string, file: string, options: JoinOptions, output: Output): Promise<ExitCode> {
+export async function joinFromFile(
+  cluster: ClusterAccess,
+  name: string,
+  file: string,
+  options: JoinOptions,
+  output: Output,
+): Promise<ExitCode> {
   const text = readInput(file)?.toString("utf8").trim();
   if (text === undefined) return output.fail(exitCodes.usage, `${file} cannot be read.`);
   const given: JoinRequest = joinRequestSchema.safeParse(parseUnambiguousJson(text)).data ?? { genesis: text };

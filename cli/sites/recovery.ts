@@ -23,7 +23,12 @@ export async function readRestorePoint(from: string, settledHeight: number | und
   const read = from.endsWith(".json") ? readListEntry(from) : await readCheckpoint(from, open);
   if (read.kind === "failed") return read;
   const { chainId, height, stateRoot } = Object(read.fields);
-  const point = restorePointSchema.safeParse({ chainId, height, stateRoot, settledHeight: settledHeight ?? height }).data;
+  const point = restorePointSchema.safeParse({
+    chainId,
+    height,
+    stateRoot,
+    settledHeight: settledHeight ?? height,
+  }).data;
   return point && read.isVerified
     ? ({ kind: "point", point } as const)
     : failed(exitCodes.refused, `Checkpoint ${from} is not verified: it is not proven that a swarm can start from it.`);
@@ -50,11 +55,14 @@ export async function printRecovery(file: string, keys: readonly string[], outpu
   if (genesis === undefined) return output.fail(exitCodes.usage, `${file} cannot be read.`);
   const chain = openChain({ genesis }, Date.now());
   if (chain.kind === "invalid") return output.fail(exitCodes.usage, chain.reason);
-  if (!chain.genesis.restored) return output.fail(exitCodes.usage, `${file} restores no checkpoint: see swarm found --from.`);
+  if (!chain.genesis.restored)
+    return output.fail(exitCodes.usage, `${file} restores no checkpoint: see swarm found --from.`);
   output.error(describeChain(chain));
   const signed = await withSigners(keys, (signers) => signRecovery(chain.directory.chainId, signers));
   if ("kind" in signed) return output.fail(signed.code, signed.reason);
-  output.error("Pass this statement on only if you agree. Never sign a second genesis: both would have the same money.");
+  output.error(
+    "Pass this statement on only if you agree. Never sign a second genesis: both would have the same money.",
+  );
   writeJson(output, signed);
   return exitCodes.ok;
 }

@@ -52,11 +52,18 @@ export const awaitCard = (at: ApiAccess, name: string, timeoutMs: number, onWait
     if (got.kind === "failed") return got.code === exitCodes.notFound ? undefined : got;
     const { generation, card, problem } = cardRecord.parse(got.object) ?? {};
     if (generation !== swarm.metadata.generation) return undefined;
-    return problem ? failed(exitCodes.refused, `${name} has no card: ${problem}`) : card && ({ kind: "card", card } as const);
+    return problem
+      ? failed(exitCodes.refused, `${name} has no card: ${problem}`)
+      : card && ({ kind: "card", card } as const);
   });
 
 /** Checks a request as the operator will. A swarm that has this chain takes newer invitations and signatures. */
-export async function previewJoin(at: ApiAccess, name: string, request: JoinRequest, timeoutMs: number): Promise<OfferedChain | Failed> {
+export async function previewJoin(
+  at: ApiAccess,
+  name: string,
+  request: JoinRequest,
+  timeoutMs: number,
+): Promise<OfferedChain | Failed> {
   const got = await getSwarm(at, name);
   if (got.kind === "failed") return got;
   const joined = chainIdOf(got.object);
@@ -70,7 +77,13 @@ export async function previewJoin(at: ApiAccess, name: string, request: JoinRequ
 }
 
 /** Hands the request to the operator, and waits until it has accepted the genesis. Repeating it is safe. */
-export async function joinChain(at: ApiAccess, name: string, request: JoinRequest, timeoutMs = 60_000, onWait = (_: string) => {}) {
+export async function joinChain(
+  at: ApiAccess,
+  name: string,
+  request: JoinRequest,
+  timeoutMs = 60_000,
+  onWait = (_: string) => {},
+) {
   const chain = await previewJoin(at, name, request, timeoutMs);
   if (chain.kind === "failed") return chain;
   const got = await getSwarm(at, name);
@@ -97,17 +110,29 @@ export async function fetchGenesis(at: ApiAccess, name: string) {
 
 /** Collects the genesis, the newest trust anchor and the sites from a member's records. */
 export const createInvitation = (at: ApiAccess, name: string, timeoutMs = 15_000) =>
-  poll(at, name, timeoutMs, () => {}, async (swarm) => {
-    if (!specHas(swarm, "site"))
-      return failed(exitCodes.refused, `Other sites cannot reach ${name}. Set spec.site first (docs/operations/sites.md).`);
-    const genesis = await fetchGenesis(at, name);
-    if (genesis.kind === "failed") return genesis;
-    const [anchor, sites] = [await getMap(at, anchorName(name)), await getMap(at, directoryRecord.name(swarm))];
-    if (anchor.kind === "failed" || sites.kind === "failed") return undefined;
-    const directory = directoryRecord.parse(sites.object);
-    if (!directory?.sites.some(({ profile }) => profile.endpoints.length > 0)) return undefined;
-    const request: JoinRequest = { genesis: genesis.text, invitation: { anchor: readAnchor(anchor.object), directory } };
-    // The two records are written one after the other, so they may be of different epochs for a moment.
-    const chain = openChain(request, Date.now());
-    return chain.kind === "ok" ? ({ kind: "invitation", request, chain } as const) : undefined;
-  });
+  poll(
+    at,
+    name,
+    timeoutMs,
+    () => {},
+    async (swarm) => {
+      if (!specHas(swarm, "site"))
+        return failed(
+          exitCodes.refused,
+          `Other sites cannot reach ${name}. Set spec.site first (docs/operations/sites.md).`,
+        );
+      const genesis = await fetchGenesis(at, name);
+      if (genesis.kind === "failed") return genesis;
+      const [anchor, sites] = [await getMap(at, anchorName(name)), await getMap(at, directoryRecord.name(swarm))];
+      if (anchor.kind === "failed" || sites.kind === "failed") return undefined;
+      const directory = directoryRecord.parse(sites.object);
+      if (!directory?.sites.some(({ profile }) => profile.endpoints.length > 0)) return undefined;
+      const request: JoinRequest = {
+        genesis: genesis.text,
+        invitation: { anchor: readAnchor(anchor.object), directory },
+      };
+      // The two records are written one after the other, so they may be of different epochs for a moment.
+      const chain = openChain(request, Date.now());
+      return chain.kind === "ok" ? ({ kind: "invitation", request, chain } as const) : undefined;
+    },
+  );

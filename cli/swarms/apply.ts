@@ -22,8 +22,12 @@ export interface ApplyOptions {
 }
 
 /** Checks all documents first and sends nothing if one is invalid. Otherwise sends all of them, even when one fails. */
-export async function applyManifests(cluster: ClusterAccess, options: ApplyOptions, output: Output): Promise<ExitCode> {
-  const { manifests, invalid } = readManifests(options.filename, cluster.namespace);
+export async function applyManifests(
+  cluster: ClusterAccess,
+  options: ApplyOptions,
+  output: Output,
+  { manifests, invalid } = readManifests(options.filename, cluster.namespace),
+): Promise<ExitCode> {
   const outcomes: readonly Outcome[] =
     invalid.length > 0
       ? invalid.map(({ file, name, problems }) => {

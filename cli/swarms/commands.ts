@@ -1,7 +1,6 @@
 /** Commands on swarms. Each command's code is loaded only when it runs. */
 
 import type { GovernOptions } from "../governance/govern.ts";
-import type { SignRecoveryOptions } from "../governance/sign-recovery.ts";
 import { parseCount, parseName, parseSeconds } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { ApplyOptions } from "./apply.ts";
@@ -131,29 +130,6 @@ export function addObjectCommands({ command, onCluster, inCluster }: CommandBuil
 
 /** Adds the commands that need keys of the governance set. */
 export function addGovernanceCommands({ command, onCluster, inCluster }: CommandBuilder): void {
-  onCluster(
-    command(
-      "sign-recovery",
-      "Print a statement, signed by the governance keys, that allows a new swarm to continue from a checkpoint.",
-    ),
-  )
-    .argument("<checkpoint>", "name of a verified SwarmCheckpoint", parseName)
-    .requiredOption("--for <swarm>", "name of the new swarm", parseName)
-    .requiredOption(
-      "--sign <file...>",
-      "governance keys: key files (docs/operations/hardware-keys.md); if the old swarm is gone, each with its position: 0:FILE",
-    )
-    .option(
-      "--settled-height <height>",
-      "last height that is known to be settled; default: the checkpoint's",
-      parseCount,
-    )
-    .option("--recovery <file>", "the same statement with other people's signatures, to which yours are added")
-    .action((checkpoint: string, options: ClusterCommandOptions<SignRecoveryOptions>) =>
-      inCluster(options, async (cluster, output) =>
-        (await import("../governance/sign-recovery.ts")).signCheckpointRecovery(cluster, checkpoint, options, output),
-      ),
-    );
   onCluster(
     command(
       "govern",

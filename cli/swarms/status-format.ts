@@ -28,6 +28,7 @@ function swarmLines(swarm: SwarmReport): readonly string[] {
         ]
       : []),
     ...activityLines(swarm),
+    ...siteLines(swarm.sites),
     ...regionLines(swarm.regions),
     ...swarm.gateways.map(
       (pod) => `gateway ${pod.name}  ${pod.ready ? green(pod.state) : yellow(pod.state)}${restarts(pod.restarts)}`,
@@ -125,6 +126,26 @@ const findingColours: Readonly<Record<string, (text: string) => string>> = {
   Worse: red,
   Unclear: dim,
 };
+
+/** A single cluster has nothing to compare. */
+function siteLines(sites: SwarmReport["sites"]): readonly string[] {
+  if (sites.every(({ own }) => own)) return [];
+  const states: Readonly<Record<string, string>> = {
+    yes: green("voting"),
+    partly: yellow("partly absent"),
+    no: red("absent"),
+  };
+  return table(
+    ["site", "power", "seats", "protocol", "state"].map((title) => ({ title })),
+    sites.map(({ name, own, power, weight, seats, protocolVersion, voting }) => [
+      own ? `${bold(name)} (here)` : name,
+      power === weight ? String(power) : `${power}, granted ${weight}`,
+      String(seats),
+      String(protocolVersion),
+      seats === 0 ? cyan("joining") : (states[voting] ?? yellow("unknown")),
+    ]),
+  );
+}
 
 /** Regions with their seats beneath them; columns are aligned across all regions. */
 function regionLines(regions: readonly RegionReport[]): readonly string[] {

@@ -20,7 +20,6 @@ const count = z.int().min(0);
 const specPart = z.object({
   replicas: count,
   regions: z.array(z.object({ name: z.string() })).default([]),
-  members: z.array(z.object({ id: z.string(), region: z.string() })).default([]),
   consensus: z
     .object({ coverage: z.object({ requiredRegions: z.record(z.string(), count).optional() }).default({}) })
     .default({ coverage: {} }),
@@ -35,6 +34,7 @@ const seatPart = z.object({
   identity: z.string(),
   generation: count,
   replacedAt: z.string().optional(),
+  runBy: z.string().optional(),
 });
 type Seat = z.infer<typeof seatPart>;
 
@@ -54,6 +54,11 @@ const statusPart = z.object({
   epoch: count.catch(0),
   power: statusParts.power.nullable().catch(null),
   seats: lenientArray(seatPart),
+  sites: lenientArray(statusParts.site),
+  requiredRegions: z
+    .array(z.object({ name: z.string(), power: count }))
+    .optional()
+    .catch(undefined),
   disruptionLock: statusParts.disruptionLock.nullable().catch(null),
   membershipChange: statusParts.membershipChange.nullable().catch(null),
   rollout: statusParts.rollout.nullable().catch(null),
@@ -81,17 +86,14 @@ export function buildSwarmReport(
   const { name, namespace = "", generation = 0, deletionTimestamp } = swarm.metadata;
   const spec = specPart.safeParse(swarm["spec"]).data;
   const status = statusPart.parse(isRecord(swarm["status"]) ? swarm["status"] : {});
-  const { observedGeneration, seats, replicas, rollout, ...rest } = status;
+  const { observedGeneration, seats, replicas, rollout, requiredRegions, ...rest } = status;
   const heightOf = (identity: string) => live.get(identity)?.height ?? null;
   const newest = Math.max(0, ...[...live.values()].map(({ height }) => height));
-  const foreign = new Set(spec?.members.map(({ id }) => id));
   const degraded = new Set([...live.values()].flatMap(({ degradedRegions }) => degradedRegions));
-  const names = new Set([
-    ...(spec?.regions ?? []).map((region) => region.name),
-    ...(spec?.members ?? []).map(({ region }) => region),
-    ...seats.map(({ region }) => region),
-  ]);
-  const required = spec?.consensus.coverage.requiredRegions;
+  const names = new Set([...(spec?.regions ?? []).map((region) => region.name), ...seats.map(({ region }) => region)]);
+  const required = requiredRegions
+    ? Object.fromEntries(requiredRegions.map((region) => [region.name, region.power]))
+    : spec?.consensus.coverage.requiredRegions;
   const regions = [...names].map((region): RegionReport => {
     const here = seats.filter((seat) => seat.region === region);
     return {
@@ -101,7 +103,7 @@ export function buildSwarmReport(
       degraded: degraded.has(region),
       seats: here.map((seat) => {
         const pod = pods.find(({ metadata }) => metadata.name === seat.identity);
-        return seatReport(seat, pod, live.get(seat.identity), newest, !foreign.has(seat.name));
+        return seatReport(seat, pod, live.get(seat.identity), newest, seat.runBy === undefined);
       }),
     };
   });
@@ -135,7 +137,7 @@ function seatReport(
   newest: number,
   managed: boolean,
 ): SeatReport {
-  const { replacedAt, ...rest } = seat;
+  const { replacedAt, runBy: _, ...rest } = seat;
   const shown = pod ? podReport(pod) : null;
   const health = healthOf(seat);
   return {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { parse } from "yaml";
 import { type EmbeddedCluster, openEmbeddedCluster } from "../../devnet/embedded-cluster.ts";
+import { readSample } from "../../operator/api/testing/samples.ts";
 import { type Authority, createAuthority, openAuthority } from "../../operator/certificates/authority.ts";
 import { configMaps, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
 import {
@@ -28,7 +29,7 @@ const storeKeys = { accessKeyId: "archive", secretAccessKey: "signed again by th
 
 /** Returns the sample with these departures, and no others. */
 function readManifest() {
-  const manifest = parse(readFileSync(join(import.meta.dirname, "../../manifests/production.yaml"), "utf8"));
+  const manifest = parse(readSample("production"));
   const { image: _, monitoring: __, autoscaling: ___, placement: ____, ...spec } = manifest.spec;
   // Four seats instead of eight, two of them in the zone, so that two cores reach the end of an era in minutes.
   spec.replicas = 4;

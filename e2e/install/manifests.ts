@@ -1,5 +1,5 @@
 /** Applies every file in manifests/ to a real API server with kubectl. */
-import { readdirSync } from "node:fs";
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { installCrds, type Suite } from "../api/api-clients-fixture.ts";
 import { scenario } from "../vitest-helpers.ts";
@@ -12,9 +12,17 @@ export function defineManifestScenarios(suite: Suite): void {
   scenario("the server admits every one of them", async () => {
     await kubectl(["create", "namespace", namespace]);
     await installCrds(suite);
-    const files = readdirSync(join(root, "manifests")).filter((name) => name.endsWith(".yaml"));
+    const files = globSync(["*.yaml", "{consortium,production}/!(terms).yaml"], { cwd: join(root, "manifests") });
     for (const file of files)
-      await kubectl(["apply", "--validate=strict", "-n", namespace, "-f", join(root, "manifests", file)]);
+      await kubectl([
+        "apply",
+        "--validate=strict",
+        "--dry-run=server",
+        "-n",
+        namespace,
+        "-f",
+        join(root, "manifests", file),
+      ]);
     return files.join(", ");
   });
 }

@@ -4,9 +4,10 @@
  * cores.
  */
 import "reflect-metadata";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
+import { readSample } from "../../operator/api/testing/samples.ts";
 import { type Authority, createAuthority, type IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { gatewayName } from "../../operator/objects/names.ts";
 import type { Suite } from "../api/api-clients-fixture.ts";
@@ -22,7 +23,6 @@ export const gatewayHost = "payments.bank.example";
 const provisionerOfDefault =
   '{.items[?(@.metadata.annotations.storageclass\\.kubernetes\\.io/is-default-class=="true")].provisioner}';
 const validMs = 7 * 24 * 3_600_000;
-const file = join(import.meta.dirname, "../../manifests/production.yaml");
 
 export interface Bank {
   /** Cluster objects that the swarm needs, in the order in which they are applied. */
@@ -47,7 +47,7 @@ const smallArchive = {
 
 /** Writes the manifest, keys and certificates into the terminal's folder. */
 export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<Bank> {
-  const manifest = parse(readFileSync(file, "utf8"));
+  const manifest = parse(readSample(swarm));
   const { spec } = manifest;
   const authority = await createAuthority({ subject: "CN=bank", validMs, now: Date.now });
   const issueServer = () => authority.issue({ subject: `CN=${gatewayHost}`, names: [gatewayHost], validMs });

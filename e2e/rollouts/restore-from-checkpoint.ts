@@ -12,7 +12,6 @@ import { promisify } from "node:util";
 import { DeleteObjectCommand, ListObjectVersionsCommand, S3Client } from "@aws-sdk/client-s3";
 import type { Devnet } from "../../devnet/devnet.ts";
 import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
-import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { scaledNow, sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import { checkpointStatus, type SwarmCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { configMaps, secrets, swarmCheckpoints } from "../../operator/kube/kinds.ts";
@@ -28,7 +27,6 @@ import {
   maxManifestBytes,
   sha256Hex,
 } from "../../protocol/checkpoint/manifest.ts";
-import { signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
@@ -56,6 +54,7 @@ const verifyTimeoutMs = 120_000;
 const settleTimeoutMs = 120_000;
 const joinTimeoutMs = 120_000;
 const deadlineMs = 10_000;
+const consensus = { ...quickstart.spec.consensus, checkpointInterval: 20 };
 const signal = new AbortController().signal;
 
 export const restore = { name: "restore", run };
@@ -215,25 +214,18 @@ async function restoreFromBackup(
   portBase: number,
   backup: BackupState,
 ): Promise<string> {
-  const { status, seeds, settledHeight } = backup;
-  const { chainId, height = 0, stateRoot = "", manifest = "" } = status;
+  const { status, seeds } = backup;
+  const { chainId, stateRoot = "", manifest = "" } = status;
   const governor = seeds.get("") ?? "";
-  const recovery = await signRecovery({ chainId, height, stateRoot }, { settledHeight, chainName: swarm }, [
-    { key: 0, sign: ed25519Signer(Buffer.from(governor, "hex")).sign },
-  ]);
+  const restoring = { restoreFrom: { s3: { ...bucketOf(server), manifest } } };
   const began = performance.now();
-  const devnet = await startQuickstart(
-    directory,
-    portBase,
-    { restoreFrom: { s3: { ...bucketOf(server), manifest }, recoverySecret: "recovery" } },
-    async (cluster) => {
-      await createSecret(cluster, "store-keys", storeKeys(server));
-      await createSecret(cluster, "recovery", { recovery: JSON.stringify(recovery) });
-      await createSecret(cluster, operatorKeySecret(swarm), { key: governor });
-      const files = [...seeds].filter(([bic]) => bic !== "").map(([bic, seed]) => [`${bic}.hex`, seed] as const);
-      await createSecret(cluster, institutionKeys(swarm), Object.fromEntries(files));
-    },
-  );
+  const devnet = await startQuickstart(directory, portBase, restoring, async (cluster) => {
+    await createSecret(cluster, "store-keys", storeKeys(server));
+    await createSecret(cluster, operatorKeySecret(swarm), { key: governor });
+    const files = [...seeds].filter(([bic]) => bic !== "").map(([bic, seed]) => [`${bic}.hex`, seed] as const);
+    await createSecret(cluster, institutionKeys(swarm), Object.fromEntries(files));
+    await runRestoreCommands(directory, restoring, backup);
+  });
   try {
     const up = Math.round(performance.now() - began);
     const roots = restoredRoots(directory);
@@ -271,6 +263,21 @@ async function restoreFromBackup(
   }
 }
 
+/** The three commands of docs/operations/checkpoints.md. The chain has no governance keys, so its operator's signs. */
+async function runRestoreCommands(directory: string, restoring: object, { status, seeds, settledHeight }: BackupState) {
+  const write = (file: string, text: string) => writeFileSync(join(directory, file), text);
+  const options = { cwd: directory, env: { ...process.env, KUBECONFIG: join(directory, "kubeconfig") } };
+  const cli = async (line: string) =>
+    (await promisify(execFile)(process.execPath, [join(root, "cli/main.ts"), ...line.split(" ")], options)).stdout;
+  const spec = { ...quickstart.spec, gateway: { replicas: 0 }, consensus, ...restoring };
+  write("next.yaml", JSON.stringify({ ...quickstart, spec }));
+  write("checkpoint.json", JSON.stringify(status));
+  write("operator.hex", seeds.get("") ?? "");
+  write("genesis.json", await cli(`found next.yaml --from checkpoint.json --settled-height ${settledHeight}`));
+  write("recovery.json", await cli("sign-recovery genesis.json --sign operator.hex"));
+  await cli(`join ${swarm} genesis.json --recovery recovery.json --yes`);
+}
+
 /** Waits until every message has settled on every validator, which the payer's balance shows. */
 async function waitUntilAllPaid(
   devnet: Devnet,
@@ -304,7 +311,6 @@ async function startQuickstart(
   prepare: (cluster: EmbeddedCluster) => Promise<void>,
 ): Promise<Devnet> {
   mkdirSync(directory, { recursive: true });
-  const consensus = { ...quickstart.spec.consensus, checkpointInterval: 20 };
   return startSwarm({ directory, portBase }, { ...spec, consensus }, { prepare });
 }
 

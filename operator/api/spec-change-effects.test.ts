@@ -3,7 +3,7 @@ import { kinds } from "./crd/definitions.ts";
 import { fieldsOf } from "./crd/reference-docs.ts";
 import { changeRules, objectChangeRules } from "./rules/swarm-rules.ts";
 import { classifyChange, parameterClasses, rowOf } from "./spec-change-effects.ts";
-import { member } from "./testing/invalid-fields.ts";
+import { site } from "./testing/invalid-fields.ts";
 import type { Edits } from "./testing/invalid-spec-types.ts";
 import { withEdits } from "./testing/invalid-specs.ts";
 import { readQuickstartDocument } from "./testing/quickstart.ts";
@@ -70,9 +70,11 @@ describe("a change", () => {
     ]);
   });
 
-  test("that adds or removes a member or an optional group is one of its fields", () => {
-    const members = { "spec.members": [member], "spec.exposure.type": "LoadBalancer" };
-    expect(changed(members)).toEqual(["members[].id: chain-governed", "exposure.type: live"]);
+  test("that adds or removes an optional group is one of its fields", () => {
+    expect(changed({ "spec.site": site, "spec.exposure.type": "LoadBalancer" })).toEqual([
+      "site: live",
+      "exposure.type: live",
+    ]);
     const canary = { "spec.canary": { seats: 1 } };
     expect(changed(canary)).toEqual([
       "canary.seats: rolling",
@@ -88,22 +90,9 @@ describe("a change", () => {
   });
 
   test("of where a restored chain finds its checkpoint is possible after its start: it may have been mistyped", () => {
-    const from = (checkpoint: string) => ({ "spec.restoreFrom": { checkpoint, recoverySecret: "recovery" } });
+    const from = (checkpoint: string) => ({ "spec.restoreFrom": { checkpoint } });
     expect(changed(from("two"), from("one"))).toEqual(["restoreFrom.checkpoint: live"]);
     const started = { spec: specWith(from("one")), status: { chainId: "ab".repeat(32) } };
     expect(checkChange({ spec: specWith(from("two")) }, started)).toEqual([]);
-  });
-
-  test("of a seat's keys stays on the chain, of its address does not", () => {
-    const withMember = (other: object) => ({
-      "spec.members": [{ ...member, ...other }],
-      "spec.exposure.type": "LoadBalancer",
-    });
-    expect(changed(withMember({ blsKey: "d4".repeat(48) }), withMember({}))).toEqual([
-      "members[].blsKey: chain-governed",
-    ]);
-    expect(changed(withMember({ addresses: ["/dns4/other.example.org/tcp/7100"] }), withMember({}))).toEqual([
-      "members[].addresses: rolling",
-    ]);
   });
 });

@@ -48,7 +48,9 @@ const power = z.strictObject({
 const seat = z.strictObject({
   name: name().meta({ description: "Name of the seat, `<swarm>-<region>-<n>`." }),
   region: name().meta({ description: "Region of the seat." }),
-  runBy: name().optional().meta({ description: "The other site that runs the seat; empty: none does. Unset: this swarm." }),
+  runBy: name()
+    .optional()
+    .meta({ description: "The other site that runs the seat; empty: none does. Unset: this swarm." }),
   power: count().meta({ description: "Voting power in the current validator set; 0 when the seat is not in it." }),
   role: z.enum(["validator", "learner", "none"]).meta({ description: "Role of the seat's identity on chain." }),
   voting: z

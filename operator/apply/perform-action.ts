@@ -3,7 +3,6 @@
  * nothing, and returns refusals of the API server or a validator unchanged.
  */
 
-import { buildGenesisDocument } from "../genesis-document.ts";
 import {
   configMaps,
   persistentVolumeClaims,
@@ -17,7 +16,7 @@ import { isRecord, type Kind, type KubeObject, keyOf, objectKey } from "../kube/
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { RemoveOptions, WriteFailure, WriteResult } from "../kube/writer.ts";
 import { budgetObject } from "../objects/disruption-budget.ts";
-import { genesisName, identityFinalizer, swarmFinalizer, swarmSubject } from "../objects/names.ts";
+import { genesisName, identityFinalizer, swarmFinalizer } from "../objects/names.ts";
 import { podObject } from "../objects/pod.ts";
 import { serviceObject } from "../objects/service.ts";
 import { genesisObject, lockObject } from "../objects/state-config-maps.ts";
@@ -25,25 +24,14 @@ import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
 import { keyRecord, volumeObject } from "../objects/volume.ts";
 import type { CallResult, Validators } from "../observe/validator-client-interface.ts";
 import type { Action } from "../plan/actions.ts";
-import type { Budget, IdentityLabels, Snapshot } from "../plan/observed-state-types.ts";
-import type { ApplyContext } from "./context.ts";
-import type { InstitutionKeys, KeyResult, RecoveryRead } from "./read-key-secrets.ts";
+import type { Budget, IdentityLabels } from "../plan/observed-state-types.ts";
+import { chooseGenesis, type GenesisContext } from "./genesis.ts";
 import { buildConfiguration } from "./validator-config.ts";
 
-export interface PerformContext extends ApplyContext {
-  readonly snapshot: Snapshot;
+export interface PerformContext extends GenesisContext {
   /** The genesis document, once it is written. */
   readonly genesis: Uint8Array | undefined;
   readonly validators: Validators;
-  readonly operatorKey: KeyResult;
-  /**
-   * ed25519 public keys by BIC of the institutions whose keys the spec leaves out, or a sentence when they are missing.
-   */
-  readonly institutionKeys: () => Promise<InstitutionKeys>;
-  /** Reads the signed statement in this Secret. */
-  readonly recovery: (secret: string) => Promise<RecoveryRead>;
-  /** ms since the Unix epoch. */
-  readonly now: () => number;
 }
 
 export type ActionResult =
@@ -135,9 +123,9 @@ export async function performAction(action: Action, context: PerformContext): Pr
       return remove(podDisruptionBudgets, action.budget, { version: action.version });
 
     case "write-genesis": {
-      const built = await buildGenesis(context, action);
+      const built = await chooseGenesis(context, action.members);
       if (built.kind !== "ok") return { kind: "refused", message: built.reason };
-      return create(configMaps, genesisObject(swarm, built.bytes, { set: action.set }));
+      return create(configMaps, genesisObject(swarm, built.bytes));
     }
     case "delete-genesis":
       return remove(configMaps, genesisName(name), {});
@@ -224,29 +212,6 @@ async function applyBudget(context: PerformContext, budget: Budget): Promise<Wri
  */
 const applyLock = ({ swarm, writer }: PerformContext, version: string, held: Parameters<typeof lockObject>[2]) =>
   writer.apply(configMaps, lockObject(swarm, version, held), { force: true });
-
-async function buildGenesis(context: PerformContext, action: Extract<Action, { kind: "write-genesis" }>) {
-  const { swarm, spec, platform, operatorKey } = context;
-  const { name, namespace } = swarm.metadata;
-  if (operatorKey.kind === "missing") return operatorKey;
-  const institutions = await context.institutionKeys();
-  if (institutions.kind === "missing") return institutions;
-  const { restoreFrom } = spec;
-  const recovery = restoreFrom && (await context.recovery(restoreFrom.recoverySecret));
-  if (recovery?.kind === "missing") return recovery;
-  const managed = new Set(action.set.members.flatMap((member) => (member.managed ? [member.id] : [])));
-  return buildGenesisDocument({
-    name,
-    spec,
-    members: action.members,
-    managed,
-    operatorKey: operatorKey.key.publicKey,
-    institutionKeys: institutions.keys,
-    ...(platform.tlsSecret(name) === undefined ? {} : { swarmSubject: swarmSubject(name, namespace ?? "default") }),
-    restored: recovery?.recovery,
-    time: context.now(),
-  });
-}
 
 interface Removal {
   readonly uid?: string;

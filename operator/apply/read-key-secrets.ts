@@ -1,8 +1,6 @@
 /** Reads keys: the operator's own, and institutions' public keys that a spec leaves out. */
 
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
-import type { Recovery } from "../../protocol/ledger/genesis.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { secrets } from "../kube/kinds.ts";
@@ -27,29 +25,6 @@ export interface Keys {
   readonly operator: (swarm: StoredObject, spec: ValidatorSwarmSpec) => Promise<KeyResult>;
   /** Public keys of institutions whose keys the spec leaves out. */
   readonly institutions: (swarm: StoredObject, bics: readonly string[]) => Promise<InstitutionKeys>;
-  /** Contents of the Secret that `spec.restoreFrom` names. */
-  readonly recovery: (swarm: StoredObject, secret: string) => Promise<RecoveryRead>;
-}
-
-export type RecoveryRead =
-  | { readonly kind: "ok"; readonly recovery: Recovery }
-  /** A sentence with the Secret's name. */
-  | { readonly kind: "missing"; readonly reason: string };
-
-/** Reads the signed statement that restores a chain, from the Secret that `spec.restoreFrom` names. */
-export async function readRecovery(
-  api: ApiClient,
-  signal: AbortSignal,
-  namespace: string | undefined,
-  secret: string,
-): Promise<RecoveryRead> {
-  const path = pathOf(secrets, namespace, secret);
-  const answer = await api.request({ method: "GET", path, signal, deadlineMs });
-  if (answer.kind === "failed") return missing(`Secret ${secret} cannot be read: ${answer.failure.message}.`);
-  const recovery = parseRecovery(Buffer.from(textAt(answer.body["data"], "recovery"), "base64").toString("utf8"));
-  return recovery
-    ? { kind: "ok", recovery }
-    : missing(`Secret ${secret} holds no signed statement under \`recovery\`: \`checkpoint recovery\` makes one.`);
 }
 
 const deadlineMs = 10_000;
@@ -68,7 +43,6 @@ export function readSeed(text: string): OperatorKey | undefined {
  */
 export function createClusterKeys(api: ApiClient, signal: AbortSignal): Keys {
   return {
-    recovery: ({ metadata }, secret) => readRecovery(api, signal, metadata.namespace, secret),
     async operator({ metadata }, { authority }) {
       const secret = authority.keySecretName ?? operatorKeySecret(metadata.name);
       const path = pathOf(secrets, metadata.namespace, secret);

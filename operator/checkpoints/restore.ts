@@ -2,7 +2,7 @@
  * Restores a chain for `spec.restoreFrom`: once the genesis exists, a separate run gives the state to every validator
  * that waits for it.
  */
-import { parseGenesis, type Recovery } from "../../protocol/ledger/genesis.ts";
+import { parseGenesis, type RestorePoint } from "../../protocol/ledger/genesis.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ApplyContext } from "../apply/context.ts";
@@ -15,6 +15,7 @@ import { keyOf, objectKey, type StoredObject, textAt } from "../kube/object-type
 import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import { joinRecord } from "../sites/records.ts";
 import { parseRunResult } from "./observe.ts";
 
 export interface RestoreInput extends Pick<ApplyContext, "swarm" | "spec" | "objects"> {
@@ -50,11 +51,13 @@ export async function reconcileRestore(context: ApplyContext & RestoreInput): Pr
     if (!over || run.metadata.deletionTimestamp !== undefined) return ensured;
     return removeObject(context, pods, run);
   }
-  const recovery = genesis && restoredOf(genesis);
-  if (!spec.restoreFrom || !recovery || waiting.length === 0) return ensured;
+  if (!spec.restoreFrom || waiting.length === 0) return ensured;
+  const point = genesis && restoredOf(genesis);
+  if (!point) return ensured;
+  const recovery = joinRecord.read(swarm, objects)?.recovery ?? "";
   const source = sourceOf(context, spec.restoreFrom);
   if (typeof source === "string") return { kind: "refused", message: source };
-  const { chainId, height, stateRoot } = recovery.statement;
+  const { chainId, height, stateRoot } = point;
   const { manifest, manifestDigest, destination, claim } = source;
   const objectsOfRun = runObjects(
     {
@@ -66,7 +69,12 @@ export async function reconcileRestore(context: ApplyContext & RestoreInput): Pr
       destination,
       claim,
       command: "restore",
-      settings: { chainId, restore: { height, stateRoot }, manifest, ...(manifestDigest && { manifestDigest }) },
+      settings: {
+        chainId,
+        restore: { height, stateRoot, recovery },
+        manifest,
+        ...(manifestDigest && { manifestDigest }),
+      },
       validators: waiting,
     },
     platform,
@@ -88,8 +96,8 @@ function runOf(swarm: StoredObject, objects: ObjectCache): StoredObject | undefi
   return objects.childrenOf(pods, keyOf(swarm)).find(({ metadata }) => metadata.labels?.[restoreLabel] === "true");
 }
 
-/** The statement in the genesis document about the chain it restores; undefined when it restores none. */
-function restoredOf(document: Uint8Array): Recovery | undefined {
+/** The checkpoint that the genesis document restores; undefined when it restores none. */
+function restoredOf(document: Uint8Array): RestorePoint | undefined {
   const parsed = parseGenesis(JSON.parse(Buffer.from(document).toString("utf8")));
   return parsed.kind === "ok" ? parsed.genesis.restored : undefined;
 }

@@ -1,7 +1,6 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { apiVersion } from "../api/common.ts";
+import { readSample } from "../api/testing/samples.ts";
 import { parseValidatorSwarm } from "../api/validator-swarm.ts";
 import { createExpectations } from "../apply/pending-write-expectations.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
@@ -13,7 +12,7 @@ import type { Writer } from "../kube/writer.ts";
 import { scheduledLabel } from "../objects/names.ts";
 import { planSwarmCheckpoints, reconcileCheckpoints } from "./reconcile.ts";
 
-const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/production.yaml"), "utf8"));
+const parsed = parseValidatorSwarm(readSample("production"));
 if (parsed.kind !== "ok") throw new Error("production.yaml is not valid");
 const { spec } = parsed.swarm;
 const chainId = "ab".repeat(32);

@@ -78,7 +78,7 @@ test("a URL that a swarm has in one field is not allowed in another", () => {
 });
 
 test("the default installation admits the URLs of the production sample", () => {
-  const sample = withEdits(parse(read("production.yaml")), { "spec.image": "validator-swarm" });
+  const sample = withEdits(parse(read("production/frankfurt.yaml")), { "spec.image": "validator-swarm" });
   for (const policy of policies) expect(refusals(policy, sample, null)).toEqual([]);
 });
 

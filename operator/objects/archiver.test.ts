@@ -1,18 +1,15 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { archiverSchema } from "../../validator/archive/config.ts";
 import { archiverZoneOf } from "../../validator/rpc/authorization.ts";
 import { spec as specSchema } from "../api/spec/spec.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
+import { readSample } from "../api/testing/samples.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { type KubeObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { archiveEndpoints, archiverCertificates, archiverObjects, zonesWithoutStore } from "./archiver.ts";
 
-const spec = specSchema.parse(
-  parse(readFileSync(join(import.meta.dirname, "../../manifests/production.yaml"), "utf8")).spec,
-);
+const spec = specSchema.parse(parse(readSample("production")).spec);
 const swarm = storedSwarm("production", "bank");
 const platform = clusterPlatform("image", "operators");
 

@@ -7,7 +7,6 @@ import { kinds } from "../api/crd/definitions.ts";
 import { fieldsOf } from "../api/crd/reference-docs.ts";
 import type { StructuralSchema } from "../api/crd/structural-schema.ts";
 import { rowOf } from "../api/spec-change-effects.ts";
-import { member } from "../api/testing/invalid-fields.ts";
 import type { Edits } from "../api/testing/invalid-spec-types.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
@@ -27,7 +26,6 @@ if (!one || !two) throw new Error("there are two seats");
 const manifest = parse(readFileSync(join(import.meta.dirname, `../../manifests/${name}.yaml`), "utf8"));
 const withAll = withEdits(manifest, {
   "spec.image": "validator:1",
-  "spec.members": [member, { ...member, id: "other-0", blsKey: "d4".repeat(48), peerKey: "e5".repeat(32) }],
   "spec.placement.surviveRegionLoss": false,
   "spec.exposure": { type: "NodePort", announce: [{ seat: one.seat, host: "seat.example.org" }] },
   "spec.podTemplate": {
@@ -107,13 +105,13 @@ test("equal quantities in different notation are not a change", () => {
 });
 
 describe("no seat is restarted by", () => {
-  const { regions, members } = spec;
+  const { regions } = spec;
   const north = { ...regions[0], name: "north" };
   test.each<[string, Edits]>([
     ["a region that comes", { regions: [...regions, north], replicas: 5 }],
     ["a region that goes", { regions: regions.slice(0, 3), replicas: 3 }],
     ["regions in another order", { regions: regions.toReversed() }],
-    ["members in another order", { members: members.toReversed() }],
+    ["becoming a site", { site: { chainName: name, owner: "ab".repeat(32) }, "exposure.type": "LoadBalancer" }],
     ["what a seat announces", { "exposure.announce": [{ seat: `${name}-x-0`, host: "seat.example.org" }] }],
     ["traces that go nowhere", { "monitoring.tracing": { samplePercent: 50 } }],
   ])("%s", (what, edits) => {

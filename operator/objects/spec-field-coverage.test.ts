@@ -11,10 +11,10 @@ import { withEdits } from "../api/testing/invalid-specs.ts";
 import { storedSwarm } from "../api/testing/quickstart.ts";
 import { policyOf } from "../checkpoints/observe.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
-import { buildGenesisDocument } from "../genesis-document.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
 import { specOfRevision } from "../plan/revision.ts";
+import { foundAlone } from "../sites/found.ts";
 import { archiverObjects } from "./archiver.ts";
 import { runObjects } from "./checkpoint-job-pod.ts";
 import { gatewayObjects } from "./gateway.ts";
@@ -53,13 +53,11 @@ function keysOf(seed: number) {
 const [region] = fullSpec.regions;
 const identity = { name: `quickstart-${region?.name}-0-g1`, seat: `quickstart-${region?.name}-0`, generation: 1 };
 const own: MemberChange = { id: identity.seat, power: 1, region: region?.name ?? "", zones: [], ...keysOf(1) };
-const { keys: otherKeys, proofOfPossession } = keysOf(2);
 /** Only the first region is used, because each seat's proof would be verified again for every field. */
 const spec: ValidatorSwarmSpec = {
   ...fullSpec,
   gateway: { ...fullSpec.gateway, topologySpreadConstraints: fullSpec.podTemplate.topologySpreadConstraints },
   consensus: { ...fullSpec.consensus, coverage: { requiredRegions: { [own.region]: 1 } } },
-  members: fullSpec.members.map((each) => ({ ...each, ...otherKeys, proofOfPossession })),
 };
 
 function effects(of: ValidatorSwarmSpec): string {
@@ -69,14 +67,10 @@ function effects(of: ValidatorSwarmSpec): string {
     podObject({ swarm, spec: each, identity, revision: "", place }, platform),
     configObject({ swarm, spec: each, identity, region: place.region, others: [], genesis: undefined }, platform),
   ]);
-  const others = of.members.map(
-    ({ blsKey, peerKey, ...member }): MemberChange => ({ ...member, keys: { blsKey, peerKey } }),
-  );
-  const genesis = buildGenesisDocument({
+  const genesis = foundAlone({
     name: "quickstart",
-    spec: of,
-    members: [own, ...others],
-    managed: new Set([own.id]),
+    spec: { ...of, site: undefined, restoreFrom: undefined },
+    members: [own],
     operatorKey: "aa".repeat(32),
     institutionKeys: new Map(),
     time: 1,
@@ -138,7 +132,7 @@ const isElsewhere = (path: string) =>
 test("every field has an effect", () => {
   const before = effects(spec);
   // Without a valid genesis, fields that only influence the genesis would seem to have no effect.
-  expect(before).toContain("chainName");
+  expect(before).toContain("openingBalance");
   expect(leaves.length).toBeGreaterThan(150);
   const ineffective = leaves
     .filter(({ path }) => !isElsewhere(path))

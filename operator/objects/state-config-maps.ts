@@ -5,21 +5,19 @@
  */
 import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
+import { initialChainState } from "../../protocol/ledger/chain-state.ts";
+import { parseGenesis } from "../../protocol/ledger/genesis.ts";
+import { siteProfileSchema } from "../../protocol/ledger/site.ts";
 import { parseStored } from "../api/common.ts";
 import { type Explanation, explanationData, explanationName } from "../api/plan-explanation-config-map.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import {
-  arrayAt,
-  isRecord,
-  type KubeObject,
-  numberAt,
-  type StoredObject,
-  textAt,
-} from "../kube/object-types-and-accessors.ts";
+import { type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import { plannerSetOf } from "../observe/reports/validator-set-for-planner.ts";
 import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/observed-state-types.ts";
 import { revisionOf, revisionText } from "../plan/revision.ts";
+import { type Directory, directoryOf } from "../sites/directory.ts";
 import { unownedMetadata } from "./metadata.ts";
 import { anchorName, auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
 
@@ -29,17 +27,6 @@ const count = () => z.int().min(0);
 const keys = { blsKey: z.string().length(96), peerKey: z.string().length(64) };
 const allKeys = z.strictObject({ ...keys, proofOfPossession: z.string().length(192) });
 const values = () => z.record(text(), z.union([z.number(), z.string()]));
-
-const set = z.strictObject({
-  epoch: count(),
-  members: z
-    .array(z.strictObject({ id: text(), power: count(), region: text(), ...keys, managed: z.boolean() }))
-    .max(1_024),
-  learners: z.array(z.strictObject({ id: text(), peerKey: keys.peerKey })).max(1_024),
-  parameters: values(),
-  requiredRegions: z.record(text(), count()),
-  degradedRegions: names(),
-});
 
 const body = z.discriminatedUnion("kind", [
   z.strictObject({
@@ -71,7 +58,8 @@ const body = z.discriminatedUnion("kind", [
     dismiss: names(),
   }),
   z.strictObject({ kind: z.literal("set-parameters"), parameters: values() }),
-  z.strictObject({ kind: z.literal("activate-protocol"), version: count(), height: count() }),
+  z.strictObject({ kind: z.literal("activate-protocol"), version: count() }),
+  z.strictObject({ kind: z.literal("set-site-profile"), profile: siteProfileSchema }),
 ]);
 
 const lockSchema = z.strictObject({
@@ -106,15 +94,8 @@ function buildConfigMap(swarm: StoredObject, name: string, data: Readonly<Record
  * Builds the genesis object. It is immutable and has no owner, because retained volumes need it after the swarm is
  * deleted.
  */
-export function genesisObject(swarm: StoredObject, document: Uint8Array, record: GenesisRecord): KubeObject {
-  // The protocol version and residency zones are left out: the document names them.
-  const { protocol: _, ...first } = record.set;
-  const set = { ...first, members: first.members.map(({ zones: __, ...member }) => member) };
-  const data = {
-    format: swarmFormat,
-    "genesis.json": Buffer.from(document).toString("utf8"),
-    "set.json": JSON.stringify(set),
-  };
+export function genesisObject(swarm: StoredObject, document: Uint8Array): KubeObject {
+  const data = { format: swarmFormat, "genesis.json": Buffer.from(document).toString("utf8") };
   const { metadata } = buildConfigMap(swarm, genesisName(swarm.metadata.name), data);
   return buildManifest("ConfigMap", { metadata, data, immutable: true });
 }
@@ -122,26 +103,35 @@ export function genesisObject(swarm: StoredObject, document: Uint8Array, record:
 /** Format of a swarm's records and volumes, kept with its genesis. The operator leaves swarms of other formats alone. */
 export const swarmFormat = "1";
 
-/** Reads the planner's record and the document's bytes. */
-export function readGenesis(
-  object: StoredObject | undefined,
-): ReadResult<{ readonly record: GenesisRecord; readonly document: Uint8Array }> {
+interface StoredGenesis {
+  readonly record: GenesisRecord;
+  readonly directory: Directory;
+  readonly document: Uint8Array;
+}
+
+/** A document may have thousands of accounts, and every reconcile reads it. */
+const parsedDocuments = new WeakMap<StoredObject, StoredGenesis>();
+
+/** Reads the genesis of the swarm of this name. */
+export function readGenesis(object: StoredObject | undefined, swarm: string): ReadResult<StoredGenesis> {
   if (!object) return { kind: "none" };
-  const parsed = parseStored(set, parseEntry(object, "set.json"));
-  const document = textAt(object["data"], "genesis.json");
-  if (!parsed.success || document === "")
+  const known = parsedDocuments.get(object);
+  if (known) return { kind: "found", value: known };
+  const parsed = parseGenesis(parseEntry(object, "genesis.json"));
+  if (parsed.kind === "refused")
     return {
       kind: "damaged",
       message: `ConfigMap ${object.metadata.name} no longer contains the chain's genesis document. Restore it from a backup.`,
     };
-  const content = parseEntry(object, "genesis.json");
-  const version = numberAt(content, "protocolVersion") ?? 1;
-  const zones = new Map(arrayAt(content, "members").map((member) => [textAt(member, "id"), arrayAt(member, "zones")]));
-  const members = parsed.data.members.map((member) => ({ ...member, zones: (zones.get(member.id) ?? []).map(String) }));
-  const isRestored = isRecord(content) && content["restored"] !== undefined;
-  const known = isRestored ? undefined : arrayAt(content, "zones").map(String);
-  const record = { set: { ...parsed.data, members, protocol: { version } }, zones: known };
-  return { kind: "found", value: { record, document: Buffer.from(document, "utf8") } };
+  const { chainName, restored, zones } = parsed.genesis;
+  const state = initialChainState(parsed.genesis, parsed.chainId);
+  const value = {
+    record: { set: plannerSetOf(state, swarm), chainName, zones: restored ? undefined : zones },
+    directory: directoryOf(state),
+    document: Buffer.from(textAt(object["data"], "genesis.json"), "utf8"),
+  };
+  parsedDocuments.set(object, value);
+  return { kind: "found", value };
 }
 
 /**

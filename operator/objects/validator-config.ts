@@ -87,7 +87,6 @@ function validatorConfig(
     if (other.seat !== identity.seat) add(other.seat, address);
     add(other.name, address);
   }
-  for (const { id, addresses: own } of spec.members) for (const address of own) add(id, address);
   // A new validator knows only the addresses in genesis until it has reached a member.
   for (const { seat, p2p } of remoteSeats(name, directory)) for (const address of p2p) add(seat, address);
   // libp2p binds an IPv6 address for IPv6 alone.

@@ -39,6 +39,8 @@ import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import type { Report, Samples, Snapshot } from "../plan/observed-state-types.ts";
 import { revisionAliases } from "../plan/revision.ts";
+import type { Directory } from "../sites/directory.ts";
+import { readDirectory } from "../sites/records.ts";
 import type { ValidatorTarget } from "./validator-client-interface.ts";
 
 /** The inputs of one reconcile. */
@@ -50,6 +52,8 @@ export interface Observed {
   readonly status: ValidatorSwarmStatus | undefined;
   /** The genesis document; undefined before it is written. */
   readonly genesis: Uint8Array | undefined;
+  /** The last proven sites; undefined before genesis. */
+  readonly directory: Directory | undefined;
   readonly targets: readonly ValidatorTarget[];
   /** PersistentVolumeClaims behind `snapshot.volumes`. */
   readonly claims: readonly StoredObject[];
@@ -110,6 +114,7 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
   const volumes = claims.flatMap((each) => readVolume(each) ?? []);
   const stored = genesis.kind === "found" ? genesis.value : undefined;
   const record = stored && { ...stored.record, differs: diffGenesis(stored.document, swarm.spec) };
+  const directory = readDirectory(object, objects);
   const desired = desiredOf(name, swarm.spec, {
     replaced: replacedOf(object),
     restart: restartOf(object),
@@ -137,7 +142,7 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
     gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], podObjects),
   };
   const targets = podObjects.flatMap((pod) => targetOf(object, pod) ?? []);
-  return { kind: "ok", claims, swarm, desired, snapshot, status, genesis: stored?.document, targets };
+  return { kind: "ok", claims, swarm, desired, snapshot, status, genesis: stored?.document, directory, targets };
 }
 
 function targetOf({ metadata: swarm }: StoredObject, pod: StoredObject): ValidatorTarget | undefined {
@@ -154,7 +159,7 @@ function targetOf({ metadata: swarm }: StoredObject, pod: StoredObject): Validat
  * not started: it would begin another, and delete volumes of validators that vote.
  */
 function genesisOf({ metadata }: StoredObject, found: StoredObject | undefined, status: Observed["status"]) {
-  const genesis = readGenesis(found);
+  const genesis = readGenesis(found, metadata.name);
   if (metadata.deletionTimestamp !== undefined) return genesis;
   if (found && textAt(found["data"], "format") !== swarmFormat) {
     const message = `ConfigMap ${genesisName(metadata.name)} does not have format ${swarmFormat}, so this operator leaves the swarm untouched. Run the operator that created it, or start a new chain.`;

@@ -78,6 +78,7 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
     verifyReport: () => ({ kind: "nothing" }),
     checked: () => 0,
     anchor: () => "",
+    isExpired: () => false,
     trustedEpoch: () => 0,
   };
 }

@@ -226,6 +226,8 @@ function actionOf(
       );
       return { kind: "change-learners", admit, dismiss };
     }
+    case "set-site-profile":
+      return { ...body, site: site.name };
     case "set-parameters":
       return { kind: "set-parameters", parameters: { ...body.parameters } };
     case "activate-protocol":

@@ -4,7 +4,8 @@ import type { GovernanceStatus } from "../api/status.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
 import type { SamplingRequest } from "../plan/canary.ts";
 import type { Transaction } from "../plan/governance-transaction-types.ts";
-import type { Report, Samples } from "../plan/observed-state-types.ts";
+import type { RemoteView, Report, Samples } from "../plan/observed-state-types.ts";
+import type { Directory } from "../sites/directory.ts";
 import type { AuditedCommand } from "./reports/connection.ts";
 import type { SampleTarget } from "./samples/metrics-source-interface.ts";
 
@@ -31,6 +32,8 @@ export interface Subscription {
   readonly genesis: Uint8Array | undefined;
   /** Text of the published anchor file, from which a restarted operator goes on. */
   readonly anchor?: string;
+  /** Where other sites are asked while no validator here follows the chain. */
+  readonly directory?: Directory | undefined;
   readonly key: OperatorKey;
   /** The transaction whose outcome is awaited. */
   readonly transaction: Transaction | undefined;
@@ -73,6 +76,10 @@ export interface Validators {
   readonly recordCommand: (swarm: ObjectKey, order: AuditedCommand) => Promise<CallResult>;
   /** Text of an anchor file with the newest proven validator set; "" before genesis. */
   readonly anchor: (swarm: ObjectKey) => string;
+  /** The newest proven sites; undefined until a report has proven them. */
+  readonly directory?: (swarm: ObjectKey) => Directory | undefined;
+  /** What other sites have proven; undefined if there are none, or a validator here follows the chain. */
+  readonly remote?: (swarm: ObjectKey) => RemoteView | undefined;
   /** Height of the first block at which validators hold two different final ones; undefined when none was seen. */
   readonly forkedAt: (swarm: ObjectKey) => number | undefined;
   readonly forget: (swarm: ObjectKey) => void;

@@ -6,6 +6,7 @@
 import { createForkWatch, type ForkWatch } from "../fork/periodic-fork-check.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
+import { directoryOf } from "../sites/directory.ts";
 import { createGovernanceClient, type GovernanceClient } from "./governance-client.ts";
 import type { Credentials, ReportTarget } from "./reports/connection.ts";
 import { createReportCollector, type ReportCollector, untried } from "./reports/report-collector.ts";
@@ -66,13 +67,13 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
   function getOrCreateClients(swarm: ObjectKey, { key }: Subscription): SwarmClients {
     const known = swarms.get(swarm);
     if (known?.key === key.publicKey) return known;
-    // The operator's key decides which seats are managed, so a changed key starts over.
+    // The governance client holds the key, so a changed key starts over.
     forget(swarm);
     const collector = createReportCollector({
       ...shared,
       clock,
       credentials: credentials && (() => credentials(swarm)),
-      operatorKey: key.publicKey,
+      site: nameOf(swarm),
       onChange: () => onChange(swarm),
     });
     const governor = createGovernanceClient(key.seed, collector, clock);
@@ -93,11 +94,14 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
         forks.follow(document, targets);
       }
       collector.setTargets(targets.map((target) => reportTarget(target, credentials !== undefined)));
+      collector.setDirectory(subscription.directory);
       governor.follow(transaction);
       sampler.measure(watch && { every: watch.every, targets, ...sourceOf(watch) });
     },
     samples: (swarm) => swarms.get(swarm)?.sampler.samples() ?? { windows: [], problem: "" },
     anchor: (swarm) => swarms.get(swarm)?.collector.lightClient()?.anchor() ?? "",
+    directory: (swarm) => provenDirectory(swarms.get(swarm)?.collector),
+    remote: (swarm) => swarms.get(swarm)?.collector.remote(),
     forkedAt: (swarm) => swarms.get(swarm)?.forks.forkedAt(),
     reports: (swarm) => reportsOf(swarms.get(swarm)),
     lastError: (swarm, identity) => lastErrorOf(swarms.get(swarm)?.collector, identity),
@@ -145,6 +149,15 @@ function toCallResult(result: Awaited<ReturnType<GovernanceClient["submit"]>>): 
     case "not-taken":
       return { kind: "failed", reason: result.message };
   }
+}
+
+const nameOf = (swarm: ObjectKey) => swarm.slice(swarm.indexOf("/") + 1);
+
+function provenDirectory(collector: ReportCollector | undefined) {
+  const known = collector?.lightClient();
+  const proven = known?.governance();
+  if (!known || proven?.header.epoch !== known.newest.config.epoch) return undefined;
+  return directoryOf({ chainId: known.chainId, set: known.newest.set, governance: proven.governance });
 }
 
 const reportsOf = (followed: SwarmClients | undefined) =>

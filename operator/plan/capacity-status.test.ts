@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { computeSizing, podResources, volumeSizes } from "../api/capacity.ts";
 import { status as statusSchema, type ValidatorSwarmStatus } from "../api/status.ts";
+import { readSample } from "../api/testing/samples.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { withCapacity } from "./capacity-status.ts";
 import { resourcesOf, revisionOf, revisionText, specOfRevision } from "./revision.ts";
@@ -10,7 +11,7 @@ import { resourcesOf, revisionOf, revisionText, specOfRevision } from "./revisio
 const read = (path: string) => readFileSync(join(import.meta.dirname, "../..", path), "utf8");
 
 function sample(name: string): ValidatorSwarmSpec {
-  const parsed = parseValidatorSwarm(read(`manifests/${name}.yaml`));
+  const parsed = parseValidatorSwarm(readSample(name));
   if (parsed.kind !== "ok") throw new Error(`${name}.yaml is not valid`);
   return parsed.swarm.spec;
 }

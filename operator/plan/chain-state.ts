@@ -59,7 +59,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   const remote = snapshot.remote ? [{ current: snapshot.remote.set, pending: undefined }] : [];
   const views = [{ current: genesis.set, pending: undefined }, ...certified, ...remote];
   const newest = views.reduce((best, each) => (each.current.epoch > best.current.epoch ? each : best));
-  const current = { ...newest.current, sites: newest.current.sites ?? genesis.set.sites };
+  const current = { ...newest.current, sites: newest.current.sites ?? snapshot.recordedSites };
   const { faultModel = desired.faultModel } = current;
   const pendings = views.filter((each) => each.current.epoch === current.epoch).map((each) => each.pending);
   const pending = pendings.find((set) => set !== undefined);
@@ -107,7 +107,9 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
     voting,
     liveMembers,
     available: powerOf(current.members.filter((member) => voting.get(member.id) === "yes")),
-    height: heights.filter(Number.isSafeInteger).reduce((max, each) => Math.max(max, each), snapshot.remote?.block?.height ?? 0),
+    height: heights
+      .filter(Number.isSafeInteger)
+      .reduce((max, each) => Math.max(max, each), snapshot.remote?.block?.height ?? 0),
     named: new Set([current, ...pendings].flatMap((set) => set?.members.map((member) => member.blsKey) ?? [])),
   };
 }

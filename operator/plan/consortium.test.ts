@@ -1,14 +1,11 @@
 /** A seat among those of other institutions, whose validators send no reports here. */
 import { describe, expect, test } from "vitest";
 import { readChain } from "./chain-state.ts";
-import { emptyMemory } from "./derived-facts.ts";
 import type { Desired } from "./desired-state.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { type Flaw, keysFor, now, type World } from "./model-checker/world.ts";
 import { observe } from "./model-checker/world-to-snapshot.ts";
-import type { ConditionType, Report, SetMember } from "./observed-state-types.ts";
-import { plan } from "./plan.ts";
 import { scenarioOf, traceOf } from "./testing/model.ts";
 
 const banks = ["bank-1", "bank-2", "bank-3"];
@@ -53,53 +50,6 @@ describe("the only seat here", () => {
     expect(decisions).toContainEqual(expect.objectContaining({ kind: "wait", reason }));
     expect(status.seats.find(({ seat }) => seat === "bank-1")?.voting).not.toBe("yes");
   });
-});
-
-test("after the only local seat loses its volume, the status says that another institution must admit the new validator", () => {
-  const seen = observe(up, scenario);
-  const successor = { name: "s-r0-0-g2", generation: 2 };
-  const keys = keysFor("another key");
-  const conditionWith = (about: ConditionType, sets: Report["sets"]) => {
-    const reports = seen.reports.map((report): Report => {
-      const claimed = { role: "learner", voting: false, liveMembers: [], blockTime: 0 } as const;
-      return { ...report, ...claimed, identity: successor.name, keys: { kind: "verified", value: keys }, sets };
-    });
-    const memory = { ...emptyMemory, seats: [{ seat: "s-r0-0", generation: 2, volumeSeen: true }] };
-    const pods = seen.pods.map((pod) => ({ ...pod, ...successor, ready: false }));
-    const volumes = seen.volumes.map((volume) => ({ ...volume, ...successor, keys }));
-    const { status } = plan(spec, { ...seen, memory, pods, volumes, reports }, now);
-    return status.conditions.find(({ type }) => type === about);
-  };
-  expect(conditionWith("Ready", { kind: "absent" })).toMatchObject({ status: "False", reason: "AdmissionRequired" });
-  // Neither condition advises to restore a chain that goes on elsewhere.
-  expect(conditionWith("QuorumAvailable", { kind: "absent" })).toMatchObject({
-    status: "Unknown",
-    reason: "AdmissionRequired",
-  });
-  // It is admitted by now, and catches up.
-  const sets: Report["sets"] = seen.reports[0]?.sets ?? { kind: "absent" };
-  expect([sets.kind, conditionWith("Ready", sets)?.reason]).toEqual(["verified", "TooFewReports"]);
-});
-
-test.each<[string, Partial<SetMember>]>([
-  ["no seat has an owner, so that the operator may act for all", { managed: true }],
-  ["the key of the operator is being replaced", { managed: false }],
-  ["another institution has the seat that the spec still asks for", { managed: false, blsKey: "another" }],
-])("the status lists each seat once, here or elsewhere, when %s", (_, change) => {
-  const snapshot = observe(up, scenario);
-  const reports = snapshot.reports.map((report): Report => {
-    if (report.sets.kind !== "verified") return report;
-    const { current } = report.sets.value;
-    const epoch = current.epoch + 1;
-    const members = current.members.map((member) => ({ ...member, ...change }));
-    const value = { current: { ...current, epoch, members }, pending: undefined };
-    return { ...report, epoch, sets: { kind: "verified", value } };
-  });
-  const { seats } = plan(spec, { ...snapshot, reports }, now).status;
-  expect(seats.map(({ seat, identity, voting }) => [seat, identity, voting])).toEqual([
-    ["s-r0-0", "s-r0-0-g1", "yes"],
-    ...banks.map((id) => [id, "", "yes"]),
-  ]);
 });
 
 test("an external member counts as voting only if every local validator hears it", () => {

@@ -87,7 +87,11 @@ export function deriveFacts(spec: Desired, snapshot: Snapshot, now: number): Fac
   const chain = readChain(spec, snapshot, now);
   const desired = grantedState(spec, chain);
   const standing = standingOf(spec, chain, snapshot, now);
-  const layout = solveLayout(desired, snapshot.nodes, chain?.current.members.filter(({ managed }) => !managed));
+  const layout = solveLayout(
+    desired,
+    snapshot.nodes,
+    chain?.current.members.filter(({ managed }) => !managed),
+  );
   const collected = collectIdentities(desired, snapshot, memory, chain, now);
   const identities = withAbandonedGreens(collected, memory, chain, now);
   const plans = layout.kind === "placed" ? layout.seats : [];
@@ -96,7 +100,18 @@ export function deriveFacts(spec: Desired, snapshot: Snapshot, now: number): Fac
   );
   const ids = new Set([...plans, ...members].map(({ id }) => id).concat(identities.map(({ seat }) => seat)));
   const seats = [...ids].toSorted(byName).map((id) => describeSeat(id, plans, chain, identities, memory));
-  return { spec, standing, desired, snapshot, now, memory, layout, chain, identities, seats: limitToOneReplacement(seats) };
+  return {
+    spec,
+    standing,
+    desired,
+    snapshot,
+    now,
+    memory,
+    layout,
+    chain,
+    identities,
+    seats: limitToOneReplacement(seats),
+  };
 }
 
 /** Residency zones that regions of the spec name, and that the running chain never gets. */

@@ -7,8 +7,9 @@ import type { Facts, Identity, Seat } from "./derived-facts.ts";
 import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
 import { movedPower } from "./membership-steps.ts";
 import type { SetMember } from "./observed-state-types.ts";
-import { faultPower, findLostGuarantee, powerOf } from "./placement.ts";
+import { faultPower, findLostGuarantee, powerOf, regionPower } from "./placement.ts";
 import { setMembersBody } from "./scale.ts";
+import { isGoverned } from "./sites.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
 export const seatConvicted = "SeatConvicted";
@@ -21,12 +22,14 @@ export function planConvictions(facts: Facts): readonly Decision[] {
   if (!chain || layout.kind === "refused") return [];
   const convicted = nextToReplace(facts, chain);
   if (convicted.length === 0) return [];
-  const elsewhere = convicted.find(({ managed }) => !managed);
-  if (elsewhere) {
-    const message = `The chain convicted ${elsewhere.id} of equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`;
+  const wanted = seats.filter((seat) => seat.plan && convicted.some(({ id }) => id === seat.id));
+  const reserved =
+    isGoverned(facts.desired, chain) &&
+    convicted.find((member) => member.power > 0 || unusedWeight(facts, chain, member) < 1);
+  if (reserved) {
+    const message = `The chain convicted ${reserved.id} of equivocation: its keys may be stolen. Only governance restores the seat (docs/operations/sites.md#when-something-fails).`;
     return [wait("Membership", "GovernanceRequired", message)];
   }
-  const wanted = seats.filter((seat) => seat.plan && convicted.some(({ id }) => id === seat.id));
   const blocked = wanted.flatMap((seat) => findBlocker(facts, chain, seat) ?? []);
   return blocked.length > 0 ? blocked : [waitIfChainBusy(facts, chain) ?? claimPowerRestoration(facts, chain, wanted)];
 }
@@ -36,10 +39,18 @@ export function planConvictions(facts: Facts): readonly Decision[] {
  * names one. The others go one at a time, because their power counts as moved.
  */
 function nextToReplace({ seats }: Facts, chain: Chain): readonly SetMember[] {
-  const convicted = convictedIn(chain);
+  const convicted = convictedIn(chain).filter(({ managed }) => managed);
   const powerless = convicted.filter(({ power }) => power === 0);
   const released = convicted.filter(({ id }) => seats.some((seat) => seat.id === id && seat.orphaned));
   return powerless.length > 0 ? powerless : [...released, ...convicted].slice(0, 1);
+}
+
+/** A convicted seat's share of the weight that governance has granted again; a single cluster grants it itself. */
+function unusedWeight({ desired }: Facts, chain: Chain, { region }: SetMember): number {
+  if (!isGoverned(desired, chain)) return Number.POSITIVE_INFINITY;
+  const own = chain.current.members.filter((member) => member.managed && member.region === region);
+  const granted = desired.regions.find(({ name }) => name === region)?.weight ?? 0;
+  return Math.floor((granted - regionPower(own, region)) / own.filter(({ power }) => power === 0).length);
 }
 
 /** Says what a person has to do about a convicted seat that is not being replaced yet. */
@@ -105,7 +116,14 @@ function largestNextSet(
       const { plan, candidate } = seats.find(({ id }) => id === member.id) ?? {};
       if (!plan || !candidate?.keys) return [];
       const { blsKey, peerKey } = candidate.keys;
-      return [{ ...member, blsKey, peerKey, power: member.power || Math.min(plan.power, limit) }];
+      return [
+        {
+          ...member,
+          blsKey,
+          peerKey,
+          power: member.power || Math.min(plan.power, limit, unusedWeight(facts, chain, member)),
+        },
+      ];
     });
     const quorum = powerOf(next) - faultPower(next, desired.faultModel);
     const restored = powerOf(next) - chain.total;

@@ -45,7 +45,7 @@ export type TransactionBody =
     }
   | { readonly kind: "set-site-profile"; readonly profile: SiteProfile }
   | { readonly kind: "set-parameters"; readonly parameters: Readonly<Record<string, number | string>> }
-  | { readonly kind: "activate-protocol"; readonly version: number; readonly height: number };
+  | { readonly kind: "activate-protocol"; readonly version: number };
 
 /**
  * A transaction names the epoch in which it was planned and is executed at most once, so resubmitting it is idempotent.

@@ -73,7 +73,7 @@ function shiftPower(
   const joining = goal.filter(({ id }) => powers.has(id) && !members.some((member) => member.id === id));
   return [...members, ...joining]
     .map((member) => ({ ...member, power: powers.get(member.id) ?? member.power }))
-    .filter(({ power }) => power > 0);
+    .filter(({ power, managed }) => power > 0 || !managed);
 }
 
 function refusalOf(members: readonly SetMember[], next: readonly SetMember[], desired: Desired): string | undefined {

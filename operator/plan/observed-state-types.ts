@@ -145,6 +145,7 @@ export interface ValidatorSet {
   readonly protocol?:
     | {
         readonly version: number;
+        readonly approved?: { readonly version: number; readonly leaveBehind: readonly string[] } | undefined;
         readonly next?: { readonly version: number; readonly height: number } | undefined;
         /** True until members with a quorum have declared the following version in their blocks. */
         readonly awaitsDeclarations?: boolean;
@@ -425,6 +426,8 @@ export interface Snapshot {
   /** resourceVersion of the lock's object; "" when there is none. */
   readonly lockVersion: string;
   readonly reports: readonly Report[];
+  /** The last proven sites, for a set whose own are not proven yet. */
+  readonly recordedSites?: readonly Site[] | undefined;
   readonly remote?: RemoteView | undefined;
   /** How other sites reach and recognise this one now; absent without `spec.site`. */
   readonly connectivity?: Omit<SiteProfile, "protocolVersion"> | undefined;

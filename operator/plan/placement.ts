@@ -138,7 +138,8 @@ const refuse = (reason: string, message: string): Layout => ({ kind: "refused", 
 /** Rules in order; the first that refuses names the reason. */
 const rules: readonly Rule[] = [
   function everyRegionHasASeat({ replicas, regions }) {
-    if (regions.length === 0) return refuse("NoRegion", "The spec names no region that the chain grants. Name at least one.");
+    if (regions.length === 0)
+      return refuse("NoRegion", "The spec names no region that the chain grants. Name at least one.");
     if (replicas >= regions.length) return undefined;
     return refuse(
       "TooFewSeats",

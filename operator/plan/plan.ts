@@ -11,6 +11,7 @@ import { deriveFacts, type Facts } from "./derived-facts.ts";
 import type { Desired } from "./desired-state.ts";
 import { type Claim, planLock } from "./disruption-lock.ts";
 import { planConvictions } from "./equivocator-key-replacement.ts";
+import type { MemberChange } from "./governance-transaction-types.ts";
 import { planDeletion, planFinalizer, planHibernation } from "./hibernation-and-deletion.ts";
 import { planDismissals, planParameters } from "./learner-and-parameter-changes.ts";
 import type { Snapshot } from "./observed-state-types.ts";
@@ -20,7 +21,6 @@ import { planPods, planReplacements, planRetirement } from "./repair.ts";
 import { planRollout } from "./rolling-update.ts";
 import { planScale } from "./scale.ts";
 import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
-import type { MemberChange } from "./governance-transaction-types.ts";
 import { computeStatus, type SwarmStatus } from "./status.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
@@ -70,7 +70,9 @@ const activePlanners: readonly SubPlanner[] = [
 
 export function plan(desired: Desired, snapshot: Snapshot, now: number): Plan {
   const facts = deriveFacts(desired, snapshot, now);
-  const decided = selectPlanners(facts).flatMap((concern) => concern(facts)).filter(({ kind }) => kind !== "claim" || facts.standing === "member");
+  const decided = selectPlanners(facts)
+    .flatMap((concern) => concern(facts))
+    .filter(({ kind }) => kind !== "claim" || facts.standing === "member");
   const inactive = desired.hibernate || snapshot.swarm.deleting || desired.paused || facts.standing === "expelled";
   const claims = decided.filter((each): each is Claim => each.kind === "claim");
   const lockPlan = inactive ? { actions: [], waits: [] } : planLock(facts, claims);

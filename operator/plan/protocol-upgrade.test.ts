@@ -7,7 +7,7 @@ import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { now, type Scenario } from "./model-checker/world.ts";
 import { observe } from "./model-checker/world-to-snapshot.ts";
 import type { RehearsedFork, Report, Snapshot } from "./observed-state-types.ts";
-import { noticeBlocks, planProtocol } from "./protocol-upgrade.ts";
+import { planProtocol } from "./protocol-upgrade.ts";
 
 const base = specOf([2, 2, 2, 2], 4);
 const scenario: Scenario = { name: "upgrade", specs: [base], nodes: 2, deletes: true, namespaced: false };
@@ -71,10 +71,10 @@ test("it waits until a quorum has declared the version on the chain", () => {
   expect(decisionOf(seen)).toMatch(/^ProtocolUnknown: .* have not declared it/);
 });
 
-test("the chain has notice of the height", () => {
+test("the chain picks the height", () => {
   const [claim] = planProtocol(deriveFacts(wanted, snapshot, now));
   const transaction = claim?.kind === "claim" ? claim.claim.transaction : undefined;
-  expect(transaction?.body).toEqual({ kind: "activate-protocol", version: 2, height: 64 + noticeBlocks });
+  expect(transaction?.body).toEqual({ kind: "activate-protocol", version: 2 });
 });
 
 test("it waits for the last gateway of another release, which would refuse its new configuration", () => {

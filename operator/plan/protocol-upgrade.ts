@@ -1,20 +1,16 @@
 /**
  * Requests the next protocol version when the spec does: after every rollout and its rollback window, once all
  * responding members support it and no gateway of another release is left. Learners' rehearsals of it can only block
- * it.
+ * it. One of several sites only publishes the version that it knows, under the same conditions.
  */
-import { freshReports, provesKey } from "./chain-state.ts";
+import { awaitedSites } from "../../protocol/ledger/protocol-version.ts";
+import { type Chain, freshReports, provesKey } from "./chain-state.ts";
 import type { Facts } from "./derived-facts.ts";
 import { membershipClaim, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
 import type { Report, ValidatorSet } from "./observed-state-types.ts";
+import { isGoverned } from "./sites.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
-
-/**
- * Blocks between the request and the first block under the new rules: time for the lock, the grant, and for
- * administrators to notice.
- */
-export const noticeBlocks = 256;
 
 /** The version in force at this height, and the one granted for later. */
 function protocolOf({ version, next }: NonNullable<ValidatorSet["protocol"]>, height: number) {
@@ -24,10 +20,11 @@ function protocolOf({ version, next }: NonNullable<ValidatorSet["protocol"]>, he
 const waits = (reason: string, message: string): readonly Decision[] => [wait("Membership", reason, message)];
 
 export function planProtocol(facts: Facts): readonly Decision[] {
-  const { chain, desired, memory, snapshot, now, seats } = facts;
+  const { chain, desired, snapshot, now } = facts;
   if (!chain?.current.protocol) return [];
   const { version, next } = protocolOf(chain.current.protocol, chain.height);
-  if (desired.protocolVersion <= version) return [];
+  const { approved } = chain.current.protocol;
+  if (Math.max(desired.protocolVersion, approved?.version ?? 0) <= version) return [];
   if (next)
     return waits(
       "ProtocolScheduled",
@@ -35,17 +32,8 @@ export function planProtocol(facts: Facts): readonly Decision[] {
     );
   const wanted = version + 1;
   const then = `Protocol version ${wanted} waits:`;
-
-  const { rollout } = memory;
-  if (rollout?.stage === "Promoted") {
-    const until = formatTime(rollout.since + desired.rollout.rollbackWindow);
-    return waits("RollbackWindowOpen", `${then} a rollback to the former fleet is possible until ${until}.`);
-  }
-  const outdated = seats.filter(({ holder }) => holder?.pod && holder.pod.revision !== desired.podRevision);
-  if (rollout || outdated.length > 0) return waits("RolloutInProgress", `${then} a rollout is under way.`);
-  const { gateways } = snapshot;
-  if (gateways && gateways.wanted > 0 && !(gateways.replaced && gateways.revision === desired.podRevision))
-    return waits("RolloutInProgress", `${then} gateways of another release still run. ${gateways.message}`.trimEnd());
+  const unsettled = findUnsettledRelease(facts);
+  if (unsettled) return waits(unsettled.reason, `${then} ${unsettled.message}`);
 
   const fresh = freshReports(snapshot, now);
   const unready = chain.current.members.filter(({ blsKey }) =>
@@ -59,11 +47,17 @@ export function planProtocol(facts: Facts): readonly Decision[] {
       `${then} ${names} with ${power} power do not know it. Roll out a release that does.`,
     );
   }
+  const awaited = awaitedSites(chain.current.protocol, chain.current.sites).filter((name) => name !== desired.name);
+  if (awaited.length > 0)
+    return waits("ProtocolUnknown", `${then} the sites ${awaited.join(", ")} do not know it yet.`);
   if (fresh.some(({ sets }) => sets.kind === "verified" && sets.value.current.protocol?.awaitsDeclarations))
     return waits("ProtocolUnknown", `${then} members with a quorum have not declared it in their blocks yet.`);
   const trial = compareForks(fresh, wanted);
   if (trial.fault !== "")
     return waits("RehearsalsDiffer", `${then} ${trial.fault} Find out why before it is in force.`);
+  if (approved?.version === wanted) return waits("ProtocolApproved", `${then} the chain is about to schedule it.`);
+  if (isGoverned(desired, chain))
+    return waits("GovernanceRequired", `${then} propose activate-protocol with \`swarm propose\`.`);
   const busy = waitIfChainBusy(facts, chain);
   if (busy) return [busy];
   return [
@@ -72,11 +66,41 @@ export function planProtocol(facts: Facts): readonly Decision[] {
       purpose: "parameters",
       epoch: chain.epoch,
       what: String(wanted),
-      body: { kind: "activate-protocol", version: wanted, height: chain.height + noticeBlocks },
+      body: { kind: "activate-protocol", version: wanted },
       reason: "ProtocolUpgradeRequested",
       message: `All validators that answer know protocol version ${wanted}; ${trial.by === 0 ? "none of them has tried it" : `${trial.by} of them have tried it on real blocks, with equal state roots`}.`,
     }),
   ];
+}
+
+/** Says why the site may still go back to another release; undefined if it has settled on one. */
+function findUnsettledRelease({ memory: { rollout }, desired, snapshot: { gateways }, seats }: Facts) {
+  if (rollout?.stage === "Promoted") {
+    const until = formatTime(rollout.since + desired.rollout.rollbackWindow);
+    return { reason: "RollbackWindowOpen", message: `a rollback to the former fleet is possible until ${until}.` };
+  }
+  const reason = "RolloutInProgress";
+  if (rollout || seats.some(({ holder }) => holder?.pod && holder.pod.revision !== desired.podRevision))
+    return { reason, message: "a rollout is under way." };
+  if (gateways && gateways.wanted > 0 && !(gateways.replaced && gateways.revision === desired.podRevision))
+    return { reason, message: `gateways of another release still run. ${gateways.message}`.trimEnd() };
+  return undefined;
+}
+
+/** The version for the site's profile. It falls at once when a seat goes back to a release that does not know it. */
+export function versionToPublish(facts: Facts, chain: Chain, published: number): number {
+  const { desired, seats, snapshot, now } = facts;
+  const newest = seats.flatMap(({ holder }) => {
+    const versions = holder?.report?.protocolVersions ?? [];
+    return versions.length > 0 ? Math.max(1, ...versions) : [];
+  });
+  if (newest.length === 0) return published;
+  const known = Math.min(...newest);
+  if (known <= published) return known;
+  if (findUnsettledRelease(facts) || compareForks(freshReports(snapshot, now), published + 1).fault !== "")
+    return published;
+  const wanted = Math.max(published, desired.protocolVersion, chain.current.protocol?.approved?.version ?? 0);
+  return isGoverned(desired, chain) ? known : Math.min(known, wanted);
 }
 
 const supportsVersion = ({ protocolVersions = [] }: Report, version: number) => protocolVersions.includes(version);

@@ -10,6 +10,7 @@ import { type Facts, type Identity, isConvicted, isKept, type Seat } from "./der
 import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
 import type { Pod, Snapshot } from "./observed-state-types.ts";
 import { powerOf } from "./placement.ts";
+import { isGoverned } from "./sites.ts";
 import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 
@@ -101,8 +102,9 @@ export function planReplacements(facts: Facts): readonly Decision[] {
   return [
     ...waiting,
     ...orphans.flatMap((seat): readonly Decision[] => {
-      // A convicted seat gets its keys together with its power (`equivocator-key-replacement.ts`).
-      if (isConvicted(seat)) return [];
+      // A convicted seat gets its keys together with its power (`equivocator-key-replacement.ts`), unless that is
+      // governance's to move.
+      if (isConvicted(seat) && !(isGoverned(desired, chain) && seat.member?.offender)) return [];
       if (!seat.needsIdentity)
         return [wait("Repair", "ReplacementQueued", `${describeLoss(seat)} Another seat is being replaced first.`)];
       return seat.candidate ? planReplacement(facts, chain, seat, seat.candidate) : [];

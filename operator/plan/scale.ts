@@ -18,7 +18,7 @@ import { type Decision, wait } from "./sub-planner-decision-types.ts";
 export function planScale(facts: Facts): readonly Decision[] {
   const { chain, desired, seats, layout } = facts;
   // A step would give a convicted key its power back: `equivocator-key-replacement.ts` plans the next set then.
-  if (!chain || layout.kind === "refused" || convictedIn(chain).length > 0) return [];
+  if (!chain || layout.kind === "refused" || convictedIn(chain).some(({ managed }) => managed)) return [];
   const joining = seats.flatMap((seat) =>
     seat.candidate && !seat.orphaned ? [{ seat, identity: seat.candidate }] : [],
   );
@@ -57,7 +57,7 @@ function goalOf(facts: Facts, chain: Chain, ready: ReadonlyMap<string, Identity>
   const stay: SetMember[] = [];
   for (const region of new Set([...planned, ...own.values()].map((each) => each.region))) {
     const able = planned.filter((plan) => plan.region === region && (own.has(plan.id) || ready.has(plan.id)));
-    const wanted = granted.some(({ name }) => name === region);
+    const wanted = granted.some(({ name, weight }) => name === region && weight > 0);
     // A region keeps its present seats while all of its planned ones are still to come.
     if (wanted && able.length === 0)
       stay.push(...members.filter((member) => member.managed && member.region === region));
@@ -163,11 +163,7 @@ export function setMembersBody(
 }
 
 /** Required regions that the members can serve; the others become required once their seats are there. */
-function requiredNow(
-  desired: Desired,
-  chain: Chain,
-  members: readonly SetMember[],
-): Record<string, number> {
+function requiredNow(desired: Desired, chain: Chain, members: readonly SetMember[]): Record<string, number> {
   if (isGoverned(desired, chain)) return chain.current.requiredRegions;
   return Object.fromEntries(
     Object.entries(desired.requiredRegions)

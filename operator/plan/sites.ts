@@ -1,5 +1,5 @@
 /** One site among several: whether the chain has admitted it, what it grants, and what only governance can change. */
-import type { Site } from "../../protocol/ledger/site.ts";
+import { defaultMaxSeats, type Site } from "../../protocol/ledger/site.ts";
 import { type Chain, freshReports, provesKey } from "./chain-state.ts";
 import type { Desired, DesiredRegion } from "./desired-state.ts";
 import type { Snapshot } from "./observed-state-types.ts";
@@ -22,9 +22,12 @@ export function grantedState(spec: Desired, chain: Chain | undefined): Desired {
   if (!isGoverned(spec, chain)) return spec;
   if (!chain) return { ...spec, surviveRegionLoss: false };
   const { parameters, requiredRegions, faultModel = spec.faultModel } = chain.current;
-  const grants = ownSite(spec, chain)?.regions ?? spec.regions;
+  const site = ownSite(spec, chain);
+  const grants = site?.regions.filter(({ weight }) => weight > 0) ?? spec.regions;
+  const held = chain.current.members.filter(({ managed }) => managed).length;
+  const maxSeats = site ? Math.max(held, site.maxSeats ?? defaultMaxSeats) : spec.replicas;
   const regions = spec.regions.flatMap(({ name }) => grants.find((region) => region.name === name) ?? []);
-  const replicas = Math.min(spec.replicas, ...regions.map(({ weight }, i) => weight * regions.length + i));
+  const replicas = Math.min(spec.replicas, maxSeats, ...regions.map(({ weight }, i) => weight * regions.length + i));
   return { ...spec, surviveRegionLoss: false, faultModel, parameters, requiredRegions, regions, replicas };
 }
 
@@ -33,7 +36,8 @@ export type Standing = "member" | "candidate" | "expelled";
 
 export function standingOf(spec: Desired, chain: Chain | undefined, snapshot: Snapshot, now: number): Standing {
   if (!chain?.current.sites || chain.state !== "current") return "member";
-  if (ownSite(spec, chain)) return chain.current.sites.length > 1 && hasLeft(chain, snapshot, now) ? "expelled" : "member";
+  if (ownSite(spec, chain))
+    return chain.current.sites.length > 1 && hasLeft(chain, snapshot, now) ? "expelled" : "member";
   return snapshot.memory?.seats.some(({ seatedGeneration }) => seatedGeneration) ? "expelled" : "candidate";
 }
 
@@ -87,6 +91,7 @@ export function findUngranted(spec: Desired, chain: Chain, { genesis }: Snapshot
   const fields: (readonly [field: string, wanted: unknown, actual: unknown])[] = [
     ["site.chainName", spec.site?.chainName, genesis?.chainName],
     ["site.owner", spec.site?.owner, site.owner ?? "none"],
+    ["replicas", spec.replicas, grantedState(spec, chain).replicas],
     ["regions", describeRegions(spec.regions), describeRegions(site.regions)],
     ...Object.entries(spec.parameters).map(([name, value]) => [`consensus.${name}`, value, parameters[name]] as const),
     [
@@ -97,7 +102,7 @@ export function findUngranted(spec: Desired, chain: Chain, { genesis }: Snapshot
   ];
   return fields
     .filter(([, wanted, actual]) => wanted !== undefined && actual !== undefined && wanted !== actual)
-    .map(([field, , actual]) => `spec.${field} (on chain: ${actual})`);
+    .map(([field, , actual]) => `spec.${field} (granted: ${actual})`);
 }
 
 export type SiteStatus = ReturnType<typeof describeSites>[number];

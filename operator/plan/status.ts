@@ -311,7 +311,8 @@ function quorumCondition({ chain, desired, snapshot, standing }: Facts): Conditi
   if (!chain) return no("NoChain", "The chain has not started.");
   const outside = describeStanding(standing, desired, snapshot);
   if (outside) return unknown(outside.reason, outside.message);
-  if (chain.available >= chain.quorum) return yes("QuorumVoting", quorumNumbers(chain) + describeAbsent(desired, chain));
+  if (chain.available >= chain.quorum)
+    return yes("QuorumVoting", quorumNumbers(chain) + describeAbsent(desired, chain));
   const waiting = snapshot.reports.filter(({ role }) => role === "waiting").length;
   if (!chain.trusted && chain.reporting === 0 && waiting > 0)
     return unknown("GenesisRequested", `${waiting} validators are still receiving their genesis document.`);

@@ -11,7 +11,7 @@ import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
 import { applyContextOf, type ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
-import { publishedAnchor } from "./publish-anchor.ts";
+import { startingAnchor } from "./publish-anchor.ts";
 import type { RefusalCollector, StatusUpdate } from "./update-status.ts";
 
 export async function ensureResources(
@@ -26,11 +26,14 @@ export async function ensureResources(
   const { voting, reachable } = identitiesOf(status);
   // Until reports have shown the newest epoch, seats seem to have their former holders.
   const isCurrent = status.epoch >= (status.operatorState?.epoch ?? 0);
+  // A site's card needs the seats' addresses before there is a chain.
+  const exposed = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
+  refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
+  if (!genesis) return exposed;
   const gateways =
     isCurrent || spec.hibernate
       ? await ensureGateways({ ...shared, validators: reachable, revisions: observed.planned.gateways })
       : ensured;
-  const exposed = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
   const running = await updateRunningPods({ ...shared, snapshot, genesis });
   const volumes = await expandVolumes({ ...shared, claims });
   const runs = { chainId, planned: checkpoints, validators: voting, events: context.run.events };
@@ -39,12 +42,11 @@ export async function ensureResources(
   const identities = snapshot.volumes.map(({ name }) => name).sort();
   const archivers = await ensureArchivers(shared, {
     genesis: new TextDecoder().decode(genesis),
-    anchor: publishedAnchor(context),
+    anchor: startingAnchor(context),
     identities,
   });
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
-  refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");
   refused.addResult(restored, "RestoreRefused", "ReconcileRestore");
   refused.addResult(checkpointed, "CheckpointsRefused", "ReconcileCheckpoints");

@@ -13,6 +13,7 @@ import { ensureResources } from "./ensure-resources.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import type { Prerequisites } from "./prerequisites.ts";
 import { auditUserCommands } from "./record-user-commands.ts";
+import { publishCard } from "./site.ts";
 import {
   createRefusalCollector,
   type RefusalCollector,
@@ -52,7 +53,7 @@ export async function executePlan(
     await refused.flush();
     return retryAfter(retained);
   }
-  const rest = observed.genesis && !isIdle ? await ensureResources(context, observed, updated, refused) : ensured;
+  const rest = isIdle ? ensured : await ensureResources(context, observed, updated, refused);
   const { keys, validators, clock } = context.options;
   const performContext: PerformContext = {
     ...shared,
@@ -62,9 +63,10 @@ export async function executePlan(
     validators,
     operatorKey: prepared.operatorKey,
     institutionKeys: () => keys.institutions(context.object, institutionsWithoutKeys(shared.spec)),
-    recovery: (secret) => keys.recovery(context.object, secret),
     now: () => clock.wall(),
   };
+  const card = isIdle ? ensured : await publishCard(context, performContext, observed.planned.card);
+  refused.addResult(card, "CardRefused", "PublishCard");
   const stopped = await performAll(context, observed, performContext, refused);
   if (stopped) return stopped;
   await refused.flush();

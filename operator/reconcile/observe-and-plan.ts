@@ -3,12 +3,13 @@ import type { Problem } from "../api/validation-errors.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import { type PlannedCheckpoints, planSwarmCheckpoints } from "../checkpoints/reconcile.ts";
 import type { RestoreInput } from "../checkpoints/restore.ts";
-import { chainIdOf } from "../genesis-document.ts";
 import { type Observed, observeSwarm } from "../observe/build-swarm-snapshot.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";
 import { type Plan, plan } from "../plan/plan.ts";
+import { joinRecord } from "../sites/records.ts";
 import type { ReconcileContext } from "./context.ts";
+import { connectivityOf } from "./site.ts";
 
 export interface ObservedState extends Observed {
   readonly kind: "seen";
@@ -32,11 +33,18 @@ export function observeAndPlan(
     return { kind: "unclear", finding: { reason: "RecordsCorrupted", message: observed.message } };
   const { desired, swarm, genesis, status: before } = observed;
   const { spec } = swarm;
-  const chainId = genesis ? before?.chainId || chainIdOf(genesis) : "";
+  const chainId = observed.directory ? before?.chainId || observed.directory.chainId : "";
   const height = Math.max(0, ...reports.flatMap(({ height }) => (height.kind === "verified" ? [height.value] : [])));
   const held = whyHeld(desired, observed.snapshot, genesis !== undefined);
   const checkpoints = planSwarmCheckpoints({ swarm: object, spec, objects, chainId, height, held, before }, now);
-  const snapshot = { ...observed.snapshot, checkpoints: spec.checkpoints && checkpoints.plan.standing };
+  const snapshot = {
+    ...observed.snapshot,
+    checkpoints: spec.checkpoints && checkpoints.plan.standing,
+    recordedSites: observed.directory?.sites,
+    remote: validators.remote?.(key),
+    connectivity: connectivityOf(context, observed),
+    isJoinRequested: joinRecord.read(object, objects) !== undefined,
+  };
   const waiting = snapshot.reports.flatMap(({ identity, role }) =>
     role === "waiting" ? snapshot.pods.filter(({ name }) => name === identity) : [],
   );

@@ -1,5 +1,6 @@
 /** Prerequisites of a reconcile's writes: the operator's key, certificates and the revision record. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { sameJson } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { KeyResult, Keys } from "../apply/read-key-secrets.ts";
 import { recordRevision } from "../apply/revisions.ts";
@@ -10,7 +11,8 @@ import type { SampleWatch } from "../observe/validator-client-interface.ts";
 import type { SamplingRequest } from "../plan/canary.ts";
 import { applyContextOf, type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
-import { publishedAnchor } from "./publish-anchor.ts";
+import { startingAnchor } from "./publish-anchor.ts";
+import { connectivityOf } from "./site.ts";
 
 /** Delay before a missing Secret is read again; Secrets are not watched. */
 const keyMissingMs = 5_000;
@@ -55,7 +57,9 @@ export async function ensurePrerequisites(
   const { key, writer } = run;
   const { spec } = observed.swarm;
   const { deleting } = observed.snapshot.swarm;
-  const signs = observed.planned.actions.some(({ kind }) => kind === "write-genesis" || kind === "submit-governance");
+  const signs =
+    observed.planned.card !== undefined ||
+    observed.planned.actions.some(({ kind }) => kind === "write-genesis" || kind === "submit-governance");
   const operatorKey = await keys.of(key, object, spec, signs);
   const missing: Finding[] = [];
   // Deleting a swarm needs no signature.
@@ -67,6 +71,9 @@ export async function ensurePrerequisites(
   if (certified?.kind === "refused") missing.push({ reason: "CertificateMissing", message: certified.message });
   // A running swarm has certificates that serve until they expire, and its pods come back without a signature.
   if (missing[0] && !observed.genesis) return awaitSecret(context, missing[0]);
+  // An operator that has just started has planned without its authority, which belongs on the card.
+  if (observed.planned.card && !sameJson(connectivityOf(context, observed), observed.snapshot.connectivity))
+    return { kind: "again", afterMs: 0 };
   if (operatorKey.kind === "ok") subscribe(context, observed, operatorKey);
   const unreachable = deleting ? undefined : diagnoseUnreachable(context, observed);
   if (unreachable) missing.push(unreachable);
@@ -106,7 +113,8 @@ function subscribe(
   options.validators.follow(run.key, {
     targets: observed.targets,
     genesis: observed.genesis,
-    anchor: publishedAnchor({ run, object }),
+    directory: observed.directory,
+    anchor: startingAnchor({ run, object }),
     key,
     transaction: lock?.submittedAt === undefined ? undefined : lock.transaction,
     watch: watch && sampleWatch(watch, observed.swarm.spec, object.metadata.namespace),

@@ -1,9 +1,9 @@
 /** The steps of a reconcile that concern other sites: this site's addresses, its card, and the record of all sites. */
 import { contains } from "../apply/compare.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import { cardInputOf } from "../apply/genesis.ts";
 import { trackWrite } from "../apply/pending-write-expectations.ts";
 import type { PerformContext } from "../apply/perform-action.ts";
-import { cardInputOf } from "../apply/genesis.ts";
 import { siteAuthorities, siteSubjects } from "../certificates/site-identity.ts";
 import { configMaps, services } from "../kube/kinds.ts";
 import { type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
@@ -36,12 +36,18 @@ export function connectivityOf(
 }
 
 /** Publishes the card while the site waits to join, and withdraws it when it is incomplete or used. */
-export async function publishCard(context: ReconcileContext, perform: PerformContext, seats: Plan["card"]): Promise<EnsureResult> {
+export async function publishCard(
+  context: ReconcileContext,
+  perform: PerformContext,
+  seats: Plan["card"],
+): Promise<EnsureResult> {
   const { object, run } = context;
   const { generation = 0 } = object.metadata;
   const { endpoints } = perform.snapshot.connectivity ?? {};
   if (!seats || seats.some(({ id }) => endpoints?.every(({ seat }) => seat !== id)))
-    return cardRecord.read(object, run.objects)?.card ? write(context, cardRecord.build(object, { generation })) : ensured;
+    return cardRecord.read(object, run.objects)?.card
+      ? write(context, cardRecord.build(object, { generation }))
+      : ensured;
   const input = await cardInputOf(perform, seats);
   const built = input.kind === "ok" ? buildCard(input) : input;
   if (built.kind === "ok") return write(context, cardRecord.build(object, { generation, card: built.card }));
@@ -51,7 +57,7 @@ export async function publishCard(context: ReconcileContext, perform: PerformCon
 
 /** Records the newest proven sites. A failed write is left to the next reconcile. */
 export async function publishDirectory(context: ReconcileContext, { swarm, directory }: Observed): Promise<void> {
-  const proven = context.options.validators.sites?.(context.run.key).directory;
+  const proven = context.options.validators.directory?.(context.run.key);
   if (!directory || !proven || newestDirectory(directory, proven) !== proven) return;
   if (swarm.spec.site || proven.sites.length > 1 || directory.sites.length > 1)
     await write(context, directoryRecord.build(context.object, proven));

@@ -22,6 +22,7 @@ import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { publishAnchor } from "./publish-anchor.ts";
+import { publishDirectory } from "./site.ts";
 
 export interface StatusUpdate {
   readonly kind: "updated";
@@ -56,7 +57,8 @@ export async function updateStatus(
   if (written.kind === "failed") return retryAfter(written);
   recordGovernanceEvent(context, last, governance);
   if (!deleting) await writeExplanation(context, observed, lastRefused);
-  if (!deleting) await publishAnchor(context);
+  if (!deleting) await publishAnchor(context, observed.swarm.spec.site !== undefined);
+  if (!deleting) await publishDirectory(context, observed);
   return { kind: "updated", object: written.object, status, unrefused };
 }
 

@@ -43,7 +43,9 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
       ...(maxSeats > defaultMaxSeats && { maxSeats }),
       operator: operatorKey,
       regions: regionsOf(members),
-      institutions: [...new Set([...genesis.institutions, ...(restoreFrom ? spec.gateway.institutions : [])].map(({ bic }) => bic))],
+      institutions: [
+        ...new Set([...genesis.institutions, ...(restoreFrom ? spec.gateway.institutions : [])].map(({ bic }) => bic)),
+      ],
       profile: { ...connectivity, protocolVersion },
     },
     seats: members.map(({ keys, ...member }) => ({ ...member, ...keys, site: name })),

@@ -16,7 +16,11 @@ export const directorySchema = z.strictObject({
 
 export type Directory = z.output<typeof directorySchema>;
 
-export function directoryOf({ chainId, set, governance }: Pick<ChainState, "chainId" | "set" | "governance">): Directory {
+export function directoryOf({
+  chainId,
+  set,
+  governance,
+}: Pick<ChainState, "chainId" | "set" | "governance">): Directory {
   const { threshold, keys, sites = [] } = governance;
   const members = set.members.map(({ id, power, region, zones }) => {
     return { id, power, region, zones: [...zones], site: set.siteOf[id] };
@@ -26,4 +30,7 @@ export function directoryOf({ chainId, set, governance }: Pick<ChainState, "chai
 
 /** Returns the directory of the latest epoch among those of the first one's chain; of equals, the last. */
 export const newestDirectory = (first: Directory, ...others: readonly (Directory | undefined)[]): Directory =>
-  others.reduce<Directory>((best, each) => (each?.chainId === best.chainId && each.epoch >= best.epoch ? each : best), first);
+  others.reduce<Directory>(
+    (best, each) => (each?.chainId === best.chainId && each.epoch >= best.epoch ? each : best),
+    first,
+  );

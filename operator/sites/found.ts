@@ -3,7 +3,13 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { verifyPossession } from "../../protocol/crypto/bls.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
-import { canonicalJson, encodeGenesis, type Genesis, parseGenesis, type RestorePoint } from "../../protocol/ledger/genesis.ts";
+import {
+  canonicalJson,
+  encodeGenesis,
+  type Genesis,
+  parseGenesis,
+  type RestorePoint,
+} from "../../protocol/ledger/genesis.ts";
 import { type Card, checkCard } from "../../protocol/ledger/site-card.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
 import { faultPower, powerOf, regionPowers } from "../plan/placement.ts";
@@ -18,7 +24,12 @@ export type GenesisResult =
 const maxClockLeadMs = 300_000;
 
 /** Checks the cards at `now` (ms), which has no effect on the bytes: the chain's time begins with its newest card. */
-export function foundFromCards(terms: Terms, cards: readonly Card[], now: number, restored?: RestorePoint): GenesisResult {
+export function foundFromCards(
+  terms: Terms,
+  cards: readonly Card[],
+  now: number,
+  restored?: RestorePoint,
+): GenesisResult {
   const startOf = ({ content }: Card) => content.expiresAt - cardLifetimeMs - maxClockLeadMs;
   for (const card of cards) {
     const crypto = { verifyEd25519, provesPossession: verifyPossession };
@@ -26,7 +37,12 @@ export function foundFromCards(terms: Terms, cards: readonly Card[], now: number
     if (fault !== "") return invalid(`A card is not valid: ${fault}.`);
     if (startOf(card) > now) return invalid(`The card of ${card.content.site.name} is dated in the future.`);
   }
-  return found(terms, cards.map(({ content }) => content), Math.max(...cards.map(startOf)), restored);
+  return found(
+    terms,
+    cards.map(({ content }) => content),
+    Math.max(...cards.map(startOf)),
+    restored,
+  );
 }
 
 /** Builds the genesis of a single cluster. `time`: start of the chain, ms since the Unix epoch. */
@@ -36,7 +52,12 @@ export function foundAlone(input: CardInput & { readonly time: number }): Genesi
 }
 
 /** Builds the genesis in its canonical bytes. With `restored`, institutions and accounts come from that checkpoint. */
-export function found(terms: Terms, given: readonly UnsignedCard[], time: number, restored?: RestorePoint): GenesisResult {
+export function found(
+  terms: Terms,
+  given: readonly UnsignedCard[],
+  time: number,
+  restored?: RestorePoint,
+): GenesisResult {
   const cards = given.toSorted((a, b) => (a.site.name < b.site.name ? -1 : 1));
   const fault = checkCards(cards) || checkPlacement(terms, cards);
   if (fault !== "") return invalid(fault);

@@ -42,7 +42,8 @@ export function openChain({ genesis: text, invitation }: JoinRequest, now: numbe
   const { anchor } = (invitation ? trustAnchorFile(invitation.anchor) : trusted.genesis) ?? {};
   if (anchor?.config.chainId !== chainId) return invalid("The invitation's trust anchor is not one of its chain.");
   const untimely = checkExpiry(anchor, { now }) ?? checkHeaderTime(anchor, { now });
-  if (untimely) return invalid(`The file cannot be trusted: ${untimely.reason}. Ask a member for a new one (swarm invite).`);
+  if (untimely)
+    return invalid(`The file cannot be trusted: ${untimely.reason}. Ask a member for a new one (swarm invite).`);
   const first = initialChainState(genesis, chainId);
   if (!invitation) return { kind: "ok", genesis, directory: directoryOf(first) };
   const { directory } = invitation;
@@ -55,7 +56,12 @@ export function openChain({ genesis: text, invitation }: JoinRequest, now: numbe
 const isSame = (a: unknown, b: unknown) => canonicalJson(a) === canonicalJson(b);
 
 /** Reads the chain, and refuses it if it is not for this card. `restores`: whether the spec has `restoreFrom`. */
-export function checkJoin(request: JoinRequest, card: UnsignedCard, restores: boolean, now: number): OfferedChain | Invalid {
+export function checkJoin(
+  request: JoinRequest,
+  card: UnsignedCard,
+  restores: boolean,
+  now: number,
+): OfferedChain | Invalid {
   const chain = openChain(request, now);
   if (chain.kind === "invalid") return chain;
   const { genesis, directory } = chain;
@@ -68,7 +74,8 @@ export function checkJoin(request: JoinRequest, card: UnsignedCard, restores: bo
 }
 
 function checkRestore({ recovery }: JoinRequest, { restored }: Genesis, chainId: string, restores: boolean): string {
-  if (!restored) return restores ? "The spec has restoreFrom, but the genesis starts a new chain. Found it with --from." : "";
+  if (!restored)
+    return restores ? "The spec has restoreFrom, but the genesis starts a new chain. Found it with --from." : "";
   if (!restores) return "The genesis restores a checkpoint. Set spec.restoreFrom to say where this site reads it.";
   return parseRecovery(recovery ?? "")?.genesis === chainId
     ? ""
@@ -78,13 +85,19 @@ function checkRestore({ recovery }: JoinRequest, { restored }: Genesis, chainId:
 function checkFounder(genesis: Genesis, card: UnsignedCard): string {
   const { name } = card.site;
   const site = genesis.governance.sites?.find((each) => each.name === name);
-  if (!site) return `The genesis has no site ${name}. To join a running chain, use the file of a member's swarm invite.`;
+  if (!site)
+    return `The genesis has no site ${name}. To join a running chain, use the file of a member's swarm invite.`;
   // Learners read payloads, and appear in no summary of power.
   if (genesis.learners?.length) return "The genesis has learners, which are on no card.";
   const fields = Object.keys({ ...site, ...card.site }) as (keyof typeof site)[];
   return describeAltered(card, [
     ...fields.filter((field) => !isSame(site[field], card.site[field])),
-    ...(isSame(genesis.members.filter((member) => member.site === name), card.seats) ? [] : ["seats"]),
+    ...(isSame(
+      genesis.members.filter((member) => member.site === name),
+      card.seats,
+    )
+      ? []
+      : ["seats"]),
     ...alteredInstitutions(genesis, card),
   ]);
 }
@@ -105,7 +118,13 @@ function checkInvited({ genesis, directory: { sites } }: OfferedChain, card: Uns
 
 const alteredInstitutions = (genesis: Genesis, { institutions }: UnsignedCard) =>
   institutions
-    .filter((own) => !isSame(own, genesis.institutions.find(({ bic }) => bic === own.bic)))
+    .filter(
+      (own) =>
+        !isSame(
+          own,
+          genesis.institutions.find(({ bic }) => bic === own.bic),
+        ),
+    )
     .map(({ bic }) => `institution ${bic}`);
 
 const describeAltered = ({ site }: UnsignedCard, parts: readonly string[]) =>

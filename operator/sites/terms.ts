@@ -31,7 +31,13 @@ export function parseTerms(text: string): { readonly kind: "ok"; readonly terms:
     return invalid(`The terms are not valid YAML: ${String(error).split("\n")[0]}`);
   }
   const { data, error } = termsSchema.safeParse(document, { reportInput: true });
-  if (error) return invalid(error.issues.flatMap(issueToProblems).map(({ field, message }) => `${field}: ${message}`).join(" "));
+  if (error)
+    return invalid(
+      error.issues
+        .flatMap(issueToProblems)
+        .map(({ field, message }) => `${field}: ${message}`)
+        .join(" "),
+    );
   const isShared = (field: string) =>
     field === "coverage" || parameterTable.some(({ name, scope }) => name === field && scope === "governed");
   const local = Object.keys(Object(document).consensus ?? {}).find((field) => !isShared(field));
@@ -39,7 +45,18 @@ export function parseTerms(text: string): { readonly kind: "ok"; readonly terms:
 }
 
 /** The terms of a single cluster. Admission has checked its placement. */
-export function termsOf(chainName: string, { faultModel, protocolVersion, consensus, genesis }: ValidatorSwarmSpec): Terms {
+export function termsOf(
+  chainName: string,
+  { faultModel, protocolVersion, consensus, genesis }: ValidatorSwarmSpec,
+): Terms {
   const { institutions: _, delegate: __, ...shared } = genesis;
-  return { chainName, faultModel, protocolVersion, consensus, ...shared, surviveRegionLoss: false, surviveSiteLoss: false };
+  return {
+    chainName,
+    faultModel,
+    protocolVersion,
+    consensus,
+    ...shared,
+    surviveRegionLoss: false,
+    surviveSiteLoss: false,
+  };
 }

@@ -177,6 +177,8 @@ function applyTransaction(set: ValidatorSet, { body }: Transaction): ValidatorSe
       const stay = set.learners.filter(({ id }) => !body.dismiss.includes(id));
       return { ...next, learners: [...stay, ...body.admit.map(({ learner: id, peerKey }) => ({ id, peerKey }))] };
     }
+    case "set-site-profile":
+      return next;
     case "set-parameters":
       return { ...next, parameters: { ...set.parameters, ...body.parameters } };
     case "activate-protocol":

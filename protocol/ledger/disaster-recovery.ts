@@ -11,7 +11,7 @@ import { concat } from "../codec/binary-reader-writer.ts";
 import { domain } from "../codec/certificate.ts";
 import { type Digest, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { initialChainState } from "./chain-state.ts";
-import { type Genesis } from "./genesis.ts";
+import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
 import type { Governance } from "./governance-transaction.ts";
 import type { SnapshotContent } from "./snapshot-codec.ts";

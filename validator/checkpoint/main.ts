@@ -6,13 +6,7 @@ import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { pino } from "pino";
 import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
-import {
-  catchStoreError,
-  runBackup,
-  runPruning,
-  runTrailArchival,
-  runVerification,
-} from "./backup-run.ts";
+import { catchStoreError, runBackup, runPruning, runTrailArchival, runVerification } from "./backup-run.ts";
 import { type CheckpointConfig, readConfig } from "./config.ts";
 import { openDestination } from "./object-store-factory.ts";
 import { type RestoreOptions, restoreChain } from "./restore.ts";

@@ -36,8 +36,7 @@ export async function restoreChain(options: RestoreOptions): Promise<RunOutcome>
       // A large state from a slow store may outlast the deadline, so a transfer in progress is not aborted.
       let sent = await sendState(options, opened, member);
       // A member that restarted has lost the earlier parts and rejects the rest. Resend everything once.
-      if (sent.kind === "failed" && sent.reason === "Forged")
-        sent = await sendState(options, opened, member);
+      if (sent.kind === "failed" && sent.reason === "Forged") sent = await sendState(options, opened, member);
       if (sent.kind === "sent") waiting.delete(member);
       else last = sent;
       if (last.reason === "Forged") return toFailedOutcome(last);

@@ -3,14 +3,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Ed25519Signer, ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { type Ed25519Signer, ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
+import { checkRecoveryStatement } from "../../protocol/ledger/disaster-recovery.ts";
 import { messageKeyKind } from "../../protocol/ledger/executed-key-kinds.ts";
-import { parseGenesis, type Recovery } from "../../protocol/ledger/genesis.ts";
+import { parseGenesis, type RestorePoint } from "../../protocol/ledger/genesis.ts";
 import { createStateReceiver, type StateReceiverResult } from "../driver/catch-up/restored-state-receiver.ts";
 import { openChainPosition } from "../driver/chain-position.ts";
 import { type Chain, ledgerFromCheckpoint } from "../driver/execution/open-ledger.ts";
@@ -38,12 +39,15 @@ beforeAll(async () => {
 });
 afterAll(() => rm(root, { recursive: true, force: true }));
 
-const restorable = () => ({ chainId: recorded.chainId, height: head.height, stateRoot: head.block.header.root });
-const recoveryBy = ({ sign }: Ed25519Signer, of: object = {}): Promise<Recovery> =>
-  signRecovery({ ...restorable(), ...of }, { settledHeight: head.height + 10, chainName: "after" }, [{ key: 0, sign }]);
+const restorable = (): RestorePoint => ({
+  chainId: recorded.chainId,
+  height: head.height,
+  stateRoot: head.block.header.root,
+  settledHeight: head.height + 10,
+});
 
 /** Returns a chain of four new members that continues from the recorded one. */
-function chainOf(restored: Recovery, first = 0): Chain {
+function chainOf(restored = restorable(), first = 0): Chain {
   const members = [0, 1, 2, 3].map((i) => {
     const bls = blsSigner(seeded(i === first - 1 ? "bls 0" : `new bls ${i}`));
     const peer = ed25519Signer(seeded(`new peer ${i}`));
@@ -62,7 +66,12 @@ function chainOf(restored: Recovery, first = 0): Chain {
   return { genesis: parsed.genesis, chainId: parsed.chainId };
 }
 
-async function sendState(chain: Chain, volume: Store): Promise<StateReceiverResult> {
+async function sendState(
+  chain: Chain,
+  volume: Store,
+  signer = governor,
+  allowed = chain,
+): Promise<StateReceiverResult> {
   const receiver = createStateReceiver(chain, chain.genesis.restored!, volume);
   let index = 0;
   for (const part of recorded.parts) {
@@ -70,12 +79,13 @@ async function sendState(chain: Chain, volume: Store): Promise<StateReceiverResu
     const result = await receiver.receivePart({ index: index++, kind: part.kind, content: part.content });
     if (result.kind !== "more") return result;
   }
-  return receiver.receivePart({ index, kind: "end", content: new Uint8Array(0) });
+  const content = Buffer.from(JSON.stringify(await signRecovery(allowed.chainId, [signer])));
+  return receiver.receivePart({ index, kind: "end", content });
 }
 
 describe("a restored chain's first state", () => {
   test("has the money, the history and the executed payments of the old chain, and a new set and name", async () => {
-    const chain = chainOf(await recoveryBy(governor));
+    const chain = chainOf();
     const directory = folder();
     const result = await withOpenVolume(directory, (volume) => sendState(chain, volume));
     expect(result).toEqual({ kind: "restored", height: head.height, root: head.block.header.root });
@@ -85,7 +95,11 @@ describe("a restored chain's first state", () => {
       const ledger = ledgerFromCheckpoint(chain, volume.keys, parts)!;
       expect(ledger.executed.height).toBe(head.height);
       expect(ledger.history.count).toBe(head.height);
-      expect(ledger.state).toMatchObject({ chainId: chain.chainId, set: { epoch: 0 }, governance: { sequence: 1 } });
+      expect(ledger.state).toMatchObject({
+        chainId: chain.chainId,
+        set: { epoch: 0 },
+        governance: { keys: [bytesToHex(governor.publicKey)] },
+      });
       expect(ledger.epochConfig.members.map(({ id }) => id)).toEqual(["seat-0", "seat-1", "seat-2", "seat-3"]);
       expect(ledger.epochConfig.anchor).toMatchObject({ height: head.height, rootHeight: head.height });
       expect(volume.keys.find(1 | messageKeyKind, 0, messageKey("m0"), 0)).toBeDefined();
@@ -97,19 +111,20 @@ describe("a restored chain's first state", () => {
   });
 
   test("is refused without the governance set's signature, for another root, and with a key used before", async () => {
-    const restore = async (chain: Chain) => withOpenVolume(folder(), (volume) => sendState(chain, volume));
-    expect(await restore(chainOf(await recoveryBy(outsider)))).toMatchObject({
+    const restore = async (chain: Chain, signer?: Ed25519Signer) =>
+      withOpenVolume(folder(), (volume) => sendState(chain, volume, signer));
+    expect(await restore(chainOf(), outsider)).toMatchObject({
       kind: "refused",
       reason: expect.stringContaining("0 good signatures"),
     });
     const changes = [{ stateRoot: "ab".repeat(32) }, { height: head.height + 1 }, { chainId: digest("cd".repeat(32)) }];
     for (const change of changes)
-      expect(await restore(chainOf(await recoveryBy(governor, change)))).toMatchObject({ kind: "refused" });
-    expect(await restore(chainOf(await recoveryBy(governor), 1))).toMatchObject({ kind: "refused" });
+      expect(await restore(chainOf({ ...restorable(), ...change }))).toMatchObject({ kind: "refused" });
+    expect(await restore(chainOf(restorable(), 1))).toMatchObject({ kind: "refused" });
   });
 
   test("rejects out-of-order parts, and part 0 restarts the transfer", async () => {
-    const chain = chainOf(await recoveryBy(governor));
+    const chain = chainOf();
     await withOpenVolume(folder(), async (volume) => {
       const receiver = createStateReceiver(chain, chain.genesis.restored!, volume);
       const send = (index: number, kind: "state" | "end", content: Uint8Array) =>
@@ -122,9 +137,8 @@ describe("a restored chain's first state", () => {
   });
 
   test("a genesis document names the chain it restores, and has no money of its own", async () => {
-    const recovery = await recoveryBy(governor);
-    const { genesis } = chainOf(recovery);
-    const other = { ...recovery, statement: { ...recovery.statement, chainName: "another" } };
+    const { genesis } = chainOf();
+    const other = { ...restorable(), settledHeight: head.height - 1 };
     expect(parseGenesis({ ...genesis, restored: other })).toMatchObject({ kind: "refused" });
     const institutions = [{ bic: "QSWADEFFXXX", key: "ab".repeat(32) }];
     expect(parseGenesis({ ...genesis, institutions })).toMatchObject({ kind: "refused" });
@@ -132,17 +146,28 @@ describe("a restored chain's first state", () => {
 });
 
 describe("the statement", () => {
-  test("merges signatures of the same statement and rejects those of another", async () => {
-    const one = await recoveryBy(governor);
-    const { settledHeight, chainName } = one.statement;
-    const add = (settled: number, before: string) =>
-      signRecovery(restorable(), { settledHeight: settled, chainName }, [{ key: 1, sign: outsider.sign }], before);
-    const both = await add(settledHeight, JSON.stringify(one));
-    expect(both.signatures.map(({ key }) => key)).toEqual([0, 1]);
-    await expect(add(settledHeight + 1, JSON.stringify(one))).rejects.toThrow(`with settledHeight ${settledHeight}`);
-    await expect(add(settledHeight, "")).rejects.toThrow("holds no signed statement");
+  test("allows one genesis: a bank cannot use it to start a second chain with the same money", async () => {
+    const agreed = chainOf();
+    const lone = parseGenesis({ ...agreed.genesis, faultModel: "Crash", members: agreed.genesis.members.slice(0, 1) });
+    if (lone.kind === "refused") throw new Error(lone.reasons.join());
+    expect(await withOpenVolume(folder(), (volume) => sendState(lone, volume, governor, agreed))).toEqual({
+      kind: "refused",
+      reason: `the recovery statement allows another genesis, ${agreed.chainId}`,
+    });
+    const relabelled = { ...(await signRecovery(agreed.chainId, [governor])), genesis: lone.chainId };
+    const governance = { keys: [bytesToHex(governor.publicKey)], threshold: 1 };
+    expect(checkRecoveryStatement(relabelled, lone.chainId, governance, verifyEd25519)).toContain("0 good signatures");
+  });
+
+  test("counts each key once, and has one reading", async () => {
+    const { chainId } = chainOf();
+    const governance = { keys: [governor, outsider].map(({ publicKey }) => bytesToHex(publicKey)), threshold: 2 };
+    const twice = await signRecovery(chainId, [governor, governor]);
+    const both = await signRecovery(chainId, [outsider, governor]);
+    expect(checkRecoveryStatement(twice, chainId, governance, verifyEd25519)).toContain("1 good signatures of the 2");
+    expect(checkRecoveryStatement(both, chainId, governance, verifyEd25519)).toBe("");
     const text = JSON.stringify(both, undefined, 2);
     expect(parseRecovery(text)).toEqual(both);
-    expect(parseRecovery(text.replace('"height"', '"height": 1, "height"'))).toBeUndefined();
+    expect(parseRecovery(text.replace('"genesis"', '"genesis": 1, "genesis"'))).toBeUndefined();
   });
 });

@@ -54,9 +54,7 @@ export async function startReportedFleet(portBase: number): Promise<ReportedFlee
     changes.push(identity);
     for (const check of [...waiting]) check();
   };
-  // The governor has the operator's key.
-  const { publicKey } = createGovernanceClient(seed, noopCollector);
-  const reporters = createReportCollector({ operatorKey: publicKey, onChange, statusEveryMs: 200, roundEveryMs: 400 });
+  const reporters = createReportCollector({ site: "quickstart", onChange, statusEveryMs: 200, roundEveryMs: 400 });
   const governor = createGovernanceClient(seed, reporters);
   const targets: ReportTarget[] = endpoints.seats.map(({ identity, rpc }) => {
     return { identity, podUid: `uid of ${identity}`, url: rpc };
@@ -152,10 +150,3 @@ export async function startReportedFleet(portBase: number): Promise<ReportedFlee
     },
   };
 }
-
-const noopCollector: Parameters<typeof createGovernanceClient>[1] = {
-  lightClient: () => undefined,
-  refresh: async () => {},
-  submitGovernance: async () => ({ kind: "done" }),
-  follow: () => {},
-};

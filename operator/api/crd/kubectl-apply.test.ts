@@ -10,7 +10,7 @@ import { kinds } from "./definitions.ts";
 import { withDefaults } from "./structural-schema.ts";
 
 const folder = join(import.meta.dirname, "../../../manifests");
-const objects = readdirSync(folder)
+const objects = readdirSync(folder, { recursive: true, encoding: "utf8" })
   .filter((name) => name.endsWith(".yaml"))
   .flatMap((name) => parseAllDocuments(readFileSync(join(folder, name), "utf8")).map((each) => each.toJS()));
 

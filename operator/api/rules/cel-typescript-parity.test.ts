@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { kinds } from "../crd/definitions.ts";
 import { withDefaults } from "../crd/structural-schema.ts";
-import { member } from "../testing/invalid-fields.ts";
+import { site } from "../testing/invalid-fields.ts";
 import { withEdits } from "../testing/invalid-specs.ts";
 import { findViolations } from "../testing/offline-cel-evaluator.ts";
 import { readQuickstartDocument } from "../testing/quickstart.ts";
@@ -29,12 +29,6 @@ const zonesOf = (region: string) => (region.startsWith("eu-") ? { zones: ["EU"] 
 const regions = fc
   .uniqueArray(fc.tuple(fc.constantFrom(...names), upTo(4)), { minLength: 1, maxLength: 4, selector: ([name]) => name })
   .map((all) => all.map(([name, weight]) => ({ name, weight, ...zonesOf(name) })));
-const members = fc.array(fc.tuple(fc.constantFrom(...names), upTo(4), fc.boolean()), { maxLength: 3 }).map((all) =>
-  all.map(([region, power, sameKeys], i) => {
-    const keys = sameKeys ? {} : { blsKey: `0${i}`.repeat(48), peerKey: `0${i}`.repeat(32) };
-    return { ...member, ...keys, id: `other-${i}`, region, power, ...zonesOf(region) };
-  }),
-);
 
 const resources = fc.record({
   requests: fc.record({ cpu: quantity, memory: quantity }),
@@ -68,7 +62,7 @@ const anyEdits = fc.record({
   "spec.faultModel": fc.constantFrom("Byzantine", "Crash"),
   "spec.replicas": upTo(9),
   "spec.regions": regions,
-  "spec.members": members,
+  "spec.site": fc.constantFrom(undefined, undefined, site),
   "spec.placement.surviveRegionLoss": fc.boolean(),
   "spec.exposure.type": fc.constantFrom("ClusterIP", "NodePort"),
   "spec.consensus": fc.record({ minTimeout: hundreds, maxTimeout: hundreds, checkpointInterval: hundreds }),
@@ -98,9 +92,8 @@ const anyEdits = fc.record({
       {
         checkpoint: fc.constant("one"),
         s3: bucket.map((each) => ({ ...each, manifest: "m.json" })),
-        recoverySecret: fc.constant("recovery"),
       },
-      { requiredKeys: ["recoverySecret"] },
+      { requiredKeys: [] },
     ),
   ),
   "spec.resources": resources,
@@ -118,7 +111,6 @@ const anyEdits = fc.record({
   "spec.gateway.institutions": fc.constantFrom([], [{ bic: "KLNBDE33XXX", zone: "EU" }]),
   "spec.authority": fc.record({
     keySecretName: optional(fc.constant("key")),
-    seatOwner: optional(fc.constant("a1".repeat(32))),
   }),
   "spec.exposure.port": fc.constantFrom(7_100, 7_101, 7_102),
   "spec.gateway.port": optional(fc.constantFrom(9_000, 9_001, 8_444, 7_102)),
@@ -192,11 +184,7 @@ const goodEdits = fc.record({
   ),
   "spec.genesis.governance.keys": fc.shuffledSubarray(["a1".repeat(32), "b2".repeat(32)], { minLength: 1 }),
   "spec.authority.keySecretName": fc.constantFrom("one", "two"),
-  "spec.restoreFrom": fc.constantFrom(
-    undefined,
-    { checkpoint: "one", recoverySecret: "recovery" },
-    { checkpoint: "two", recoverySecret: "recovery" },
-  ),
+  "spec.restoreFrom": fc.constantFrom(undefined, { checkpoint: "one" }, { checkpoint: "two" }),
 });
 
 test("the same changes are rejected with the same messages", () => {

@@ -139,9 +139,8 @@ export const objectChangeRules: readonly ChangeRule<SwarmVersion>[] = [
     // The chain identifies the checkpoint by its root, so its location may be corrected.
     field: "spec.restoreFrom",
     cel: `!(${celStarted}) || has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom)`,
-    sentence: "This cannot change: the chain has started. Set it back, or start a new swarm with it.",
-    holds: ({ spec }, old) =>
-      !isStarted(old) || !spec.restoreFrom === !old.spec.restoreFrom,
+    sentence: "This cannot be added or removed: the chain has started. Set it back, or start a new swarm with it.",
+    holds: ({ spec }, old) => !isStarted(old) || !spec.restoreFrom === !old.spec.restoreFrom,
   },
 ];
 

@@ -18,7 +18,8 @@ export const faultOf = (spec: PowerSpec) =>
   ).F;
 
 /** Power of a region in the spec. */
-export const powerOf = ({ regions }: PowerSpec, name: string) => regions.find((each) => each.name === name)?.weight ?? 0;
+export const powerOf = ({ regions }: PowerSpec, name: string) =>
+  regions.find((each) => each.name === name)?.weight ?? 0;
 
 export const regionNames = ({ regions }: PowerSpec): readonly string[] => regions.map(({ name }) => name);
 
@@ -53,8 +54,7 @@ export const cel = {
   fault: `(${celWeights()}.sum() - 1) / (self.faultModel == 'Byzantine' ? 3 : 2)`,
   regionNames: "self.regions.map(r, r.name)",
   /** `name` is a CEL expression of type string. */
-  powerOf: (name: string) =>
-    `${celWeights(`self.regions.filter(r, r.name == ${name})`)}.sum()`,
+  powerOf: (name: string) => `${celWeights(`self.regions.filter(r, r.name == ${name})`)}.sum()`,
   positions,
   seatsOf: celSeatsOf,
   lightestSeat: `${positions}.map(i, ${celWeights()}[i] / (${celSeatsOf("i")} > 0 ? ${celSeatsOf("i")} : 1)).min()`,

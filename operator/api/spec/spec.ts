@@ -5,7 +5,6 @@ import { archive } from "./archive.ts";
 import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
 import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
-import { site } from "./site.ts";
 import { genesis } from "./genesis.ts";
 import { authority } from "./operator-chain-authority.ts";
 import { podTemplate } from "./pod-template.ts";
@@ -13,6 +12,7 @@ import { image, imagePullSecrets, resources, security } from "./pods.ts";
 import { placement, regions } from "./regions.ts";
 import { canary, rollout } from "./rollout.ts";
 import { integer } from "./schema-field-builders.ts";
+import { site } from "./site.ts";
 import { capacity, checkpoints, restoreFrom, storage } from "./storage.ts";
 
 /** The schema of the spec; rules about several fields are in `rules/`. */

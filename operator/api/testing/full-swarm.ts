@@ -1,7 +1,7 @@
 /** The quickstart with a value in every field of its spec. */
 import { generateKeyPairSync } from "node:crypto";
 import { spec as schema, type ValidatorSwarmSpec } from "../spec/spec.ts";
-import { member } from "./invalid-fields.ts";
+import { site } from "./invalid-fields.ts";
 import { withEdits } from "./invalid-specs.ts";
 import { readQuickstartDocument } from "./quickstart.ts";
 
@@ -18,8 +18,8 @@ const written = withEdits(quickstart, {
   "spec.genesis.accounts": [{ institution: "QSWADEFFXXX", currency: "EUR", paymentLimit: "1", dayLimit: "2" }],
   "spec.genesis.delegate": { key: "ab".repeat(32), limits: [{ currency: "EUR", payment: "1", day: "2" }] },
   "spec.genesis.governance.keys": ["ab".repeat(32)],
-  "spec.authority": { keySecretName: "key", seatOwner: "ab".repeat(32) },
-  "spec.members": [{ ...member, zones: ["CH"], owner: "cd".repeat(32) }],
+  "spec.authority": { keySecretName: "key" },
+  "spec.site": site,
   "spec.regions.0.affinity": { nodeAffinity: {} },
   "spec.regions.0.nodeSelector": { disk: "ssd" },
   "spec.regions.0.tolerations": [{ key: "k", value: "v", effect: "NoExecute", tolerationSeconds: 1 }],
@@ -39,7 +39,7 @@ const written = withEdits(quickstart, {
   "spec.archive.auditGigabytes": 15,
   "spec.archive.keys": s3,
   "spec.archive.zones": [{ name: "EU", destination: { s3 }, keys: s3 }],
-  "spec.restoreFrom": { s3: { ...s3, manifest: "m.json" }, recoverySecret: "recovery" },
+  "spec.restoreFrom": { s3: { ...s3, manifest: "m.json" } },
   "spec.capacity": { paymentsPerDay: 1_000_000, duplicateWindowDays: 7 },
   "spec.storage.size": "30Gi",
   "spec.gateway.storage.size": "30Gi",

@@ -30,9 +30,9 @@ export const invalidChanges: readonly InvalidSpec[] = [
   {
     name: "a restore into a chain that has started",
     before: started,
-    set: { "spec.restoreFrom": { checkpoint: "yesterday", recoverySecret: "recovery" } },
-    field: "spec.restoreFrom.recoverySecret",
-    message: "This cannot change: the chain has started. Set it back, or start a new swarm with it.",
+    set: { "spec.restoreFrom": { checkpoint: "yesterday" } },
+    field: "spec.restoreFrom",
+    message: "This cannot be added or removed: the chain has started. Set it back, or start a new swarm with it.",
   },
   {
     name: "another storage class",

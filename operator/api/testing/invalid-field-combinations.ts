@@ -1,6 +1,6 @@
 /** Specs in which two fields contradict each other. */
 
-import { member } from "./invalid-fields.ts";
+import { site } from "./invalid-fields.ts";
 import type { InvalidSpec } from "./invalid-spec-types.ts";
 
 const reachable = { "spec.exposure.type": "LoadBalancer" };
@@ -18,11 +18,8 @@ const manyBanks = Array.from({ length: 500 }, (_, i) => {
 const manyAccounts = ["EUR", "USD", "GBP"].flatMap((currency) =>
   manyBanks.map(({ bic: institution }) => ({ institution, currency })),
 );
-const fiveMembers = [1, 2, 3, 4, 5].map((i) => ({
-  ...member,
-  id: `other-${i}`,
-  blsKey: `0${i}`.repeat(48),
-  peerKey: `0${i}`.repeat(32),
+const fiveRegions = [1, 2, 3, 4, 5].map((i) => ({
+  name: `other-${i}`,
   zones: Array.from({ length: 8 }, (_, zone) => `Z${i}${zone}`),
 }));
 const nested = (levels: number): object => (levels === 0 ? {} : { a: nested(levels - 1) });
@@ -65,13 +62,6 @@ export const invalidRules: readonly InvalidSpec[] = [
       "eu-west holds 36 power, more than F = 23: losing it would stop the swarm. Use at least 4 regions of equal weight, lower its weight, or set surviveRegionLoss to false.",
   },
   {
-    name: "a member run elsewhere that makes its region too heavy",
-    set: { "spec.members": [{ ...member, region: "us-east", power: 6 }], ...reachable },
-    field: "spec.placement.surviveRegionLoss",
-    message:
-      "us-east holds 18 power, more than F = 17: losing it would stop the swarm. Use at least 4 regions of equal weight, lower its weight, or set surviveRegionLoss to false.",
-  },
-  {
     name: "an unknown required region",
     set: { "spec.consensus.coverage.requiredRegions": { moon: 1 } },
     field: "spec.consensus.coverage.requiredRegions",
@@ -84,17 +74,11 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "eu-west holds 12 power, less than the 13 that are required. Lower the requirement.",
   },
   {
-    name: "two members with one key",
-    set: { "spec.members": [member, { ...member, id: "bank-of-elsewhere-1", region: "ch" }], ...reachable },
-    field: "spec.members",
-    message: "Two members share a key. Give each seat the keys of its own volume.",
-  },
-  {
-    name: "members that cannot dial",
-    set: { "spec.members": [member] },
+    name: "a site that others cannot dial",
+    set: { "spec.site": site },
     field: "spec.exposure.type",
     message:
-      "Members outside the cluster cannot connect to a ClusterIP. Set it to NodePort or LoadBalancer, or list every seat in exposure.announce.",
+      "Other sites need an address for every seat. Set it to LoadBalancer, or list every seat in exposure.announce.",
   },
   {
     name: "a promotion in steps above F",
@@ -256,13 +240,13 @@ export const invalidRules: readonly InvalidSpec[] = [
   },
   {
     name: "a restore from nowhere",
-    set: { "spec.restoreFrom": { recoverySecret: "recovery" } },
+    set: { "spec.restoreFrom": {} },
     field: "spec.restoreFrom",
     message: "Set exactly one of checkpoint and s3.",
   },
   {
     name: "a restore from a store without an address",
-    set: { "spec.restoreFrom": { s3: { ...bucket, manifest: "m.json" }, recoverySecret: "recovery" } },
+    set: { "spec.restoreFrom": { s3: { ...bucket, manifest: "m.json" } } },
     field: "spec.restoreFrom.s3",
     message: "The store has no address. Set region for AWS, or endpoint for another store.",
   },
@@ -361,10 +345,15 @@ export const invalidRules: readonly InvalidSpec[] = [
   },
   {
     name: "more residency zones than a chain has",
-    set: { "spec.members": fiveMembers, ...reachable },
+    set: {
+      "spec.regions": [{ name: "eu", zones: ["EU"] }, ...fiveRegions],
+      "spec.replicas": 6,
+      "spec.site": site,
+      ...reachable,
+    },
     layer: "planner",
     field: "spec.regions",
-    message: "Regions and members name 41 residency zones, but a chain can have at most 32. Remove some.",
+    message: "Regions name 41 residency zones, but a chain can have at most 32. Remove some.",
   },
   {
     name: "a label no pod could have",
@@ -379,13 +368,6 @@ export const invalidRules: readonly InvalidSpec[] = [
     layer: "planner",
     field: "spec.regions.0.affinity",
     message: "Must be nested at most 32 levels deep.",
-  },
-  {
-    name: "a member under the name of a seat run from here",
-    set: { "spec.members": [{ ...member, id: "quickstart-eu-west-0" }], ...reachable },
-    layer: "planner",
-    field: "spec.members.0.id",
-    message: "quickstart-eu-west-0 is the name of one of the swarm's own seats. Give the member another name.",
   },
   {
     name: "an address announced for no seat",

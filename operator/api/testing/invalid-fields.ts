@@ -1,17 +1,8 @@
 /** Specs in which a single field is invalid. */
 import type { InvalidSpec } from "./invalid-spec-types.ts";
 
-/** A valid seat of another institution. */
-export const member = {
-  id: "bank-of-elsewhere-0",
-  power: 1,
-  region: "uk",
-  blsKey: "a1".repeat(48),
-  peerKey: "b2".repeat(32),
-  proofOfPossession: "c3".repeat(96),
-  addresses: ["/dns4/seat.example.org/tcp/7100"],
-};
-const { proofOfPossession: _, ...unproven } = member;
+/** A valid `spec.site`. */
+export const site = { chainName: "pay", owner: "ab".repeat(32) };
 const reachable = { "spec.exposure.type": "LoadBalancer" };
 const unknownField = "Unknown field. Remove it or correct its spelling.";
 const unknownCurrency = "Must be a currency of ISO 4217 such as EUR.";
@@ -234,22 +225,9 @@ export const invalidFields: readonly InvalidSpec[] = [
   },
   {
     name: "a key that is too short",
-    set: { "spec.members": [{ ...member, blsKey: "a1" }], ...reachable },
-    field: "spec.members.0.blsKey",
-    message: "Must be a BLS12-381 public key, 96 lower-case hexadecimal digits.",
-  },
-  {
-    name: "a key without its proof",
-    set: { "spec.members": [unproven], ...reachable },
-    field: "spec.members.0.proofOfPossession",
-    message: "Missing. Add text.",
-    server: "Required value",
-  },
-  {
-    name: "an address without a protocol",
-    set: { "spec.members": [{ ...member, addresses: ["10.0.0.1:7100"] }], ...reachable },
-    field: "spec.members.0.addresses.0",
-    message: "Must be a TCP multiaddress such as /dns4/seat.example.org/tcp/7100.",
+    set: { "spec.site": { ...site, owner: "a1" }, ...reachable },
+    field: "spec.site.owner",
+    message: "Must be an ed25519 public key, 64 lower-case hexadecimal digits.",
   },
   {
     name: "an unknown rollout strategy",

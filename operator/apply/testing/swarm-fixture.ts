@@ -1,7 +1,6 @@
 /** A swarm from manifests/ over a real HTTP API, with objects read directly from the server's store. */
 import { randomUUID } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readSample } from "../../api/testing/samples.ts";
 import { parseValidatorSwarm } from "../../api/validator-swarm.ts";
 import { clusterPlatform } from "../../cluster/platform.ts";
 import { type Kind, readObject } from "../../kube/object-types-and-accessors.ts";
@@ -14,9 +13,7 @@ const namespace = "bank";
 
 /** Creates the swarm `name` from the manifest of that name. `all` lists the objects of `kind`. */
 export async function createSwarmFixture(name: string, kind: Kind) {
-  const parsed = parseValidatorSwarm(
-    readFileSync(join(import.meta.dirname, `../../../manifests/${name}.yaml`), "utf8"),
-  );
+  const parsed = parseValidatorSwarm(readSample(name));
   if (parsed.kind !== "ok") throw new Error(`${name} is not valid`);
   const { apiVersion, kind: own, spec } = parsed.swarm;
   const fixture = await createFixture();

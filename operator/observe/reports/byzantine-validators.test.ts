@@ -37,7 +37,7 @@ function watch(urls: Readonly<Record<string, string>>, { roundEveryMs = 100 } = 
   };
   // The simulated chain has its own date.
   const clock = { ...systemClock, wall: () => chain.swarm.chain.genesis.time + performance.now() };
-  const collector = createReportCollector({ clock, operatorKey: "00", onChange, statusEveryMs: 50, roundEveryMs });
+  const collector = createReportCollector({ clock, site: "00", onChange, statusEveryMs: 50, roundEveryMs });
   collector.setTargets(Object.entries(urls).map(([identity, url]) => ({ identity, podUid: `uid ${identity}`, url })));
   expect(collector.setGenesis(chain.genesis)).toBe("");
   const until = <T>(find: () => T | undefined): Promise<T> =>

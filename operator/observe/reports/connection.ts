@@ -165,6 +165,25 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
   };
 }
 
+/** Calls a seat of another site, over a new connection each time: this is rare, and nothing is left to close. */
+export function remoteCalls(url: string, options: LinkOptions): Pick<Connection, "chainReport" | "submitGovernance"> {
+  async function call<Result>(use: (link: Link) => Promise<Result>): Promise<Result> {
+    const link = openLink({ url }, options);
+    return use(link).finally(() => link.end("done"));
+  }
+  const limit = { timeoutMs: callTimeoutMs };
+  return {
+    chainReport: (epoch, transactions) =>
+      call(({ large }) =>
+        large.getChainReport({ trustedEpoch: BigInt(epoch), transactions: [...transactions] }, limit),
+      ),
+    submitGovernance: (transaction) =>
+      call(async ({ small }) => void (await small.submitGovernance({ transaction }, limit))),
+  };
+}
+
+type LinkOptions = Pick<ConnectionOptions, "clock" | "credentials">;
+
 interface Link {
   readonly small: Client<typeof AdminService>;
   /** Client for answers that may be large. */
@@ -172,7 +191,10 @@ interface Link {
   readonly end: (reason: string) => void;
 }
 
-function openLink({ url, servername }: ReportTarget, { clock, credentials }: ConnectionOptions): Link {
+function openLink(
+  { url, servername }: Pick<ReportTarget, "url" | "servername">,
+  { clock, credentials }: LinkOptions,
+): Link {
   const tls = { ...credentials?.(), ...(servername === undefined ? {} : { servername }) };
   const session = openSession(url, tls, clock);
   const transportOptions = { httpVersion: "2" as const, baseUrl: url, sessionManager: session, acceptCompression: [] };

@@ -44,6 +44,8 @@ export interface LightClient {
   readonly newest: TrustedSet;
   /** The text of an anchor file with that set and the newest proven block. */
   readonly anchor: () => string;
+  /** Whether that set is too old to be trusted. */
+  readonly isExpired: () => boolean;
   /** The epoch from which this pod is to show handovers. */
   readonly trustedEpoch: (source: string) => number;
   /** The set of a recent epoch; undefined when it is not known. */
@@ -149,6 +151,7 @@ export function openLightClient(document: string, anchor: string, options: Trust
       },
       anchor: () => encodeAnchor(chainName, sets.anchor()),
       trustedEpoch: sets.trustedEpoch,
+      isExpired: sets.isExpired,
       setOf: sets.setOf,
       governance: () => latestGovernance,
       coverage: () => coverage.state,

@@ -3,16 +3,32 @@
  * lost its seats. Their reports count only as far as the light client verifies them.
  */
 import { ConnectError } from "@connectrpc/connect";
+import { pinToSite } from "../../../lib/net/site-tls.ts";
 import { readFinalHeader } from "../../../protocol/ledger/chain-report-verification.ts";
 import type { Clock } from "../../kube/clock.ts";
+import { remoteSeats } from "../../objects/seat-endpoints.ts";
 import type { RemoteView } from "../../plan/observed-state-types.ts";
-import type { Connection } from "./connection.ts";
+import type { Directory } from "../../sites/directory.ts";
+import { type Connection, type Credentials, remoteCalls } from "./connection.ts";
 import type { LightClient, TrackedTransaction } from "./light-client.ts";
 import { sanitizeText } from "./parse-unverified-status.ts";
 import { certifiedSets } from "./validator-set-for-planner.ts";
 
 export interface RemoteSeat extends Pick<Connection, "chainReport" | "submitGovernance"> {
   readonly site: string;
+}
+
+/** The members of other sites, each accepted only under its own site's authority. */
+export function seatsOfOthers(
+  own: string,
+  directory: Directory | undefined,
+  clock: Clock,
+  credentials?: Credentials,
+): readonly RemoteSeat[] {
+  return remoteSeats(own, directory).map(({ rpc, site }) => ({
+    site: site.name,
+    ...remoteCalls(rpc, { clock, credentials: () => ({ ...credentials?.(), ...pinToSite(site.profile) }) }),
+  }));
 }
 
 export interface OtherSitesOptions {
@@ -76,9 +92,11 @@ export function createOtherSites(options: OtherSitesOptions) {
       const problem = errors.length < answers.size ? "" : errors.sort().slice(0, maxSitesPerRound).join(" ");
       return { set, block: block?.epoch === set.epoch ? block : undefined, problem };
     },
-    /** The seats to submit transactions to; none while a validator here can take them. */
-    recipients: (): readonly RemoteSeat[] =>
-      isNeeded() ? [...answers.values()].flatMap(({ seat, error }) => (error === "" ? seat : [])) : [],
+    /** The seats to submit transactions to; undefined if a validator here can take them, or no other answers. */
+    recipients(): readonly RemoteSeat[] | undefined {
+      const answering = [...answers.values()].flatMap(({ seat, error }) => (error === "" ? seat : []));
+      return isNeeded() && answering.length > 0 ? answering : undefined;
+    },
   };
 }
 
@@ -95,7 +113,10 @@ function pickSeats(seats: readonly RemoteSeat[], round: number): readonly Remote
 /** Returns the block that the seat proves, or why it proves none. Never rejects. */
 async function fetchBlock(seat: RemoteSeat, known: LightClient, followed: readonly TrackedTransaction[]) {
   try {
-    const answer = await seat.chainReport(known.newest.config.epoch, followed.slice(0, 16).map(({ hash }) => hash));
+    const answer = await seat.chainReport(
+      known.newest.config.epoch,
+      followed.slice(0, 16).map(({ hash }) => hash),
+    );
     // Without a source it has no say in renewing expired trust.
     const result = known.verifyReport(answer, followed);
     const read = readFinalHeader(answer.header, answer.finalization);

@@ -26,7 +26,7 @@ export const initialPodState: Pick<PodState, "keys" | "status" | "receivedAt" | 
 };
 
 /** Builds the pod's report; undefined while the pod does not answer. */
-export function reportOf(pod: PodState, lightClient: LightClient | undefined, operatorKey: string): Report | undefined {
+export function reportOf(pod: PodState, lightClient: LightClient | undefined, site: string): Report | undefined {
   const { target, keys, status, receivedAt, examined } = pod;
   if (!status) return undefined;
   const { height, root, ...claimed } = status;
@@ -45,7 +45,7 @@ export function reportOf(pod: PodState, lightClient: LightClient | undefined, op
     ...shared,
     height: { kind: "verified", value: header.height },
     root: { kind: "verified", value: header.root },
-    sets: { kind: "verified", value: certifiedSets(trusted, lightClient, operatorKey) },
+    sets: { kind: "verified", value: certifiedSets(trusted, lightClient, site) },
     shadow,
     outcomes: { kind: "verified", value: lightClient.outcomes() },
   };

@@ -105,6 +105,7 @@ export function createPoller(options: PollerOptions) {
       followings += 1;
       plan();
     },
+    followed: () => followed,
     plan,
     round,
     close() {

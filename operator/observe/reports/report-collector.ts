@@ -4,8 +4,11 @@
  * idle swarm costs next to nothing.
  */
 
+import { checkExpiry } from "../../../protocol/ledger/trust-anchor.ts";
 import { type Clock, systemClock } from "../../kube/clock.ts";
-import type { Report } from "../../plan/observed-state-types.ts";
+import type { RemoteView, Report } from "../../plan/observed-state-types.ts";
+import { trustAnchorFile } from "../../settlement-proof-verification.ts";
+import type { Directory } from "../../sites/directory.ts";
 import {
   type AuditedCommand,
   type Connection,
@@ -16,6 +19,7 @@ import {
 } from "./connection.ts";
 import { createEpochTransition } from "./epoch-transition-debounce.ts";
 import { type LightClient, openLightClient, type TrackedTransaction } from "./light-client.ts";
+import { createOtherSites, seatsOfOthers } from "./other-sites.ts";
 import { sanitizeText } from "./parse-unverified-status.ts";
 import { digestOf, initialPodState, reportOf } from "./pod-report.ts";
 import { initialPollState } from "./poll-schedule.ts";
@@ -23,8 +27,8 @@ import { createPoller, type Pod } from "./poller.ts";
 import { type SubmissionResult, submitToAll } from "./submit-governance.ts";
 
 export interface ReportCollectorOptions {
-  /** The operator's ed25519 public key, hexadecimal; it decides which seats are managed. */
-  readonly operatorKey: string;
+  /** Name of this site; it decides which seats are managed. */
+  readonly site: string;
   /** Called after a change that the planner acts on; never from within a call of this module. */
   readonly onChange: (identity: string) => void;
   /** Credentials for `https` connections, requested for each one because certificates are renewed. */
@@ -50,6 +54,9 @@ export interface ReportCollector {
    * "", or a sentence when the document is invalid.
    */
   readonly setGenesis: (document: string, anchor?: string) => string;
+  readonly setDirectory: (directory: Directory | undefined) => void;
+  /** What other sites have proven, while no validator here follows the chain. */
+  readonly remote: () => RemoteView | undefined;
   /** Sets the transactions whose outcomes are awaited. */
   readonly follow: (transactions: readonly TrackedTransaction[]) => void;
   readonly report: (identity: string) => Report | undefined;
@@ -78,14 +85,14 @@ const graceMs = 5_000;
 export const untried = "it has not answered yet";
 
 export function createReportCollector(options: ReportCollectorOptions): ReportCollector {
-  const { operatorKey, clock = systemClock, random = Math.random, credentials } = options;
+  const { site, clock = systemClock, random = Math.random, credentials } = options;
   const { statusEveryMs = 1_000, roundEveryMs = 3_000, retryMs = 4_000 } = options;
   const pods = new Map<string, Pod>();
   const closings = new Set<Promise<void>>();
   let lightClient: LightClient | undefined;
   let document = "";
   let closed = false;
-  const reportsNow = () => [...pods.values()].flatMap(({ state }) => reportOf(state, lightClient, operatorKey) ?? []);
+  const reportsNow = () => [...pods.values()].flatMap(({ state }) => reportOf(state, lightClient, site) ?? []);
 
   const transition = createEpochTransition({
     clock,
@@ -107,8 +114,15 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     onGovernance: notify,
   });
 
+  const others = createOtherSites({
+    ...{ clock, site, roundEveryMs, followed: poller.followed },
+    lightClient: () => lightClient,
+    isFollowed: () => pods.values().some(followsChain),
+    onChange: () => options.onChange(""),
+  });
+
   function notifyIfChanged(pod: Pod): void {
-    const digest = digestOf(reportOf(pod.state, lightClient, operatorKey)) + provenHourOf(pod);
+    const digest = digestOf(reportOf(pod.state, lightClient, site)) + provenHourOf(pod);
     if (digest === pod.notifiedDigest) return;
     pod.notifiedDigest = digest;
     notify(pod);
@@ -178,7 +192,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
       for (const [identity, target] of wanted) if (!pods.has(identity)) pods.set(identity, open(target));
     },
     setGenesis(text, anchor = "") {
-      if (text === document) return "";
+      if (text === document && !renewsTrust(anchor, lightClient, clock.wall())) return "";
       const opened = openLightClient(text, anchor, { now: () => clock.wall(), sources: () => [...pods.keys()] });
       if (opened.kind === "invalid") return opened.reason;
       document = text;
@@ -189,24 +203,46 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     },
     report: (identity) => {
       const pod = pods.get(identity);
-      return pod && reportOf(pod.state, lightClient, operatorKey);
+      return pod && reportOf(pod.state, lightClient, site);
     },
     follow: poller.follow,
-    reports: transition.reports,
+    setDirectory: (directory) => others.setSeats(seatsOfOthers(site, directory, clock, credentials)),
+    remote: others.view,
+    reports: () => (others.view() ? withOutcomes(transition.reports(), lightClient) : transition.reports()),
     lastError: (identity) => pods.get(identity)?.lastError ?? "it has no pod",
     lightClient: () => lightClient,
     refresh: poller.round,
     provideGenesis: (identity, genesis) => provide(identity, pods.get(identity), genesis, lightClient?.anchor()),
-    submitGovernance: (transaction) => submitToAll(recipientsOf(pods.values()), transaction),
+    submitGovernance: (transaction) => submitToAll(others.recipients() ?? recipientsOf(pods.values()), transaction),
     recordCommand: (order) => callAll(pods.values(), (each) => each.recordCommand(order)),
     async close() {
       closed = true;
       poller.close();
+      others.setSeats([]);
       transition.cancel();
       for (const [identity, pod] of [...pods]) disconnect(identity, pod);
       await Promise.all(closings);
     },
   };
+}
+
+/** Age of its newest block from which a validator may be cut off, so that other sites are asked too, ms. */
+const maxFollowingLagMs = 15_000;
+
+const followsChain = ({ state: { status, receivedAt, examined } }: Pod) =>
+  (status?.role === "validator" || status?.role === "learner") &&
+  examined.kind === "proven" &&
+  receivedAt - (status.blockTime ?? 0) <= maxFollowingLagMs;
+
+/** Adds the outcomes that other sites have proven to the reports of pods that prove nothing themselves. */
+const withOutcomes = (reports: readonly Report[], known: LightClient | undefined): readonly Report[] =>
+  reports.map((report) => ({ ...report, outcomes: { kind: "verified", value: known?.outcomes() ?? [] } }));
+
+/** Whether the anchor, which a new invitation has brought, replaces one that has expired. */
+function renewsTrust(text: string, known: LightClient | undefined, now: number): boolean {
+  if (!known?.isExpired()) return false;
+  const { anchor } = trustAnchorFile(text) ?? {};
+  return anchor?.config.chainId === known.chainId && !checkExpiry(anchor, { now });
 }
 
 /** Changes hourly, so that a swarm at rest is reconciled too and its published trust anchor stays current. */

@@ -32,7 +32,7 @@ async function servePod(authority: Authority, name?: string): Promise<TestServer
 async function queryPod(server: TestServer, ca: string, own: Partial<Issued>, servername?: string) {
   const { promise, resolve } = Promise.withResolvers<void>();
   const collector = createReportCollector({
-    operatorKey: "00",
+    site: "00",
     onChange: () => resolve(),
     credentials: () => ({ ca, ...own }),
     statusEveryMs: 50,
@@ -51,7 +51,7 @@ test("malformed credentials affect only one swarm, until they are fixed", async 
   const server = await servePod(authority);
   let own: Issued = { cert: "x", key: operator.key };
   const credentials = () => ({ ca: authority.cert, ...own });
-  const collector = createReportCollector({ operatorKey: "00", onChange: () => {}, credentials, retryMs: 50 });
+  const collector = createReportCollector({ site: "00", onChange: () => {}, credentials, retryMs: 50 });
   open.push(collector);
   collector.setTargets([{ identity: "one", podUid: "uid", url: `https://127.0.0.1:${server.rpc.port}` }]);
   await expect.poll(() => collector.lastError("one")).toContain("no start line");

@@ -60,6 +60,7 @@ export function createTrustedSets(first: TrustedSet, { now, sources }: TrustOpti
 
   return {
     newest: () => newest.trusted,
+    isExpired: () => isExpired(newest),
     /** Returns the newest set with the newest block that it has finalized. */
     anchor: (): TrustedSet => ({ ...newest.trusted, ...newest.seen }),
     setOf: (epoch: number) => entries.peek(epoch)?.trusted,

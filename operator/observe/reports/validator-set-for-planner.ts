@@ -1,84 +1,58 @@
 /** Converts a proven validator set for the planner. */
-import type { CoverageState } from "../../../protocol/consensus/types.ts";
-import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
+import type { ChainState } from "../../../protocol/ledger/chain-state.ts";
 import { checkDeclared } from "../../../protocol/ledger/protocol-version.ts";
 import type { TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
-import type { CertifiedSets } from "../../plan/observed-state-types.ts";
-import type { LightClient } from "./light-client.ts";
+import type { CertifiedSets, ValidatorSet } from "../../plan/observed-state-types.ts";
+
+interface ProvenState extends Pick<ChainState, "set" | "coverage"> {
+  readonly governance: ChainState["governance"] | undefined;
+}
+
+interface Prover {
+  readonly coverage: () => ProvenState["coverage"];
+  readonly governance: () => Pick<ProvenState, "governance"> | undefined;
+}
 
 /**
- * Builds the sets. `operatorKey` is an ed25519 public key, hexadecimal. A seat is managed when the operator is its
- * owner or delegate, and when it has no owner and so belongs to the governance set. There is never a pending set: the
- * root proves the next set only once its epoch has begun, and then it is the current one.
+ * Builds the sets as the site of this name sees them. There is never a pending set: the root proves the next set only
+ * once its epoch has begun, and then it is the current one.
  */
-export function certifiedSets(
-  trusted: TrustedSet,
-  lightClient: Pick<LightClient, "coverage" | "governance">,
-  operatorKey: string,
-): CertifiedSets {
+export function certifiedSets(trusted: TrustedSet, lightClient: Prover, site: string): CertifiedSets {
   const known = cache.get(trusted);
-  const [coverage, under] = [lightClient.coverage(), lightClient.governance()];
-  const protocol = under?.governance.protocol;
-  if (known?.coverage === coverage && known.protocol === protocol && known.operatorKey === operatorKey)
-    return known.sets;
-  const sets = buildSets(
-    trusted,
-    coverage,
-    protocol,
-    under?.governance.sites?.find(({ operator }) => operator === operatorKey)?.name ??
-      Object.values(trusted.set.siteOf)[0],
-  );
-  cache.set(trusted, { coverage, protocol, operatorKey, sets });
+  const [coverage, governance] = [lightClient.coverage(), lightClient.governance()?.governance];
+  if (known?.coverage === coverage && known.governance === governance && known.site === site) return known.sets;
+  const sets = { current: plannerSetOf({ set: trusted.set, coverage, governance }, site), pending: undefined };
+  cache.set(trusted, { coverage, governance, site, sets });
   return sets;
 }
 
-interface CachedSets {
-  readonly coverage: CoverageState;
-  readonly protocol: Governance["protocol"] | undefined;
-  readonly operatorKey: string;
-  readonly sets: CertifiedSets;
-}
-
 /** Caches the result, because a set is proven once per epoch but read with every report. */
-const cache = new WeakMap<TrustedSet, CachedSets>();
+const cache = new WeakMap<
+  TrustedSet,
+  Omit<ProvenState, "set"> & { readonly site: string; readonly sets: CertifiedSets }
+>();
 
-function buildSets(
-  { set }: TrustedSet,
-  coverage: CoverageState,
-  protocol: Governance["protocol"] | undefined,
-  site: string | undefined,
-): CertifiedSets {
-  const { epoch, members, parameters, requiredRegions } = set;
+export function plannerSetOf({ set, coverage, governance }: ProvenState, own: string): ValidatorSet {
+  const { epoch, members, parameters, requiredRegions, faultModel } = set;
+  const { protocol, sites } = governance ?? {};
   return {
-    current: {
-      epoch,
-      members: members.map(({ id, power, region, zones, blsKey, peerKey }) => {
-        const managed = set.siteOf[id] === site;
-        return {
-          id,
-          power,
-          region,
-          zones,
-          blsKey,
-          peerKey,
-          managed,
-          ...(set.offenders.includes(id) && { offender: true }),
-        };
-      }),
-      learners: set.learners.filter((learner) => learner.site === site).map(({ id, peerKey }) => ({ id, peerKey })),
-      parameters: { ...parameters },
-      requiredRegions,
-      degradedRegions: coverage.degraded,
-      ...(protocol
-        ? {
-            protocol: {
-              version: protocol.version,
-              next: protocol.next,
-              awaitsDeclarations: checkDeclared(protocol, set) !== "",
-            },
-          }
-        : {}),
+    epoch,
+    faultModel,
+    members: members.map(({ id, power, region, zones, blsKey, peerKey }) => {
+      const site = set.siteOf[id];
+      const offender = set.offenders.includes(id);
+      return { id, power, region, zones, blsKey, peerKey, site, managed: site === own, ...(offender && { offender }) };
+    }),
+    learners: set.learners.filter(({ site }) => site === own).map(({ id, peerKey }) => ({ id, peerKey })),
+    sites,
+    parameters: { ...parameters },
+    requiredRegions,
+    degradedRegions: coverage.degraded,
+    protocol: protocol && {
+      version: protocol.version,
+      approved: protocol.approved,
+      next: protocol.next,
+      awaitsDeclarations: checkDeclared(protocol, set) !== "",
     },
-    pending: undefined,
   };
 }

@@ -5,7 +5,13 @@
  */
 import { type Desired, seatsOf } from "../desired-state.ts";
 import type { PublicKeys, Transaction } from "../governance-transaction-types.ts";
-import type { CheckpointSummary, DisruptionLock, PlannerState, SetMember, ValidatorSet } from "../observed-state-types.ts";
+import type {
+  CheckpointSummary,
+  DisruptionLock,
+  PlannerState,
+  SetMember,
+  ValidatorSet,
+} from "../observed-state-types.ts";
 
 /** Time of every snapshot, ms since the Unix epoch. */
 export const now = 1_800_000_000_000;

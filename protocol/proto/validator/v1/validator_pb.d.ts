@@ -1304,9 +1304,11 @@ export declare type ProvideStateRequest = Message<"validator.v1.ProvideStateRequ
     case: "keys";
   } | {
     /**
-     * @generated from field: bool end = 4;
+     * The last part: the signed recovery statement, JSON.
+     *
+     * @generated from field: bytes end = 4;
      */
-    value: boolean;
+    value: Uint8Array;
     case: "end";
   } | { case: undefined; value?: undefined };
 };

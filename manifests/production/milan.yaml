@@ -1,0 +1,133 @@
+# The cluster in eu-south. See terms.yaml.
+#
+# Replace names, keys, buckets and addresses with your own. docs/operations/operator.md lists the required Secrets.
+apiVersion: validatorswarm.io/v1alpha1
+kind: ValidatorSwarm
+metadata:
+  name: milan
+spec:
+  # Pinned, so that an upgrade of the operator changes nothing here. When you change this line, this site is upgraded.
+  image: registry.bank.example/validator-swarm:0.1.0
+  imagePullSecrets:
+    - name: registry
+  site:
+    chainName: production
+    # The company's key that signs the cards of all its sites. Keep its private key offline.
+    owner: "231da2e5f25a339300b81359cf61562c58dec1a0cd8a427a2366b37f011d97e1"
+  replicas: 1
+  regions:
+    - name: eu-south
+      weight: 6
+      zones: [EU]
+      nodeSelector: { topology.kubernetes.io/region: eu-south-1, bank.example/pool: settlement }
+      tolerations: &settlement
+        - { key: bank.example/settlement, operator: Exists, effect: NoSchedule }
+  # Other sites reach each seat at the address of its Service (docs/operations/site-networks.md).
+  exposure:
+    type: LoadBalancer
+
+  # 1,000 payments a second around the clock. For that the operator gives each validator 3840Mi of memory and a volume
+  # of 251Gi (docs/operations/sizing.md).
+  capacity:
+    paymentsPerDay: 86400000
+  storage:
+    storageClassName: fast-ssd
+  resources:
+    requests: { cpu: "2" }
+  podTemplate:
+    priorityClassName: settlement
+
+  gateway:
+    replicas: 3
+    service:
+      type: LoadBalancer
+    resources:
+      requests: { cpu: 500m, memory: 512Mi }
+      limits: { memory: 1Gi }
+    nodeSelector: { bank.example/pool: settlement }
+    tolerations: *settlement
+    tls:
+      secretName: gateway-server
+
+  # A new release runs beside the old one until it has computed the same results. For a day you can roll it back.
+  rollout:
+    strategy: BlueGreen
+
+  # Checkpoints cannot be deleted for 35 days, even with the bucket's credentials.
+  checkpoints:
+    schedule: "0 */6 * * *"
+    retention: 56
+    maxAgeSeconds: 28800
+    nodeSelector: { bank.example/pool: settlement }
+    tolerations: *settlement
+    destination:
+      s3:
+        bucket: bank-settlement-milan-checkpoints
+        prefix: production/
+        region: eu-south-1
+        credentialsSecret: checkpoint-store
+        objectLock: { mode: Compliance, days: 35 }
+
+  # Payments stay provable for ten years, and their personal data readable for five. That of the EU stays in the EU.
+  archive:
+    retentionDays: 3653
+    personalData: { retentionDays: 1827 }
+    destination:
+      s3:
+        bucket: bank-settlement-milan-archive
+        region: eu-south-1
+        credentialsSecret: archive-store
+        objectLock: { mode: Compliance, days: 3653 }
+    keys: { bucket: bank-settlement-milan-keys, region: eu-south-1, credentialsSecret: archive-keys }
+    zones:
+      - name: EU
+        destination:
+          s3:
+            bucket: bank-settlement-milan-archive-eu
+            region: eu-south-1
+            credentialsSecret: archive-store-eu
+            objectLock: { mode: Compliance, days: 3653 }
+        keys: { bucket: bank-settlement-milan-keys-eu, region: eu-south-1, credentialsSecret: archive-keys-eu }
+    resources:
+      requests: { cpu: 500m, memory: 512Mi }
+      limits: { memory: 1Gi }
+    nodeSelector: { bank.example/pool: settlement }
+    tolerations: *settlement
+  monitoring:
+    prometheus:
+      url: http://prometheus.monitoring.svc:9090
+    tracing:
+      endpoint: http://otel-collector.monitoring.svc:4318
+
+  # Limits within which manifests/autoscaling.yaml may change `replicas`.
+  autoscaling:
+    minSeats: 1
+    maxSeats: 2
+
+  # The operator's key. It manages validators and cannot move money.
+  authority:
+    keySecretName: production-operator
+  genesis:
+    # All four sites in the EU serve these banks, so each lists them alike.
+    # A client that presents a certificate with this subject can send payments for the institution. The authorities that
+    # may issue it are in `clients-ca.crt`, in the same Secret as the institutions' keys.
+    institutions:
+      - bic: QSWADEFFXXX
+        name: Example Bank Frankfurt
+        zone: EU
+        key: "a962452ace820509ccce7446b0eee6d107329eb8c7fc39fcdf136aa6d5a525b4"
+        certificateSubject: CN=payments,O=Example Bank Frankfurt,C=DE
+      - bic: QSWDSESSXXX
+        name: Example Bank Stockholm
+        zone: EU
+        key: "cc3fb923e33efffb7c6fbcc598eed353a65047e5419b05cd6c92ae0c7922718a"
+        certificateSubject: CN=payments,O=Example Bank Stockholm,C=SE
+    # The gateways' own key, `delegate.hex` in that Secret. It signs single payments in bundles, which `capacity` relies on.
+    # Beyond these limits the bank's key signs each payment, at several times the cost, so `day` equals the accounts'
+    # `dayLimit`. Raise both together: at a quarter of `capacity`, they last a bank's day only if payments average 46.00.
+    # Each bank can change or revoke its limits later (docs/operations/governance.md#bundle-single-payments).
+    delegate:
+      key: "fbc391998ee6cf6b1bdbc890f2d11be8c12ff06945b1297112401a7d8365f219"
+      limits:
+        - { currency: EUR, payment: "100000.00", day: "1000000000.00" }
+        - { currency: USD, payment: "100000.00", day: "1000000000.00" }

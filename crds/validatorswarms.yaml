@@ -4211,7 +4211,7 @@ spec:
               reason: FieldValueForbidden
               fieldPath: .spec.genesis
             - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom)"
-              message: "This cannot change: the chain has started. Set it back, or start a new swarm with it."
+              message: "This cannot be added or removed: the chain has started. Set it back, or start a new swarm with it."
               reason: FieldValueForbidden
               fieldPath: .spec.restoreFrom
           description: A swarm of validators that settles payments with Byzantine-fault-tolerant finality.

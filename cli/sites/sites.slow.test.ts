@@ -59,7 +59,10 @@ async function startBanks(additions: object = {}) {
     write(`${bank}.hex`, hash("sha256", bank));
     const config = JSON.parse(servers.get(bank)!.config.exportConfig());
     config.clusters[0].name = config.users[0].name = bank;
-    write(`${bank}.kube`, JSON.stringify({ ...config, contexts: [{ name: bank, context: { cluster: bank, user: bank } }] }));
+    write(
+      `${bank}.kube`,
+      JSON.stringify({ ...config, contexts: [{ name: bank, context: { cluster: bank, user: bank } }] }),
+    );
   }
   write("terms.yaml", sample.terms);
   vi.stubEnv("KUBECONFIG", banks.map((bank) => join(folder, `${bank}.kube`)).join(":"));
@@ -69,7 +72,9 @@ async function startBanks(additions: object = {}) {
   async function swarm(line: string, expected = 0): Promise<string> {
     const [command = "", target] = line.split(" > ");
     const spies = [process.stdout, process.stderr].map((stream) => vi.spyOn(stream, "write").mockReturnValue(true));
-    const code = await createProgram().run(command.split(" ").map((word) => (word.includes(".") ? join(folder, word) : word)));
+    const code = await createProgram().run(
+      command.split(" ").map((word) => (word.includes(".") ? join(folder, word) : word)),
+    );
     const [out = "", err] = spies.map(({ mock }) => mock.calls.map(([text]) => text).join(""));
     vi.restoreAllMocks();
     expect(code, `${line}\n${err}`).toBe(expected);
@@ -99,12 +104,17 @@ test("four banks found a chain with two commands each and one to assemble, and s
   write("seized.json", read("genesis.json").replace('"threshold":3', '"threshold":1'));
   expect(await swarm("join frankfurt seized.json --context frankfurt", 4)).toContain("Warning: a single key governs.");
 
-  const forged = read("genesis.json").replace(JSON.parse(read("frankfurt.card")).content.institutions[0].key, keyOf("thief"));
+  const forged = read("genesis.json").replace(
+    JSON.parse(read("frankfurt.card")).content.institutions[0].key,
+    keyOf("thief"),
+  );
   const refusal = "alters the card of frankfurt: institution QSWADEFFXXX";
   write("forged.json", forged);
   expect(await swarm("join frankfurt forged.json --context frankfurt --yes", 4)).toContain(refusal);
   const bypass = Object(joinRecord.build(get("frankfurt"), { genesis: forged }));
-  servers.get("frankfurt")!.objects.create({ resource: mapResource, namespace, name: "frankfurt-join" }, bypass, "kubectl");
+  servers
+    .get("frankfurt")!
+    .objects.create({ resource: mapResource, namespace, name: "frankfurt-join" }, bypass, "kubectl");
   await expect.poll(() => JSON.stringify(get("frankfurt").status.conditions)).toContain(refusal);
   expect(get("frankfurt").status.chainId).toBe("");
 
@@ -140,7 +150,9 @@ test("banks restore with three commands each, and their statements allow no othe
 
   const join = (file: string) => `join frankfurt ${file} --context frankfurt --yes`;
   expect(await swarm(join("genesis.json"), 4)).toContain("No recovery statement allows this genesis");
-  expect(await swarm(`${join("other.json")} --recovery ${each("recovery")}`, 4)).toContain("signed for another genesis");
+  expect(await swarm(`${join("other.json")} --recovery ${each("recovery")}`, 4)).toContain(
+    "signed for another genesis",
+  );
   // Signatures can be added after the site has joined with too few.
   await swarm(`${join("genesis.json")} --recovery frankfurt.recovery`);
   await swarm(`${join("genesis.json")} --recovery ${each("recovery")}`);

@@ -112,7 +112,9 @@ async function serveMetrics({ suite, cluster }: LocalScenarioContext, prometheus
 
 /** manifests/autoscaling.yaml for the merged swarm, without its long stabilization windows. */
 function loadAutoscalers(): object {
-  const text = readFileSync(join(root, "manifests/autoscaling.yaml"), "utf8").replaceAll("frankfurt", "production").replace("minReplicas: 1\n  maxReplicas: 2", "minReplicas: 8\n  maxReplicas: 16");
+  const text = readFileSync(join(root, "manifests/autoscaling.yaml"), "utf8")
+    .replaceAll("frankfurt", "production")
+    .replace("minReplicas: 1\n  maxReplicas: 2", "minReplicas: 8\n  maxReplicas: 16");
   const items = parseAllDocuments(text).map((document) => {
     const autoscaler = document.toJS();
     const soon = { stabilizationWindowSeconds: 0, policies: [{ type: "Pods", value: 4, periodSeconds: 5 }] };

@@ -8,7 +8,7 @@ import { ensureNetworkPolicy, ensureSeatServices } from "./network-policy-and-se
 import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 
 const namespace = "bank";
-const { fixture, swarm, spec, writer, all, context } = await createSwarmFixture("consortium", services);
+const { fixture, swarm, spec, writer, all, context } = await createSwarmFixture("quickstart", services);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
 /** Exposes seats by name, each with the generation of its holder; 0 for none. */
@@ -26,18 +26,18 @@ function expose(exposure: Partial<ValidatorSwarmSpec["exposure"]>, holders: Read
   return ensureSeatServices({ ...context, spec: exposed, seats });
 }
 const named = (name: string) => all().find(({ metadata }) => metadata.name === name);
-const [first, second] = ["consortium-frankfurt-0", "consortium-frankfurt-1"];
+const [first, second] = ["quickstart-frankfurt-0", "quickstart-frankfurt-1"];
 
 test("each seat has a Service of the requested type on the peer port, even before it is ready", async () => {
-  await writer.apply(services, serviceObject(swarm, spec, "consortium-peers", "peers"));
+  await writer.apply(services, serviceObject(swarm, spec, "quickstart-peers", "peers"));
   expect(await expose({ type: "NodePort", port: 7200 }, { [first]: 1, [second]: 3 })).toEqual({ kind: "ensured" });
-  expect(all().map(({ metadata }) => metadata.name)).toEqual(["consortium-peers", first, second].sort());
+  expect(all().map(({ metadata }) => metadata.name)).toEqual(["quickstart-peers", first, second].sort());
   expect(named(second)).toMatchObject({
     metadata: { ownerReferences: [{ uid: swarm.metadata.uid }] },
     spec: {
       type: "NodePort",
       publishNotReadyAddresses: true,
-      selector: { "app.kubernetes.io/instance": "consortium", [seatLabel]: second, [generationLabel]: "3" },
+      selector: { "app.kubernetes.io/instance": "quickstart", [seatLabel]: second, [generationLabel]: "3" },
       ports: [
         { name: "p2p", port: 7200, targetPort: "p2p" },
         { name: "rpc", port: 7101, targetPort: "rpc" },
@@ -69,9 +69,9 @@ test("a seat's Service is updated in place for a new identity or type", async ()
 
 test("a seat's Service is deleted with the seat or with the exposure; other Services stay", async () => {
   await expose({ type: "LoadBalancer" }, { [first]: 2 });
-  expect(all().map(({ metadata }) => metadata.name)).toEqual([first, "consortium-peers"]);
+  expect(all().map(({ metadata }) => metadata.name)).toEqual([first, "quickstart-peers"]);
   await expose({ type: "ClusterIP" }, { [first]: 2 });
-  expect(all().map(({ metadata }) => metadata.name)).toEqual(["consortium-peers"]);
+  expect(all().map(({ metadata }) => metadata.name)).toEqual(["quickstart-peers"]);
 });
 
 test("only gateways and the operator may call validators, unless the seats are exposed or the policy is disabled", async () => {

@@ -131,13 +131,10 @@ test("a convicted seat that the spec no longer asks for leaves the set", () => {
   expect(sets.at(-1)).not.toHaveProperty(["key s-r0-1-g1"]);
 });
 
-test("another institution's convicted member is not dropped by a step of scaling here", () => {
+test("another site's convicted member neither blocks scaling here nor is dropped by it", () => {
   const members = ["a", "b", "c", "d"].map((id) => ({ id, power: 12, region: id, zones: [], ...keysFor(`key ${id}`) }));
-  const scenario = scenarioOf(specOf([12], 1, { members }), specOf([11], 1, { members }));
-  expect(reported(convicted(scenario), scenario).claims).toHaveLength(1);
-  const { claims, waits } = reported(convicted(scenario, "b"), scenario);
-  expect(claims).toEqual([]);
-  expect(waits).toContain("GovernanceRequired: The chain convicted b");
+  const scenario = scenarioOf(specOf([12], 1, { members }), specOf([12], 2, { members }));
+  expect(setsFrom(convicted(scenario, "b"), scenario).at(-1)).toMatchObject({ "key b": 0, "key s-r0-1-g1": 6 });
 });
 
 test("a lost seat's successor waits while the chain would refuse it, and holds up no convicted seat", () => {

@@ -116,10 +116,10 @@ describe("an impossible layout is refused with numbers and the nearest feasible 
 
   test("members run elsewhere count", () => {
     const elsewhere = { id: "bank-1", power: 3, region: "elsewhere", zones: [], ...keysFor("bank-1") };
-    expect(solveLayout(specOf([3, 3, 3], 3, { members: [elsewhere] }), undefined).kind).toBe("placed");
-    expect(message(specOf([3, 3, 3], 3, { members: [{ ...elsewhere, power: 9 }] }))).toContain(
-      "elsewhere holds 9 > F = 5",
-    );
+    const describe = (power: number) =>
+      solveLayout(specOf([3, 3, 3], 3, { surviveRegionLoss: false }), undefined, [{ ...elsewhere, power }]).message;
+    expect(describe(3)).toContain("any one region may be lost");
+    expect(describe(9)).toContain("bank-1 holds 9 > F");
   });
 
   test("fewer seats than regions, more seats than power", () => {

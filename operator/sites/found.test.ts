@@ -1,0 +1,86 @@
+import { describe, expect, test } from "vitest";
+import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
+import { initialChainState } from "../../protocol/ledger/chain-state.ts";
+import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import { canonicalJson, chainId, parseGenesis } from "../../protocol/ledger/genesis.ts";
+import { encodeAnchor } from "../../protocol/ledger/trust-anchor.ts";
+import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
+import { withEdits } from "../api/testing/invalid-specs.ts";
+import { readSample } from "../api/testing/samples.ts";
+import { buildCard, signCard, type UnsignedCard } from "./card.ts";
+import { directoryOf } from "./directory.ts";
+import { found, foundFromCards } from "./found.ts";
+import { checkJoin } from "./join.ts";
+import { parseTerms } from "./terms.ts";
+import { cardInputOf, keyOf, sampleCards, signerOf, valid } from "./testing/cards.ts";
+
+const now = 1_800_000_000_000;
+const { terms, cards: samples } = sampleCards("consortium");
+const unsigned = samples.map((card) => ({ ...card, site: { ...card.site, owner: keyOf(card.site.name) } }));
+const sign = (card: UnsignedCard, at = now) => signCard(card, signerOf(card.site.name).sign, at);
+const cards = await Promise.all(unsigned.map((card, i) => sign(card, now - i * 1_000)));
+const frankfurt = unsigned[0]!;
+const { genesis } = valid(foundFromCards(terms, cards, now));
+const refused = (reason: string) => ({ kind: "invalid", reason: expect.stringContaining(reason) });
+
+describe("founding", () => {
+  test("gives the same chain on another day and with the cards in another order", () => {
+    expect(foundFromCards(terms, cards.toReversed(), now + dayMs)).toMatchObject({ chainId: chainId(genesis) });
+  });
+
+  test("refuses an altered, expired, postdated, foreign or repeated card", async () => {
+    const altered = { ...cards[0]!, content: { ...cards[0]!.content, institutions: [] } };
+    for (const [card, reason] of [
+      [altered, "was altered"],
+      [await sign(frankfurt, now - 11 * dayMs), "has expired"],
+      [await sign(frankfurt, now + dayMs), "dated in the future"],
+      [await sign({ ...frankfurt, chainName: "other" }), "is for the chain other"],
+      [cards[1]!, "two cards of site new-york"],
+    ] as const)
+      expect(foundFromCards(terms, cards.with(0, card), now)).toEqual(refused(reason));
+  });
+
+  test("refuses a site that could stop the chain alone, unless the terms accept that", () => {
+    const few = { ...terms, accounts: [] };
+    expect(found(few, unsigned.slice(1), now)).toEqual(refused("new-york holds 12 of 36 power, more than F = 11"));
+    expect(found({ ...few, surviveSiteLoss: false }, unsigned.slice(1), now).kind).toBe("ok");
+  });
+
+  test("refuses settings in the wrong file instead of ignoring them", () => {
+    expect(parseTerms("{ chainName: a, consensus: { idleInterval: 500 } }")).toEqual(refused("in its own spec"));
+    const input = cardInputOf(readSample("quickstart"));
+    const spec = { ...input.spec, site: { chainName: "a", owner: keyOf("a") } };
+    expect(buildCard({ ...input, spec })).toEqual(refused("in the terms"));
+  });
+});
+
+describe("joining", () => {
+  test.each([
+    ["operator", { "governance.sites.0.operator": keyOf("thief") }],
+    ["owner", { "governance.sites.0.owner": keyOf("thief") }],
+    ["profile", { "governance.sites.0.profile.authorities": ["dGhpZWY="] }],
+    ["regions, seats", { "governance.sites.0.regions.0.weight": 7, "members.0.power": 1 }],
+    ["institution QSWADEFFXXX", { "institutions.0.delegate": { key: keyOf("thief"), limits: [] } }],
+  ])("refuses a genesis that alters the card: %s", (parts, edits) => {
+    const forged = parseGenesis(withEdits(JSON.parse(canonicalJson(genesis)), edits));
+    const request = { genesis: canonicalJson(forged.kind === "ok" ? forged.genesis : forged) };
+    expect(checkJoin(request, frankfurt, false, now)).toEqual(refused(`alters the card of frankfurt: ${parts}.`));
+  });
+
+  test("on day 400 needs an invitation whose anchor is recent and matches its sites", () => {
+    const later = now + 400 * dayMs;
+    const manifest = readSample("consortium/new-york").replace("new-york", "toronto").replace("QSWBUS33", "QSWECATT");
+    const { card } = valid(buildCard(cardInputOf(manifest)));
+    const id = chainId(genesis);
+    const directory = directoryOf(initialChainState(genesis, id));
+    const anchor = encodeAnchor(genesis.chainName, { ...genesisAnchor(genesis, id, signatureChecks), time: later });
+    const bare = { genesis: canonicalJson(genesis) };
+    const invited = { ...bare, invitation: { anchor, directory } };
+    expect(checkJoin(invited, card, false, later)).toMatchObject({ kind: "ok", fingerprint: expect.any(String) });
+    expect(checkJoin(bare, card, false, now)).toEqual(refused("has no site toronto"));
+    expect(checkJoin(bare, card, false, later)).toEqual(refused("trust anchor expired"));
+    expect(checkJoin(invited, card, false, later + 15 * dayMs)).toEqual(refused("trust anchor expired"));
+    const hiding = { anchor, directory: { ...directory, members: directory.members.slice(1) } };
+    expect(checkJoin({ ...bare, invitation: hiding }, card, false, later)).toEqual(refused("do not match"));
+  });
+});

@@ -65,7 +65,12 @@ npm run bench -- --figure documents [options]
   --scenario NAME,… post, grpc, production, replica (the default: these four), production-grpc
   --window N        documents in flight for this build, instead of each scenario's number
   --sweep FILE      plots latency against load as SVG instead (default: post and grpc, 3 s a step)
-  --profile DIR     CPU profiles of a gateway, a validator and an archiver in the last run`;
+  --profile DIR     CPU profiles of a gateway, a validator and an archiver in the last run
+
+npm run bench -- --figure sites [options]
+
+  Four sites against one site with four seats, at 200 documents a second (defaults: 3 runs of 15 s after 20 s).
+  --window N measures at saturation instead.`;
 
 /** Settings that apply unless options change them. */
 interface Defaults {
@@ -82,6 +87,7 @@ const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, 
 
 const withDocuments: Defaults = { figures: ["documents"], runs: 3, seconds: 5, warmup: 20 };
 const withSweep: Defaults = { ...withDocuments, seconds: 3 };
+const withSites: Defaults = { ...withDocuments, figures: ["sites"], seconds: 15 };
 const withAge: Defaults = { figures: [], runs: 3, seconds: 5, warmup: 2 };
 const unitSeconds: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400 };
 
@@ -122,7 +128,9 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (typeof age === "string") return { kind: "wrong", reason: age };
   const documents = parseDocumentsOptions(values);
   if (typeof documents === "string") return { kind: "wrong", reason: documents };
-  const own = values.figure === "documents" && (documents.sweep === undefined ? withDocuments : withSweep);
+  if (values.figure === "sites" && (peer ?? values.write ?? values.profile) !== undefined)
+    return { kind: "wrong", reason: "--figure sites excludes --peer, --write and --profile" };
+  const own = values.figure === "sites" ? withSites : values.figure === "documents" && (documents.sweep === undefined ? withDocuments : withSweep);
   const alone = age ? withAge : withoutPeer;
   const defaults = own || (peer === undefined ? alone : otherSystemsIn(peer) ? withOtherSystems : withCommit);
   const figures = values.figure?.split(",").map((name) => name.trim()) ?? defaults.figures;

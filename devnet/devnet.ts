@@ -103,7 +103,7 @@ export async function startDevnet(swarm: ValidatorSwarm, options: DevnetOptions)
 }
 
 /** Bundles each program into one file, by container name: the many processes here start in a third of the time. */
-async function bundlePrograms(directory: string): Promise<Readonly<Record<string, string>>> {
+export async function bundlePrograms(directory: string): Promise<Readonly<Record<string, string>>> {
   const names = ["validator", "gateway", "checkpoint", "archiver"];
   mkdirSync(directory, { recursive: true });
   await bundleInto(directory, names);

@@ -41,6 +41,10 @@ export interface EmbeddedClusterOptions {
   readonly onAction?: DevnetOperatorOptions["onAction"];
   /** False when the operator is a process of its own. */
   readonly operated?: boolean;
+  /** Everything uses mutual TLS. */
+  readonly secured?: boolean;
+  /** An API server with the CRDs, to use instead of the embedded one. No kubeconfig is written then. */
+  readonly api?: ApiClient;
 }
 
 export interface EmbeddedCluster {
@@ -94,7 +98,7 @@ async function lockDirectory(directory: string) {
 }
 
 export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Promise<OpenClusterResult> {
-  const { direct = false, onProblem, onAction, auditorKey, operated = true, env = {} } = options;
+  const { direct = false, onProblem, onAction, auditorKey, operated = true, env = {}, secured = false } = options;
   const programs = { ...sources, ...options.programs };
   const directory = resolve(options.directory);
   const lock = await lockDirectory(directory);
@@ -104,12 +108,7 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
   fatal.promise.catch(() => {});
   const clock = systemClock;
   const random = Math.random;
-  const opened = await createApiServer({
-    directory: join(directory, "api"),
-    clock,
-    namespaces: [namespace],
-    onFailure: (message) => fatal.reject(new Error(message)),
-  });
+  const opened = await openApiServer(directory, options, (message) => fatal.reject(new Error(message)));
   if (opened.kind === "failed") {
     lock.release();
     return failed(opened.message);
@@ -140,7 +139,7 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
   kubelet.failed.catch(fatal.reject);
 
   const metrics = createMetrics();
-  const operatorOptions = { namespace, addresses, direct, metrics, auditorKey, onAction, kubeconfig };
+  const operatorOptions = { namespace, addresses, direct, secured, metrics, auditorKey, onAction, kubeconfig };
   const operator = operated
     ? await startDevnetOperator({ ...operatorOptions, api: server.client(operatorName) })
     : undefined;
@@ -167,6 +166,12 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
       },
     },
   };
+}
+
+async function openApiServer(directory: string, { api }: EmbeddedClusterOptions, onFailure: (message: string) => void) {
+  if (!api) return createApiServer({ directory: join(directory, "api"), clock: systemClock, namespaces: [namespace], onFailure });
+  const server = { client: () => api, listen: async () => ({ kind: "external" }) as const, setHooks() {}, async close() {} };
+  return { kind: "external", server } as const;
 }
 
 const failed = (reason: string): OpenClusterResult => ({ kind: "failed", reason });

@@ -1,5 +1,6 @@
 /** The devnet's operator: everything listens on the loopback address, and keys are generated on demand. */
 
+import { createCertificates } from "../operator/certificates/swarm-certificates.ts";
 import { randomUUID } from "node:crypto";
 import { userInfo } from "node:os";
 import { type OperatorOptions, startOperator } from "../operator/controller.ts";
@@ -8,7 +9,7 @@ import { systemClock } from "../operator/kube/clock.ts";
 import { leases } from "../operator/kube/kinds.ts";
 import type { Metrics } from "../operator/kube/metrics.ts";
 import { pathOf } from "../operator/kube/object-types-and-accessors.ts";
-import { archiveName, operatorName } from "../operator/objects/names.ts";
+import { archiveName, operatorName, tlsSecret } from "../operator/objects/names.ts";
 import type { Platform } from "../operator/objects/platform-interface.ts";
 import { createValidatorClients } from "../operator/observe/validator-clients.ts";
 import type { Addresses } from "./addresses.ts";
@@ -21,6 +22,8 @@ export interface DevnetOperatorOptions {
   readonly addresses: Addresses;
   /** Members dial each other without the links. */
   readonly direct: boolean;
+  /** Everything uses mutual TLS under the operator's own authority, as in a cluster. */
+  readonly secured?: boolean;
   readonly metrics: Metrics;
   readonly onAction?: OperatorOptions["onAction"];
   /** Auditor of swarms that name none: a public RSA key in PEM. */
@@ -45,6 +48,9 @@ const lease = { leaseDurationMs: 140_000, renewDeadlineMs: 60_000, retryMs: 5_00
 /** Local validators are polled often: it is cheap, and changes are noticed sooner. */
 const reporting = { statusEveryMs: 250, retryMs: 500 };
 
+/** Name of the Secret with the key of the operator's authority. */
+export const authoritySecret = "validator-swarm-authority";
+
 /** Starts the operator. Only one may run at a time, because it deletes the lease of an earlier one. */
 export async function startDevnetOperator(options: DevnetOperatorOptions): Promise<DevnetOperator> {
   const { api, namespace, addresses, direct, metrics, onAction, roundEveryMs = 1_000 } = options;
@@ -52,7 +58,10 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
   const random = Math.random;
   const stop = new AbortController();
   await dropLease(api, namespace);
+  const secret = { namespace, name: authoritySecret };
+  const certificates = options.secured && createCertificates({ api, clock, signal: stop.signal, secret, extraNames: ["localhost"] });
   const validators = createValidatorClients({
+    ...(certificates && { credentials: certificates.credentials }),
     ...reporting,
     roundEveryMs,
     clock,
@@ -70,12 +79,13 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
     lease: { namespace, name: operatorName, times: lease },
     uniqueId: randomUUID,
     platform: {
-      ...createDevnetPlatform(addresses, direct),
+      ...createDevnetPlatform(addresses, direct, options.secured),
       auditorKey: options.auditorKey,
       kubeconfig: options.kubeconfig,
       localUser: userName(),
     },
     validators,
+    ...(certificates && { certificates }),
     keys: createDevelopmentKeys(api, stop.signal),
     ...(onAction ? { onAction } : {}),
   });
@@ -107,13 +117,14 @@ export async function dropLease(api: ApiClient, namespace: string): Promise<void
 }
 
 /** Gives everything the loopback address and ports of its own; members dial their links. */
-export function createDevnetPlatform(addresses: Addresses, direct: boolean): Platform {
+export function createDevnetPlatform(addresses: Addresses, direct: boolean, secured = false): Platform {
+  const origin = secured ? "https://localhost" : "http://127.0.0.1";
   const portOf = (from: string, to: string) => (direct ? addresses.pod(to).p2p : addresses.link(from, to));
   return {
     image: sourcesImage,
     bindAddress: "127.0.0.1",
-    tlsSecret: () => undefined,
-    trustsCallers: true,
+    tlsSecret: secured ? tlsSecret : () => undefined,
+    trustsCallers: !secured,
     portsOf: addresses.pod,
     gatewayPorts: (gateway, requested) => ({
       clients: requested.port ?? addresses.other(gateway, "clients"),
@@ -124,8 +135,8 @@ export function createDevnetPlatform(addresses: Addresses, direct: boolean): Pla
     archiverAddress({ identity, swarm }) {
       const port = addresses.other(`${archiveName(swarm)}-${identity}`, "rpc");
       const healthPort = addresses.other(`${archiveName(swarm)}-${identity}`, "metrics");
-      return { port, healthPort, url: `http://127.0.0.1:${port}` };
+      return { port, healthPort, url: `${origin}:${port}` };
     },
-    rpcUrl: ({ identity }) => `http://127.0.0.1:${addresses.pod(identity).rpc}`,
+    rpcUrl: ({ identity }) => `${origin}:${addresses.pod(identity).rpc}`,
   };
 }

@@ -1,5 +1,6 @@
 /** `npm start`: runs the operator and a swarm on this machine, sends first payments, and shows both live. */
 
+import { banks as sampleBanks } from "./sites/manifests.ts";
 import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
@@ -37,6 +38,7 @@ interface StartOptions {
   readonly once: boolean;
   readonly sample: boolean;
   readonly demo: boolean;
+  readonly banks?: number;
 }
 
 interface RunOptions extends StartOptions {
@@ -58,6 +60,11 @@ const command = new Command("npm start --")
   .addOption(
     new Option("--demo", "keep payments flowing while a region goes down and returns").default(false).conflicts("once"),
   )
+  .addOption(
+    new Option("--banks <number>", "start a consortium: each bank has its own cluster, and pays every other")
+      .argParser(parseBanks)
+      .conflicts(["file", "demo"]),
+  )
   .addHelpText(
     "after",
     `
@@ -74,6 +81,9 @@ process.exitCode = await main(command.opts<StartOptions>());
 
 async function main(options: StartOptions): Promise<number> {
   const stopping = stopSignal();
+  if (options.portBase > 65_535 - portRange)
+    return usageError(`--port-base ${options.portBase} is too high. Use at most ${65_535 - portRange}.`);
+  if (options.banks !== undefined) return startConsortium(options, options.banks, stopping);
   let text: string;
   try {
     text = readFileSync(options.file, "utf8");
@@ -88,8 +98,6 @@ async function main(options: StartOptions): Promise<number> {
   const { swarm } = parsed;
   const plan = options.demo ? planDemo(swarm) : undefined;
   if (plan?.kind === "impossible") return usageError(plan.reason);
-  if (options.portBase > 65_535 - portRange)
-    return usageError(`--port-base ${options.portBase} is too high. Use at most ${65_535 - portRange}.`);
 
   console.log(`\n  ${bold("Validator Swarm")}  ${dim(relative(process.cwd(), options.file))}\n`);
   const gateway = gatewayName(swarm.metadata.name);
@@ -115,6 +123,17 @@ async function main(options: StartOptions): Promise<number> {
     if (!options.once || stopping.aborted) progress("ending every process");
     await cluster.close();
   }
+}
+
+async function startConsortium(options: StartOptions, banks: number, signal: AbortSignal): Promise<number> {
+  console.log(`\n  ${bold("Validator Swarm")}  ${dim(`a consortium of ${banks} banks`)}\n`);
+  const { runBanks } = await import("./sites/run-banks.ts");
+  const code = await runBanks({ ...options, banks, progress, signal }).then(
+    () => exit.ok,
+    (error: Error) => reportFailure("The consortium failed.", error.message),
+  );
+  // Every process has ended, but an interrupted step may still be polling.
+  return process.exit(code);
 }
 
 /** Creates the directory and the auditor's keys in it. Returns why it must stay untouched; "" if it is ready. */
@@ -266,6 +285,12 @@ function reportFailure(summary: string, details: string): number {
 function usageError(reason: string): number {
   console.error(reason);
   return exit.usage;
+}
+
+function parseBanks(text: string): number {
+  if (!/^\d$/.test(text) || Number(text) < 4 || Number(text) > sampleBanks.length)
+    throw new InvalidArgumentError(`Use 4 to ${sampleBanks.length}: fewer banks tolerate no faulty one.`);
+  return Number(text);
 }
 
 function parsePort(text: string): number {

@@ -4,6 +4,8 @@ import type { SecureContext } from "node:tls";
 export interface Endpoint {
   readonly bic: string;
   readonly secureContext: SecureContext;
+  /** Name in the gateway's certificate, if that is not for the loopback address. */
+  readonly servername?: string;
   /** The gateway's ports, by the names in its pod. */
   readonly ports: Readonly<Record<string, number>>;
 }

@@ -192,7 +192,24 @@ export type ConsoleProof =
     }
   | { readonly kind: "none"; readonly reason: string };
 
+export interface ConsoleSites {
+  readonly sites: readonly {
+    readonly name: string;
+    /** Granted, and in the current set. */
+    readonly weight: number;
+    readonly power: number;
+    readonly seats: number;
+    /** Seats that vote; absent if unknown. */
+    readonly voting?: number | undefined;
+    readonly protocolVersion: number;
+    readonly hasTurn: boolean;
+  }[];
+  /** `expiresAt`: RFC 3339. */
+  readonly proposals: readonly Readonly<Record<"id" | "summary" | "approvals" | "expiresAt", string>>[];
+}
+
 export interface ConsoleSnapshot {
+  readonly sites?: ConsoleSites;
   readonly swarm: ConsoleSwarm;
   readonly seats: readonly ConsoleSeat[];
   /** Blocks by ascending height, the newest last. */
@@ -211,6 +228,7 @@ export type ConsoleEvent =
   | { readonly kind: "block"; readonly block: ConsoleBlock }
   | { readonly kind: "stats"; readonly stats: ConsoleStats }
   | { readonly kind: "payment"; readonly payment: ConsolePayment }
+  | { readonly kind: "sites"; readonly sites: ConsoleSites }
   | { readonly kind: "audit"; readonly audit: ConsoleAudit }
   | { readonly kind: "rollout"; readonly rollout: ConsoleRollout | null };
 

@@ -1,5 +1,6 @@
 /** The console's data source for a devnet swarm. */
 
+import { describeSites } from "./sites-view.ts";
 import { countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type {
@@ -66,6 +67,7 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
     shadows.close,
     trails.close,
     opened.watch(refreshRollout),
+    opened.watch(() => emit({ kind: "sites", sites: describeSites(opened.status()) })),
     swarmView.state.watch((event) => {
       if (event.kind === "seat") changed.add(event.view.seat.name);
       else if (event.kind === "seats") emit({ kind: "snapshot", snapshot: snapshot() });
@@ -105,6 +107,7 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
       payments,
       audit: trails.audit(),
       rollout,
+      sites: describeSites(opened.status()),
     };
   }
 

@@ -33,12 +33,12 @@ function eraseFrame(): string {
 export const printLine = (line: string): void => console.log(`${eraseFrame()}${line}`);
 
 /** Shows the dashboard until the returned function is called. */
-export function showDashboard({ view: swarmView, status }: SwarmObserver, live: LiveStats): () => void {
+export function showDashboard({ view: swarmView, status }: SwarmObserver, live: LiveStats, hint?: string): () => void {
   const terminal = process.stdout.isTTY === true;
   const draw = () => {
     const rollout = rolloutLine(status()?.rollout);
     if (!terminal) return console.log([formatSummaryLine(live.stats()), ...rollout].join("  "));
-    const lines = renderDashboard(swarmView, live.stats(), rollout);
+    const lines = renderDashboard(swarmView, live.stats(), rollout, hint);
     // A narrow terminal cuts long lines instead of wrapping them: more rows than lines could not be erased.
     process.stdout.write(`${eraseFrame()}\u001b[?7l${lines.join("\n")}\n\u001b[?7h`);
     drawnLines = lines.length;
@@ -77,6 +77,7 @@ export function renderDashboard(
   swarmView: Pick<SwarmView, "state" | "endpoints">,
   stats: SwarmStats,
   rollout: readonly string[] = [],
+  hint = "npx swarm submit FILE",
 ): readonly string[] {
   const { view, height, settledHeight, p50, p99, paymentsPerSecond, blocksPerSecond, degradedRegions } = stats;
   const rows = swarmView.state.seats().map(({ seat, status, reachable, problem }) => {
@@ -115,7 +116,7 @@ export function renderDashboard(
       rows,
     ),
     "",
-    `${cyan(swarmView.endpoints.console)}  the console   ${dim(useColour ? "npx swarm submit FILE · Ctrl-C ends it all" : "")}`,
+    `${cyan(swarmView.endpoints.console)}  the console   ${dim(useColour ? `${hint} · Ctrl-C ends it all` : "")}`,
   ];
 }
 

@@ -59,6 +59,8 @@ export interface CertificateOptions {
    * externally.
    */
   readonly files?: Credentials | undefined;
+  /** Further DNS names of every server. Devnet only. */
+  readonly extraNames?: readonly string[];
 }
 
 const dayMs = 86_400_000;
@@ -97,7 +99,7 @@ export function createCertificates(options: CertificateOptions): Certificates {
       const key = keyOf(swarm);
       const { name, namespace = "default", uid } = swarm.metadata;
       const validMs = (spec.tls.selfManaged?.validityDays ?? defaultValidityDays) * dayMs;
-      const wanted = desiredCertificates(name, namespace, spec);
+      const wanted = desiredCertificates(name, namespace, spec).map((each) => withExtraNames(each, options));
       const { issuerRef } = spec.tls;
       const request = JSON.stringify([wanted, validMs, issuerRef]);
       const before = lastChecks.get(key);
@@ -148,6 +150,9 @@ function desiredCertificates(name: string, namespace: string, spec: ValidatorSwa
   ];
 }
 
+const withExtraNames = (wanted: DesiredCertificate, { extraNames = [] }: CertificateOptions) =>
+  wanted.names.length === 0 ? wanted : { ...wanted, names: [...wanted.names, ...extraNames] };
+
 /** Writes one Secret with a new certificate, unless the existing one is still good. */
 async function ensureSecret(
   options: CertificateOptions,
@@ -178,7 +183,7 @@ async function ensureSecret(
 }
 
 /** Loads the authority's key. The first operator creates it, and all others use the same. */
-async function loadAuthority({ api, clock, signal, secret }: CertificateOptions): Promise<Authority | string> {
+export async function loadAuthority({ api, clock, signal, secret }: CertificateOptions): Promise<Authority | string> {
   const { namespace, name } = secret;
   const options = { subject: authoritySubject, validMs: authorityValidMs, now: clock.wall };
   const path = pathOf(secrets, namespace, name);

@@ -1,4 +1,5 @@
 /** The page's entry point: dispatches the swarm's events to the views. */
+import { showSites } from "./sites-panel.ts";
 import type { ConsoleEvent, ConsoleSeat, ConsoleSnapshot, ConsoleStats } from "../data-source.ts";
 import { createAudit } from "./audit-trail-status.ts";
 import { createCharts } from "./charts.ts";
@@ -28,12 +29,7 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
   chain.title = swarm.chainId;
   setText(byId("fault-model", HTMLElement), swarm.faultModel);
   setText(byId("quorum", HTMLElement), `${formatCount(swarm.quorum)} of ${formatCount(swarm.totalPower)} votes`);
-  byId("gateway-line", HTMLElement).replaceChildren(
-    "Send a pacs.008 file: ",
-    html("code", {}, "npx swarm submit FILE"),
-    ", or POST it to ",
-    html("code", {}, `${swarm.gateway}/iso20022`),
-  );
+  showGateway(swarm.gateway);
 
   const statTiles = createStatTiles(swarm);
   const regions = createRegions(swarm);
@@ -63,6 +59,7 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
 
   rollout.show(snapshot.rollout);
   audit.show(snapshot.audit);
+  showSites(snapshot.sites);
   for (const seat of snapshot.seats) showSeat(seat);
   for (const block of snapshot.blocks) blocks.show(block);
   for (const payment of snapshot.payments) payments.show(payment);
@@ -82,6 +79,8 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
         return blocks.show(event.block);
       case "rollout":
         return rollout.show(event.rollout);
+      case "sites":
+        return showSites(event.sites);
       case "audit":
         return audit.show(event.audit);
       case "payment":
@@ -91,6 +90,11 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
         return charts.show([event.stats]);
     }
   };
+}
+
+function showGateway(url: string): void {
+  const how = url.startsWith("https:") ? ["with its bank's client certificate, "] : [html("code", {}, "npx swarm submit FILE"), ", or "];
+  byId("gateway-line", HTMLElement).replaceChildren("Send a pacs.008 file: ", ...how, "POST it to ", html("code", {}, `${url}/iso20022`));
 }
 
 function agreementText({ agreedHeight, divergedAt }: ConsoleStats): string {

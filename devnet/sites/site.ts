@@ -1,0 +1,161 @@
+/** Runs one site in a folder of its own: a cluster, an operator with its own authority, seats, a gateway and an archive. */
+import { randomBytes } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { applyManifest } from "../../cli/client/apply-manifest.ts";
+import { getObject } from "../../cli/cluster/api-reads.ts";
+import type { ApiAccess } from "../../cli/cluster/select-api-server.ts";
+import { awaitCard, joinChain } from "../../cli/sites/site-steps.ts";
+import { type Ed25519Signer, ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { seatPrefix } from "../../operator/api/rules/seat-name-format.ts";
+import { readStatus, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
+import { parseValidatorSwarm, type ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { loadAuthority } from "../../operator/certificates/swarm-certificates.ts";
+import type { CredentialTexts } from "../../operator/cluster/client-certificate-reloader.ts";
+import { systemClock } from "../../operator/kube/clock.ts";
+import { validatorSwarms } from "../../operator/kube/kinds.ts";
+import { gatewayName, swarmSubject } from "../../operator/objects/names.ts";
+import { portAddress } from "../../operator/objects/pod.ts";
+import { signCard } from "../../operator/sites/card.ts";
+import type { JoinRequest } from "../../operator/sites/join.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { Card } from "../../protocol/ledger/site-card.ts";
+import { type EmbeddedCluster, type EmbeddedClusterOptions, openEmbeddedCluster } from "../embedded-cluster.ts";
+import { openSwarmView, type SwarmObserver } from "../live-swarm-state.ts";
+import { authoritySecret } from "../operator.ts";
+import { waitUntilReady } from "../wait-for-swarm-ready.ts";
+import { type SeatPorts, seatPorts, startSeatBalancer } from "./seat-balancer.ts";
+
+export interface SiteOptions extends Omit<EmbeddedClusterOptions, "secured" | "direct"> {
+  /** A ValidatorSwarm. `spec.site`, if present, gets the folder's owner key, and the seats get their addresses. */
+  readonly manifest: {
+    readonly metadata: { readonly name: string };
+    readonly spec: {
+      readonly regions: readonly { readonly name: string }[];
+      readonly site?: object | undefined;
+      readonly exposure?: object;
+      readonly [field: string]: unknown;
+    };
+  };
+  /** Returns the address to publish, such as a proxy's in front of the seat's ports. Default: those ports. */
+  readonly announce?: (seat: string, ports: SeatPorts, cluster: EmbeddedCluster) => { host: string; port: number; rpcPort: number };
+}
+
+/** Its functions reject with a message for the user. It is also an `ApiAccess` for the functions behind commands. */
+export interface DevnetSite extends ApiAccess, Pick<EmbeddedCluster, "directory" | "failed" | "close"> {
+  readonly cluster: EmbeddedCluster;
+  /** Its seed is in `owner.hex`. */
+  readonly owner: Ed25519Signer;
+  /** Returns the ports of a seat's load balancer on 127.0.0.1. */
+  readonly seatPorts: (seat: string) => SeatPorts;
+  readonly status: () => Promise<ValidatorSwarmStatus | undefined>;
+  readonly card: () => Promise<Card>;
+  /** Takes the text of a genesis, or an invitation. */
+  readonly join: (request: string | JoinRequest) => Promise<void>;
+  /** Resolves when its seats vote and its gateways take payments. */
+  readonly ready: () => Promise<void>;
+  /** Returns the first gateway's URL with a bank's credentials, which are also in the folder `tls/BIC`. */
+  readonly gateway: (bank?: number) => { readonly bic: string; readonly url: string; readonly tls: CredentialTexts };
+  /** Issues a client certificate of the site's authority. `subject`: RFC 4514. */
+  readonly issue: (subject: string) => Promise<CredentialTexts>;
+  /** Follows the site's validators until the result is closed. */
+  readonly observe: (consoleUrl?: string) => SwarmObserver;
+}
+
+/** Seats of each region that get an address. */
+const seatsPerRegion = 4;
+const stepTimeoutMs = 120_000;
+const validMs = 90 * 86_400_000;
+
+/** Starts the site, or continues it from its folder, and applies its manifest. It uses fewer than 200 ports. */
+export async function startSite(options: SiteOptions): Promise<DevnetSite> {
+  const fixedPorts = { [`${gatewayName(options.manifest.metadata.name)} clients`]: options.portBase, ...options.fixedPorts };
+  const opened = await openEmbeddedCluster({ ...options, fixedPorts, secured: true, direct: true });
+  if (opened.kind === "failed") throw new Error(opened.reason);
+  const closing = new AbortController();
+  async function close(): Promise<void> {
+    closing.abort();
+    await cluster.close();
+  }
+  const { cluster } = opened;
+  try {
+    return { ...(await openSite(cluster, options, closing.signal)), close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+async function openSite(cluster: EmbeddedCluster, options: SiteOptions, signal: AbortSignal): Promise<Omit<DevnetSite, "close">> {
+  const { directory, namespace, failed } = cluster;
+  const { name } = options.manifest.metadata;
+  const at = { api: cluster.api("devnet"), namespace, name, isDevnet: true };
+  const owner = openOwnerKey(join(directory, "owner.hex"));
+  const authority = await loadAuthority({ ...at, clock: systemClock, signal, secret: { namespace, name: authoritySecret } });
+  if (typeof authority === "string") throw new Error(authority);
+  const issue = async (subject: string) => {
+    const { certificate, key } = await authority.issue({ subject: subject.split(",").reverse().join(","), validMs });
+    return { ca: authority.certificate, cert: certificate, key };
+  };
+  const swarm = await applySite(cluster, options, owner, signal);
+  const own = swarmSubject(name, namespace);
+  const clients = await Promise.all(
+    swarm.spec.genesis.institutions.map(async ({ bic, certificateSubject = own }) => ({ bic, tls: await issue(certificateSubject) })),
+  );
+  for (const { bic, tls } of clients) saveCredentials(join(directory, "tls", bic), tls);
+  const nodeOptions = { ...(await issue(own)), servername: "localhost" };
+  const observe = (console = "") =>
+    openSwarmView({ ...at, swarm, directory, console, dial: (pod) => ({ url: `https://${portAddress(pod, "rpc")}`, nodeOptions }) });
+  return {
+    ...{ ...at, cluster, directory, failed, owner, issue, observe },
+    seatPorts: (seat) => seatPorts(cluster, seat),
+    gateway: (bank = 0) => ({ ...clients[bank]!, url: `https://localhost:${options.portBase}` }),
+    async status() {
+      const got = await getObject(at, validatorSwarms, name, `swarm ${name}`);
+      const read = got.kind === "failed" ? undefined : readStatus(got.object["status"]);
+      return read?.kind === "ok" ? read.status : undefined;
+    },
+    async card() {
+      const got = await awaitCard(at, name, stepTimeoutMs);
+      if (got.kind === "failed") throw new Error(got.reason);
+      return signCard(got.card, owner.sign, Date.now());
+    },
+    async join(request) {
+      const joined = await joinChain(at, name, typeof request === "string" ? { genesis: request } : request, stepTimeoutMs);
+      if (joined.kind === "failed") throw new Error(joined.reason);
+    },
+    async ready() {
+      const observer = observe();
+      const outcome = await waitUntilReady(observer, () => {}, signal).finally(observer.close);
+      if (outcome.kind === "failed") throw new Error(`${name}: ${outcome.reason}\nLogs: ${observer.view.layout.logs}`);
+    },
+  };
+}
+
+async function applySite(cluster: EmbeddedCluster, options: SiteOptions, owner: Ed25519Signer, signal: AbortSignal): Promise<ValidatorSwarm> {
+  const { manifest, announce: addressOf = (_, { p2p, rpc }) => ({ host: "127.0.0.1", port: p2p, rpcPort: rpc }) } = options;
+  const { metadata, spec } = manifest;
+  const seats = (spec.site ? spec.regions : []).flatMap(({ name }) =>
+    Array.from({ length: seatsPerRegion }, (_, n) => `${seatPrefix(metadata.name)}${name}-${n}`),
+  );
+  await startSeatBalancer(cluster, seats, signal);
+  const announce = seats.map((seat) => ({ seat, ...addressOf(seat, seatPorts(cluster, seat), cluster) }));
+  const site = spec.site && { ...spec.site, owner: toHex(owner.publicKey) };
+  const text = JSON.stringify({ ...manifest, spec: { ...spec, site, exposure: { ...spec.exposure, announce } } });
+  const parsed = parseValidatorSwarm(text);
+  if (parsed.kind === "invalid") throw new Error(parsed.problems.map(({ field, message }) => `${field}: ${message}`).join(" "));
+  const applied = await applyManifest(cluster.api("devnet"), cluster.namespace, metadata.name, text, signal);
+  if (applied.kind === "refused") throw new Error(applied.problems.join(" "));
+  return parsed.swarm;
+}
+
+function openOwnerKey(file: string): Ed25519Signer {
+  if (!existsSync(file)) writeFileSync(file, `${toHex(randomBytes(32))}\n`, { mode: 0o600, flush: true });
+  return ed25519Signer(Buffer.from(readFileSync(file, "utf8").trim(), "hex"));
+}
+
+function saveCredentials(folder: string, { ca, cert, key }: CredentialTexts): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  for (const [file, text] of Object.entries({ "ca.crt": ca, "tls.crt": cert, "tls.key": key }))
+    writeFileSync(join(folder, file), text, { mode: 0o600 });
+}

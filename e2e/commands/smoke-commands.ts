@@ -19,6 +19,7 @@ npm run bench -- --figure alone --runs 1 --seconds 1 --warmup 0 --soak 1 \\
   --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles
 npm run bench -- --age 1m --rate 10 --runs 1 --seconds 1 --warmup 0 --soak 0.02
 npm run bench -- --figure documents --scenario post,grpc --window 20 --seconds 0.2 --warmup 0 --sweep out.svg
+npm run bench -- --figure sites --window 8 --runs 1 --seconds 1 --warmup 0
 npm run bench -- --help
 ls out.json .bench/profiles/*.cpuprofile`,
   "bench:gateway": "npm run bench:gateway -- --pairs 1",
@@ -58,6 +59,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
   "npm run check": "tools/run-checks-and-tests.ts runs its parts",
   "npm run verify": "it runs this suite",
+  "npm start --banks --once": "e2e/banks/banks.e2e.ts",
   "npm start --file": "e2e/console/devnet-process.ts",
   "npm start --port-base": "e2e/console/devnet-process.ts",
   "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.test.ts",

@@ -29,6 +29,7 @@ const npmOnly: readonly Suite[] = [
 
 export const allSuites: readonly Suite[] = [
   ...npmOnly,
+  { name: "banks", npm: script("e2e:banks"), minutes: 3 },
   { name: "chaos", npm: script("e2e:chaos"), minutes: 2 },
   { name: "commands", npm: script("e2e:commands"), minutes: 3 },
   { name: "operator", npm: script("e2e:operator"), minutes: 3 },

@@ -2,7 +2,7 @@
  * `npm run bench`: measures four validator processes under load. `--help` explains the options, `docs/internals/benchmarks.md`
  * the figures.
  */
-import { measureSites } from "./sites/figure.ts";
+
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { compareAges } from "./age/compare-ages.ts";
@@ -24,6 +24,7 @@ import { prepareBuilds } from "./peers/build/prepare-compared-builds.ts";
 import { prepareCometBft } from "./peers/cometbft/network.ts";
 import { preparePostgres } from "./peers/postgresql/cluster.ts";
 import { collectRows, type Report, type RunRecord, renderReport, replaceTable } from "./report.ts";
+import { measureSites } from "./sites/figure.ts";
 import { validatorSwarmSystem } from "./swarm-under-test.ts";
 import type { System } from "./system-under-test.ts";
 
@@ -72,7 +73,8 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
   try {
     if (options.age)
       return await compareAges({ ...options, ...options.age, signal: stop.signal, progress }).then(() => 0);
-    if (options.figures.includes("sites")) return await measureSites({ ...options, signal: stop.signal, progress }).then(() => 0);
+    if (options.figures.includes("sites"))
+      return await measureSites({ ...options, signal: stop.signal, progress }).then(() => 0);
     if (isDocuments) return await measureDocuments({ ...options, signal: stop.signal, progress }, cache);
     systems = prepareSystems(options.peer, progress);
   } catch (error) {

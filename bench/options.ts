@@ -130,7 +130,10 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (typeof documents === "string") return { kind: "wrong", reason: documents };
   if (values.figure === "sites" && (peer ?? values.write ?? values.profile) !== undefined)
     return { kind: "wrong", reason: "--figure sites excludes --peer, --write and --profile" };
-  const own = values.figure === "sites" ? withSites : values.figure === "documents" && (documents.sweep === undefined ? withDocuments : withSweep);
+  const own =
+    values.figure === "sites"
+      ? withSites
+      : values.figure === "documents" && (documents.sweep === undefined ? withDocuments : withSweep);
   const alone = age ? withAge : withoutPeer;
   const defaults = own || (peer === undefined ? alone : otherSystemsIn(peer) ? withOtherSystems : withCommit);
   const figures = values.figure?.split(",").map((name) => name.trim()) ?? defaults.figures;

@@ -169,8 +169,19 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
 }
 
 async function openApiServer(directory: string, { api }: EmbeddedClusterOptions, onFailure: (message: string) => void) {
-  if (!api) return createApiServer({ directory: join(directory, "api"), clock: systemClock, namespaces: [namespace], onFailure });
-  const server = { client: () => api, listen: async () => ({ kind: "external" }) as const, setHooks() {}, async close() {} };
+  if (!api)
+    return createApiServer({
+      directory: join(directory, "api"),
+      clock: systemClock,
+      namespaces: [namespace],
+      onFailure,
+    });
+  const server = {
+    client: () => api,
+    listen: async () => ({ kind: "external" }) as const,
+    setHooks() {},
+    async close() {},
+  };
   return { kind: "external", server } as const;
 }
 

@@ -1,8 +1,8 @@
 /** The devnet's operator: everything listens on the loopback address, and keys are generated on demand. */
 
-import { createCertificates } from "../operator/certificates/swarm-certificates.ts";
 import { randomUUID } from "node:crypto";
 import { userInfo } from "node:os";
+import { createCertificates } from "../operator/certificates/swarm-certificates.ts";
 import { type OperatorOptions, startOperator } from "../operator/controller.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { systemClock } from "../operator/kube/clock.ts";
@@ -59,7 +59,8 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
   const stop = new AbortController();
   await dropLease(api, namespace);
   const secret = { namespace, name: authoritySecret };
-  const certificates = options.secured && createCertificates({ api, clock, signal: stop.signal, secret, extraNames: ["localhost"] });
+  const certificates =
+    options.secured && createCertificates({ api, clock, signal: stop.signal, secret, extraNames: ["localhost"] });
   const validators = createValidatorClients({
     ...(certificates && { credentials: certificates.credentials }),
     ...reporting,

@@ -1,6 +1,5 @@
 /** `npm start`: runs the operator and a swarm on this machine, sends first payments, and shows both live. */
 
-import { banks as sampleBanks } from "./sites/manifests.ts";
 import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
@@ -16,6 +15,7 @@ import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from
 import { type LiveStats, startLiveStats } from "./live-stats.ts";
 import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
 import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
+import { banks as sampleBanks } from "./sites/manifests.ts";
 import { awaitDeliveries, expectedDeliveries } from "./view/await-creditor-deliveries.ts";
 import { createConsoleSource } from "./view/console-source.ts";
 import { awaitAgreement, type SampleResult, sendSamples } from "./view/send-sample-payments.ts";

@@ -32,7 +32,9 @@ const separate = [0, 1, 2, 3].map(bankManifest).map(({ spec, ...rest }) => {
 /** The same regions, zones and banks in one cluster, with a gateway replica for each bank. */
 function joinManifests(): SiteOptions["manifest"] {
   const { spec, ...first } = separate[0]!;
-  const institutions = separate.flatMap((each) => each.spec.genesis.institutions);
+  const institutions = separate
+    .flatMap((each) => each.spec.genesis.institutions)
+    .map((each) => ({ ...each, certificateSubject: `CN=${each.bic}` }));
   const { accounts, consensus } = termsFor(institutions.map(({ bic }) => bic));
   const regions = separate.flatMap((each) => each.spec.regions);
   const genesis = { ...spec.genesis, institutions, accounts };
@@ -125,7 +127,9 @@ export async function measureSites(context: Context): Promise<void> {
   console.log("| | one site, four seats | four sites | ratio |\n|---|---|---|---|");
   for (const [name, of] of Object.entries(measures)) {
     const spreads = sides.map((rounds) => spread(rounds.map(of)));
-    const cells = spreads.map(({ median, runs }) => `${median.toFixed(0)} (${Math.min(...runs).toFixed(0)}–${Math.max(...runs).toFixed(0)})`);
+    const cells = spreads.map(
+      ({ median, runs }) => `${median.toFixed(0)} (${Math.min(...runs).toFixed(0)}–${Math.max(...runs).toFixed(0)})`,
+    );
     console.log(`| ${name} | ${cells.join(" | ")} | ${(spreads[1]!.median / spreads[0]!.median).toFixed(2)} |`);
   }
   console.log(`\n${caption}`);

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from "node:fs";
 import { configMaps, pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { arrayAt, isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { anchorName, gatewayName, genesisName, tlsSecret } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { type GatewayAddress, gatewayWithTls } from "../client/gateway-http.ts";
@@ -78,7 +78,7 @@ async function discoverGateway(cluster: ClusterAccess, named: string | undefined
   if (owned.kind === "failed") return owned;
   // Ready gateways come first. If none is ready, the chosen one answers with the reason.
   const gateways = podsOf(name, owned.objects, "gateway").toSorted((a, b) => Number(isReady(b)) - Number(isReady(a)));
-  if (!cluster.isDevnet) return forwardGateway(cluster, swarm.object, gateways);
+  if (!cluster.isDevnet || gateways.some(usesTls)) return forwardGateway(cluster, swarm.object, gateways);
   const [gateway] = gateways.flatMap((pod) => localAddressOf(cluster, pod, "clients") ?? []);
   return gateway === undefined
     ? failed(
@@ -87,6 +87,9 @@ async function discoverGateway(cluster: ClusterAccess, named: string | undefined
       )
     : { kind: "found", gateway };
 }
+
+/** On a devnet, only the pods of a consortium do. */
+const usesTls = ({ spec }: StoredObject) => arrayAt(spec, "volumes").some((each) => textAt(each, "name") === "tls");
 
 /** Forwards a cluster's gateway to this machine, and uses the swarm's own certificate. */
 async function forwardGateway(
@@ -109,6 +112,8 @@ async function forwardGateway(
   const file = (key: string) => Buffer.from(textAt(secret.object["data"], key), "base64");
   const tls = { ca: file("ca.crt"), cert: file("tls.crt"), key: file("tls.key") };
   const servername = `${service}.${cluster.namespace}.svc`;
+  if (cluster.isDevnet)
+    return { kind: "found", gateway: gatewayWithTls(`https://127.0.0.1:${port}`, { ...tls, servername }) };
   try {
     const { forwardPort } = await import("./port-forward.ts");
     const { port: here, close } = await forwardPort(cluster, pod.metadata.name, port);
@@ -156,6 +161,11 @@ async function discoverValidators(
   const owned = await listObjects(cluster, pods, `${instanceLabel}=${name}`);
   if (owned.kind === "failed") return owned;
   const urls = podsOf(name, owned.objects, "validator").flatMap((pod) => localAddressOf(cluster, pod, "rpc") ?? []);
+  if (urls[0] && owned.objects.some(usesTls))
+    return failed(
+      exitCodes.notFound,
+      `The validators of swarm ${name}, such as https://localhost:${new URL(urls[0]).port}, need --cert, --key and --ca.`,
+    );
   const archives = podsOf(name, owned.objects, "archiver").flatMap((pod) => localAddressOf(cluster, pod, "rpc") ?? []);
   return urls.length === 0
     ? failed(exitCodes.notFound, `No validator of swarm ${name} is running.`)

@@ -199,8 +199,7 @@ export interface ConsoleSites {
     readonly weight: number;
     readonly power: number;
     readonly seats: number;
-    /** Seats that vote; absent if unknown. */
-    readonly voting?: number | undefined;
+    readonly voting: "yes" | "partly" | "no" | "unknown";
     readonly protocolVersion: number;
     readonly hasTurn: boolean;
   }[];

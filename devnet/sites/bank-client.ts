@@ -46,7 +46,9 @@ export function connectBank(site: Pick<DevnetSite, "gateway">): BankClient {
   const send = (path: string, body?: string) =>
     new Promise<IncomingMessage>((resolve, reject) => {
       const post = body !== undefined && { method: "POST", headers: { "content-type": "application/xml" } };
-      request(`${url}${path}`, { agent, ...post }, resolve).on("error", reject).end(body);
+      request(`${url}${path}`, { agent, ...post }, resolve)
+        .on("error", reject)
+        .end(body);
     });
 
   function follow(feed: string, resultOf: (line: string) => string | undefined) {

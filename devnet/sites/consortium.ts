@@ -21,7 +21,9 @@ export async function foundChain(sites: readonly DevnetSite[], terms: object = {
 
 async function buildGenesis(sites: readonly DevnetSite[], terms: object): Promise<string> {
   const cards = await Promise.all(sites.map((site) => site.card()));
-  const parsed = parseTerms(JSON.stringify({ ...termsFor(cards.flatMap(({ content }) => content.site.institutions)), ...terms }));
+  const parsed = parseTerms(
+    JSON.stringify({ ...termsFor(cards.flatMap(({ content }) => content.site.institutions)), ...terms }),
+  );
   const made = parsed.kind === "ok" ? foundFromCards(parsed.terms, cards, Date.now()) : parsed;
   if (made.kind === "invalid") throw new Error(made.reason);
   return new TextDecoder().decode(made.bytes);
@@ -34,8 +36,10 @@ export async function payInAllDirections(sites: readonly DevnetSite[]) {
   const banks = sites.map((site) => ({ ...connectBank(site), name: site.name }));
   const late = delay(paymentTimeoutMs, undefined, { ref: false });
   async function pay(from: (typeof banks)[number], to: typeof from) {
-    const fail = (what: string) => Promise.reject(new Error(`The payment from ${from.name} to ${to.name} was ${what}.`));
-    const step = async (what: string, done: Promise<string>) => (await Promise.race([done, late])) ?? fail(`not ${what} in time`);
+    const fail = (what: string) =>
+      Promise.reject(new Error(`The payment from ${from.name} to ${to.name} was ${what}.`));
+    const step = async (what: string, done: Promise<string>) =>
+      (await Promise.race([done, late])) ?? fail(`not ${what} in time`);
     const started = performance.now();
     const uetr = await step("accepted", from.pay(to.bic));
     if ((await step("settled", from.report(uetr))) !== "ACSC") await fail("rejected");

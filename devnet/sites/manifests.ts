@@ -27,7 +27,7 @@ export function bankManifest(index: number) {
       exposure: { type: "LoadBalancer" },
       disruption: { allowSettlementPause: true },
       genesis: {
-        institutions: [{ bic, name, zone, certificateSubject: `CN=${bic}` }],
+        institutions: [{ bic, name, zone }],
         delegate: { limits: [{ currency: "EUR", payment: "100000.00", day: "10000000.00" }] },
       },
       gateway: { replicas: 1 },

@@ -42,11 +42,16 @@ export async function runBanks(options: BanksOptions): Promise<void> {
     const manifest = bankManifest(at);
     const { name } = manifest.metadata;
     const place = { directory: join(root, name), portBase: portBase + (at + 1) * portsPerSite };
-    sites.push(await startSite({ manifest, programs, ...place, onProblem: (text) => progress(red(`${name}: ${text}`)) }));
+    sites.push(
+      await startSite({ manifest, programs, ...place, onProblem: (text) => progress(red(`${name}: ${text}`)) }),
+    );
     progress(`${name} runs its own operator and certificate authority ${dim(`in ${place.directory}`)}`);
   }
   writeFileSync(file, wanted);
-  const all = combineObservers(chainName, sites.map((site) => site.observe(`http://127.0.0.1:${portBase + 1}`)));
+  const all = combineObservers(
+    chainName,
+    sites.map((site) => site.observe(`http://127.0.0.1:${portBase + 1}`)),
+  );
   running.defer(all.close);
   const crashed: string[] = [];
   all.onCrash(({ pod, cause }) => {

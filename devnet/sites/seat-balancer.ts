@@ -34,11 +34,18 @@ export async function startSeatBalancer(cluster: EmbeddedCluster, seats: readonl
   function forward(client: Socket, seat: string, port: keyof SeatPorts): void {
     const spec = objects.get(services, objectKey(namespace, seat))?.["spec"];
     const selector = Object.entries((isRecord(spec) && spec["selector"]) || {});
-    const pod = objects.list(pods).find(({ metadata }) => selector.every(([key, value]) => metadata.labels?.[key] === value));
+    const pod = objects
+      .list(pods)
+      .find(({ metadata }) => selector.every(([key, value]) => metadata.labels?.[key] === value));
     const isServed = arrayAt(spec, "ports").some((each) => textAt(each, "targetPort") === port);
     const address = isServed && pod && portAddress(pod, port);
     if (!address) return void client.destroy();
-    pipeline(client, connect({ host: "127.0.0.1", port: Number(address.split(":")[1]), noDelay: true }), client, () => {});
+    pipeline(
+      client,
+      connect({ host: "127.0.0.1", port: Number(address.split(":")[1]), noDelay: true }),
+      client,
+      () => {},
+    );
   }
 
   for (const seat of seats)

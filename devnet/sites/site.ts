@@ -38,7 +38,11 @@ export interface SiteOptions extends Omit<EmbeddedClusterOptions, "secured" | "d
     };
   };
   /** Returns the address to publish, such as a proxy's in front of the seat's ports. Default: those ports. */
-  readonly announce?: (seat: string, ports: SeatPorts, cluster: EmbeddedCluster) => { host: string; port: number; rpcPort: number };
+  readonly announce?: (
+    seat: string,
+    ports: SeatPorts,
+    cluster: EmbeddedCluster,
+  ) => { host: string; port: number; rpcPort: number };
 }
 
 /** Its functions reject with a message for the user. It is also an `ApiAccess` for the functions behind commands. */
@@ -69,7 +73,10 @@ const validMs = 90 * 86_400_000;
 
 /** Starts the site, or continues it from its folder, and applies its manifest. It uses fewer than 200 ports. */
 export async function startSite(options: SiteOptions): Promise<DevnetSite> {
-  const fixedPorts = { [`${gatewayName(options.manifest.metadata.name)} clients`]: options.portBase, ...options.fixedPorts };
+  const fixedPorts = {
+    [`${gatewayName(options.manifest.metadata.name)} clients`]: options.portBase,
+    ...options.fixedPorts,
+  };
   const opened = await openEmbeddedCluster({ ...options, fixedPorts, secured: true, direct: true });
   if (opened.kind === "failed") throw new Error(opened.reason);
   const closing = new AbortController();
@@ -86,12 +93,21 @@ export async function startSite(options: SiteOptions): Promise<DevnetSite> {
   }
 }
 
-async function openSite(cluster: EmbeddedCluster, options: SiteOptions, signal: AbortSignal): Promise<Omit<DevnetSite, "close">> {
+async function openSite(
+  cluster: EmbeddedCluster,
+  options: SiteOptions,
+  signal: AbortSignal,
+): Promise<Omit<DevnetSite, "close">> {
   const { directory, namespace, failed } = cluster;
   const { name } = options.manifest.metadata;
   const at = { api: cluster.api("devnet"), namespace, name, isDevnet: true };
   const owner = openOwnerKey(join(directory, "owner.hex"));
-  const authority = await loadAuthority({ ...at, clock: systemClock, signal, secret: { namespace, name: authoritySecret } });
+  const authority = await loadAuthority({
+    ...at,
+    clock: systemClock,
+    signal,
+    secret: { namespace, name: authoritySecret },
+  });
   if (typeof authority === "string") throw new Error(authority);
   const issue = async (subject: string) => {
     const { certificate, key } = await authority.issue({ subject: subject.split(",").reverse().join(","), validMs });
@@ -100,12 +116,21 @@ async function openSite(cluster: EmbeddedCluster, options: SiteOptions, signal: 
   const swarm = await applySite(cluster, options, owner, signal);
   const own = swarmSubject(name, namespace);
   const clients = await Promise.all(
-    swarm.spec.genesis.institutions.map(async ({ bic, certificateSubject = own }) => ({ bic, tls: await issue(certificateSubject) })),
+    swarm.spec.genesis.institutions.map(async ({ bic, certificateSubject = own }) => ({
+      bic,
+      tls: await issue(certificateSubject),
+    })),
   );
   for (const { bic, tls } of clients) saveCredentials(join(directory, "tls", bic), tls);
   const nodeOptions = { ...(await issue(own)), servername: "localhost" };
   const observe = (console = "") =>
-    openSwarmView({ ...at, swarm, directory, console, dial: (pod) => ({ url: `https://${portAddress(pod, "rpc")}`, nodeOptions }) });
+    openSwarmView({
+      ...at,
+      swarm,
+      directory,
+      console,
+      dial: (pod) => ({ url: `https://${portAddress(pod, "rpc")}`, nodeOptions }),
+    });
   return {
     ...{ ...at, cluster, directory, failed, owner, issue, observe },
     seatPorts: (seat) => seatPorts(cluster, seat),
@@ -121,7 +146,12 @@ async function openSite(cluster: EmbeddedCluster, options: SiteOptions, signal: 
       return signCard(got.card, owner.sign, Date.now());
     },
     async join(request) {
-      const joined = await joinChain(at, name, typeof request === "string" ? { genesis: request } : request, stepTimeoutMs);
+      const joined = await joinChain(
+        at,
+        name,
+        typeof request === "string" ? { genesis: request } : request,
+        stepTimeoutMs,
+      );
       if (joined.kind === "failed") throw new Error(joined.reason);
     },
     async ready() {
@@ -132,8 +162,14 @@ async function openSite(cluster: EmbeddedCluster, options: SiteOptions, signal: 
   };
 }
 
-async function applySite(cluster: EmbeddedCluster, options: SiteOptions, owner: Ed25519Signer, signal: AbortSignal): Promise<ValidatorSwarm> {
-  const { manifest, announce: addressOf = (_, { p2p, rpc }) => ({ host: "127.0.0.1", port: p2p, rpcPort: rpc }) } = options;
+async function applySite(
+  cluster: EmbeddedCluster,
+  options: SiteOptions,
+  owner: Ed25519Signer,
+  signal: AbortSignal,
+): Promise<ValidatorSwarm> {
+  const { manifest, announce: addressOf = (_, { p2p, rpc }) => ({ host: "127.0.0.1", port: p2p, rpcPort: rpc }) } =
+    options;
   const { metadata, spec } = manifest;
   const seats = (spec.site ? spec.regions : []).flatMap(({ name }) =>
     Array.from({ length: seatsPerRegion }, (_, n) => `${seatPrefix(metadata.name)}${name}-${n}`),
@@ -143,7 +179,8 @@ async function applySite(cluster: EmbeddedCluster, options: SiteOptions, owner: 
   const site = spec.site && { ...spec.site, owner: toHex(owner.publicKey) };
   const text = JSON.stringify({ ...manifest, spec: { ...spec, site, exposure: { ...spec.exposure, announce } } });
   const parsed = parseValidatorSwarm(text);
-  if (parsed.kind === "invalid") throw new Error(parsed.problems.map(({ field, message }) => `${field}: ${message}`).join(" "));
+  if (parsed.kind === "invalid")
+    throw new Error(parsed.problems.map(({ field, message }) => `${field}: ${message}`).join(" "));
   const applied = await applyManifest(cluster.api("devnet"), cluster.namespace, metadata.name, text, signal);
   if (applied.kind === "refused") throw new Error(applied.problems.join(" "));
   return parsed.swarm;

@@ -1,6 +1,5 @@
 /** The console's data source for a devnet swarm. */
 
-import { describeSites } from "./sites-view.ts";
 import { countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type {
@@ -22,6 +21,7 @@ import { followAudit } from "./audit-view.ts";
 import { explainProof, fetchProofBytes } from "./proof-view.ts";
 import { readPayments } from "./read-block-payments.ts";
 import { describeRollout, followShadows } from "./rollout-view.ts";
+import { describeSites } from "./sites-view.ts";
 
 /** Past events that a newly opened page still gets. */
 const historyLimits = { blocks: 48, stats: 600, payments: 12 };

@@ -42,7 +42,10 @@ test("four banks found a chain, and their own gateways settle and deliver in all
 });
 
 test("a second start continues the chain, and the console shows sites, the turn and a proposal", async () => {
-  const child = spawn(process.execPath, ["devnet/start.ts", ...startArguments], { ...within(directory), stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(process.execPath, ["devnet/start.ts", ...startArguments], {
+    ...within(directory),
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   const ended = once(child, "exit");
   onTestFinished(async () => {
     child.kill("SIGINT");
@@ -54,16 +57,31 @@ test("a second start continues the chain, and the console shows sites, the turn 
     if (line.includes("the console is at")) break;
   }
   expect(output).toMatch(/goes on.*in all 12 directions/s);
+  await swarm("frankfurt", "submit", "--today", "manifests/samples/first-payment.xml");
   await using browser = await openBrowser();
   const page = await (await browser.newContext()).newPage();
   await page.goto(`http://127.0.0.1:${portBase + 1}`);
-  await swarm("stockholm", "propose", "stockholm", "expel", "singapore", "--sign", join(folderOf("stockholm"), "owner.hex"), "--yes");
+  await swarm(
+    "stockholm",
+    "propose",
+    "stockholm",
+    "expel",
+    "singapore",
+    "--sign",
+    join(folderOf("stockholm"), "owner.hex"),
+    "--yes",
+  );
   await eventually(async () => {
     expect(await page.locator("#proposal-rows").innerText()).toMatch(/singapore.*1 of 3/s);
     expect(await page.locator("#site-rows").innerText()).toContain("its turn");
     expect(await page.locator("#health").innerText()).toBe("Settling, every seat votes");
   });
-  expect(await page.locator("#site-rows th").allTextContents()).toEqual(["frankfurt", "newyork", "singapore", "stockholm"]);
+  expect(await page.locator("#site-rows th").allTextContents()).toEqual([
+    "frankfurt",
+    "newyork",
+    "singapore",
+    "stockholm",
+  ]);
   await page.screenshot({ path: join(root, "e2e/output/banks.png"), fullPage: true });
   expect((await new AxeBuilder({ page }).analyze()).violations.map(({ id }) => id)).toEqual([]);
 });
@@ -102,7 +120,13 @@ async function moveSeat(at: number, p2pHeader = ""): Promise<void> {
   const [p2p, rpc] = [await proxy(seatPorts(seat).p2p, p2pHeader), await proxy(seatPorts(seat).rpc, "")];
   const value = { spec: { exposure: { announce: [{ seat, host: "localhost", port: p2p.port, rpcPort: rpc.port }] } } };
   const body = { type: "application/merge-patch+json", value } as const;
-  await api.request({ method: "PATCH", path: pathOf(validatorSwarms, namespace, name), body, signal: new AbortController().signal, deadlineMs: 60_000 });
+  await api.request({
+    method: "PATCH",
+    path: pathOf(validatorSwarms, namespace, name),
+    body,
+    signal: new AbortController().signal,
+    deadlineMs: 60_000,
+  });
   await eventually(() => rpc.used);
 }
 
@@ -113,7 +137,10 @@ async function checkArchives(): Promise<void> {
     const url = `https://localhost:${cluster.addresses.other(`${name}-archive-main`, "rpc")}`;
     const { settlement } = createClients(url, await issue(swarmSubject(name, namespace)));
     const request = await eventually(async () => {
-      const { height, outcome } = await settlement.getMessage({ institution: 0, messageKey: messageKey(uetr.slice(4)) });
+      const { height, outcome } = await settlement.getMessage({
+        institution: 0,
+        messageKey: messageKey(uetr.slice(4)),
+      });
       return { height, messages: [outcome!.message] };
     });
     return settlement.getPrivate(request);
@@ -140,12 +167,15 @@ describe("the same sites", () => {
 
   test("status names a PROXY header, and a new address reconnects without a restart", async () => {
     for (const at of [newYork, singapore]) await moveSeat(at, "PROXY TCP4 127.0.0.1 127.0.0.1 1 2\r\n");
-    const expected = (reason: string) => expect.arrayContaining([expect.objectContaining({ seat: seatOf(singapore), reason })]);
+    const expected = (reason: string) =>
+      expect.arrayContaining([expect.objectContaining({ seat: seatOf(singapore), reason })]);
     // Open connections outlast a change of address, and the old one is configured for some seconds more.
     await vi.waitFor(
       async () => {
         process.kill(pidOf(singapore)!, "SIGKILL");
-        await expect.poll(async () => (await sites[newYork]!.status())?.unreachablePeers, { timeout: 20_000 }).toEqual(expected("ProxyHeader"));
+        await expect
+          .poll(async () => (await sites[newYork]!.status())?.unreachablePeers, { timeout: 20_000 })
+          .toEqual(expected("ProxyHeader"));
       },
       { timeout: 120_000 },
     );
@@ -173,7 +203,10 @@ describe("the same sites", () => {
     await close();
     for (const [at, own] of secrets.entries()) {
       for (const kind of ["ca.key", "tls.key", "bls.key", "peer.key", "owner.hex", `${banks[at]!.bic}.hex`, "/key"])
-        expect([...findSecrets(sites[at]!.directory, new Map([...own].filter(([name]) => name.endsWith(kind))))], kind).not.toEqual([]);
+        expect(
+          [...findSecrets(sites[at]!.directory, new Map([...own].filter(([name]) => name.endsWith(kind))))],
+          kind,
+        ).not.toEqual([]);
       for (const other of sites.toSpliced(at, 1)) expect([...findSecrets(other.directory, own)]).toEqual([]);
     }
   });

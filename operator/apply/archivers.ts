@@ -4,6 +4,7 @@ import { configMaps, deployments, persistentVolumeClaims } from "../kube/kinds.t
 import { keyOf } from "../kube/object-types-and-accessors.ts";
 import { type ArchiverInput, archiverObjects, zonesWithoutStore } from "../objects/archiver.ts";
 import { componentOf } from "../objects/names.ts";
+import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
@@ -17,7 +18,10 @@ export async function ensureArchivers(
 ): Promise<EnsureResult> {
   const { swarm, spec, platform, objects, writer, writes } = context;
   if (!spec.archive || chain.genesis === "") return ensured;
-  const wanted = archiverObjects({ swarm, spec, archive: spec.archive, ...chain }, platform);
+  const wanted = archiverObjects(
+    { swarm, spec, archive: spec.archive, ...chain, directory: readDirectory(swarm, objects) },
+    platform,
+  );
   const results: EnsureResult[] = [];
   for (const { kind, object } of wanted) {
     const known = objects.get(kind, keyOf(object));

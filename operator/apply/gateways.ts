@@ -18,6 +18,7 @@ import type { WriteResult } from "../kube/writer.ts";
 import { type GatewayInput, gatewayObjects, gatewayPods, ungranted } from "../objects/gateway.ts";
 import { greenGatewayName } from "../objects/names.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
+import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
@@ -36,7 +37,7 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
   const green = revisions.green === undefined ? undefined : resolveRevision(context, revisions.green);
   if (serving.kind === "refused") return serving;
   if (green?.kind === "refused") return green;
-  const input: GatewayInput = { swarm, spec, validators, serving, green };
+  const input: GatewayInput = { swarm, spec, validators, serving, green, directory: readDirectory(swarm, objects) };
   const wanted = gatewayObjects(input, platform);
   const leftOut = ungranted(input).join(", ");
   const message = `Gateways do not serve ${leftOut}. Propose change-site with them among this site's institutions, or remove them from the spec.`;

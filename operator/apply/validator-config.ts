@@ -1,10 +1,12 @@
-/** Builds validators' ConfigMaps: one with each pod, and again if it is deleted while the pod runs. */
+/** Builds validators' ConfigMaps: one with each pod, and again if it is deleted or another site moves. */
+
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { type KubeObject, keyOf, objectKey, type StoredObject } from "../kube/object-types-and-accessors.ts";
-import { identityOf, regionLabel, revisionAnnotation } from "../objects/names.ts";
-import { configObject, withFormerRegion } from "../objects/validator-config.ts";
+import { configAnnotation, identityOf, regionLabel, revisionAnnotation } from "../objects/names.ts";
+import { configObject, remotePeersDigest, withFormerRegion } from "../objects/validator-config.ts";
 import type { IdentityLabels, Snapshot } from "../plan/observed-state-types.ts";
+import { readDirectory } from "../sites/records.ts";
 import type { ApplyContext } from "./context.ts";
 import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./pending-write-expectations.ts";
@@ -35,7 +37,15 @@ export function buildConfiguration(
   if (resolved.kind === "refused") return resolved;
   const known = objects.get(configMaps, objectKey(swarm.metadata.namespace, identity.name));
   const spec = withFormerRegion(resolved.spec, region, known);
-  const input = { swarm, spec, identity, region, genesis, others: snapshot.volumes };
+  const input = {
+    swarm,
+    spec,
+    identity,
+    region,
+    genesis,
+    others: snapshot.volumes,
+    directory: readDirectory(swarm, objects),
+  };
   return { kind: "configured", spec, object: configObject(input, platform) };
 }
 
@@ -45,8 +55,16 @@ export async function ensureConfiguration(context: ConfigurationContext, pod: St
   const { labels, annotations } = pod.metadata;
   const identity = identityOf(pod);
   const region = labels?.[regionLabel];
-  if (!identity || region === undefined || objects.get(configMaps, keyOf(pod))) return ensured;
+  const known = objects.get(configMaps, keyOf(pod));
+  const peers = remotePeersDigest(swarm, readDirectory(swarm, objects));
+  if (!identity || region === undefined || (known && known.metadata.annotations?.[configAnnotation] === peers))
+    return ensured;
   const config = buildConfiguration(context, identity, annotations?.[revisionAnnotation] ?? "", region);
   if (config.kind === "refused") return config;
-  return trackWrite(writes, keyOf(swarm), configMaps, await writer.apply(configMaps, config.object));
+  return trackWrite(
+    writes,
+    keyOf(swarm),
+    configMaps,
+    await writer.apply(configMaps, config.object, { force: known !== undefined }),
+  );
 }

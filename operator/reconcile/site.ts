@@ -59,7 +59,8 @@ export async function publishCard(
 export async function publishDirectory(context: ReconcileContext, { swarm, directory }: Observed): Promise<void> {
   const proven = context.options.validators.directory?.(context.run.key);
   if (!directory || !proven || newestDirectory(directory, proven) !== proven) return;
-  if (swarm.spec.site || proven.sites.length > 1 || directory.sites.length > 1)
+  const hasOthers = [...proven.members, ...directory.members].some(({ site }) => site !== context.object.metadata.name);
+  if (swarm.spec.site || hasOthers || proven.sites.length > 1 || directory.sites.length > 1)
     await write(context, directoryRecord.build(context.object, proven));
 }
 

@@ -35,16 +35,14 @@ const action = fc.oneof(
     weight: 5,
     arbitrary: of("set-seats", { site, members, requiredRegions: mostly<unknown>([undefined], {}, { d: 12 }) }),
   },
-  fc
-    .tuple(seat, key)
-    .map(
-      ([id, next]): ActionDocument => ({
-        kind: "rotate-seat",
-        seat: id,
-        currentKey: validatorKeys(id).blsKey,
-        ...validatorKeys(next),
-      }),
-    ),
+  fc.tuple(seat, key).map(
+    ([id, next]): ActionDocument => ({
+      kind: "rotate-seat",
+      seat: id,
+      currentKey: validatorKeys(id).blsKey,
+      ...validatorKeys(next),
+    }),
+  ),
   of("change-learners", {
     admit: fc.array(fc.record({ seat, learner, peerKey: key.map(keyOf) }), { maxLength: 2 }),
     dismiss: fc.array(fc.record({ seat, learner }), { maxLength: 1 }),

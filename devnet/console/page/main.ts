@@ -1,5 +1,5 @@
 /** The page's entry point: dispatches the swarm's events to the views. */
-import { showSites } from "./sites-panel.ts";
+
 import type { ConsoleEvent, ConsoleSeat, ConsoleSnapshot, ConsoleStats } from "../data-source.ts";
 import { createAudit } from "./audit-trail-status.ts";
 import { createCharts } from "./charts.ts";
@@ -10,6 +10,7 @@ import { createBlocks } from "./recent-blocks-strip.ts";
 import { createPayments } from "./recent-payments-list.ts";
 import { createRegions } from "./region-cards.ts";
 import { createRollout } from "./rollout-progress-panel.ts";
+import { showSites } from "./sites-panel.ts";
 import { createStatTiles } from "./stat-tiles.ts";
 import { createTopology } from "./topology.ts";
 
@@ -93,8 +94,15 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
 }
 
 function showGateway(url: string): void {
-  const how = url.startsWith("https:") ? ["with its bank's client certificate, "] : [html("code", {}, "npx swarm submit FILE"), ", or "];
-  byId("gateway-line", HTMLElement).replaceChildren("Send a pacs.008 file: ", ...how, "POST it to ", html("code", {}, `${url}/iso20022`));
+  const how = url.startsWith("https:")
+    ? ["with its bank's client certificate, "]
+    : [html("code", {}, "npx swarm submit FILE"), ", or "];
+  byId("gateway-line", HTMLElement).replaceChildren(
+    "Send a pacs.008 file: ",
+    ...how,
+    "POST it to ",
+    html("code", {}, `${url}/iso20022`),
+  );
 }
 
 function agreementText({ agreedHeight, divergedAt }: ConsoleStats): string {

@@ -10,12 +10,21 @@ export function showSites({ sites, proposals }: ConsoleSites = { sites: [], prop
   byId("sites", HTMLElement).hidden = !isShared;
   byId("site-rows", HTMLElement).replaceChildren(
     ...sites.map(({ name, power, weight, voting, seats, protocolVersion, hasTurn }) =>
-      row(name, `${power} of ${weight}`, `${voting ?? "?"} of ${seats}`, String(protocolVersion), hasTurn ? "its turn" : "waits"),
+      row(
+        name,
+        `${power} of ${weight}`,
+        String(seats),
+        voting,
+        String(protocolVersion),
+        hasTurn ? "its turn" : "waits",
+      ),
     ),
   );
   byId("proposals", HTMLElement).hidden = !isShared && proposals.length === 0;
   byId("no-proposals", HTMLElement).hidden = proposals.length > 0;
   byId("proposal-rows", HTMLElement).replaceChildren(
-    ...proposals.map(({ id, summary, approvals, expiresAt }) => row(id.slice(0, 8), summary, approvals, expiresAt.slice(0, 16).replace("T", " "))),
+    ...proposals.map(({ id, summary, approvals, expiresAt }) =>
+      row(id.slice(0, 8), summary, approvals, expiresAt.slice(0, 16).replace("T", " ")),
+    ),
   );
 }

@@ -31,11 +31,9 @@ const announcement = z.strictObject({
   port: integer(1, 65_535)
     .optional()
     .meta({ description: "Port for other members. Default: that of the seat's Service." }),
-  rpcPort: integer(1, 65_535)
-    .optional()
-    .meta({
-      description: "Port for other sites' gateways, archivers and operators. Default: that of the seat's Service.",
-    }),
+  rpcPort: integer(1, 65_535).optional().meta({
+    description: "Port for other sites' gateways, archivers and operators. Default: that of the seat's Service.",
+  }),
 });
 
 /** `spec.exposure`. */

@@ -69,12 +69,11 @@ test("a second start continues the chain, and the console shows sites, the turn 
     "singapore",
     "--sign",
     join(folderOf("stockholm"), "owner.hex"),
-    "--yes",
   );
   await eventually(async () => {
-    expect(await page.locator("#proposal-rows").innerText()).toMatch(/singapore.*1 of 3/s);
-    expect(await page.locator("#site-rows").innerText()).toContain("its turn");
-    expect(await page.locator("#health").innerText()).toBe("Settling, every seat votes");
+    expect(await page.locator("#proposal-rows").textContent()).toMatch(/singapore.*1 of 3/s);
+    expect(await page.locator("#site-rows").textContent()).toContain("its turn");
+    expect(await page.locator("#health").textContent()).toBe("Settling, every seat votes");
   });
   expect(await page.locator("#site-rows th").allTextContents()).toEqual([
     "frankfurt",

@@ -3176,6 +3176,25 @@ spec:
                           description: Reason, or what the transaction waits for; may be empty.
                           type: string
                           maxLength: 1024
+                turn:
+                  description: The turns in which sites begin drains, restarts and scaling. Unset with a single site.
+                  type: object
+                  required:
+                    - sites
+                    - nextAt
+                  properties:
+                    sites:
+                      description: Sites whose turn it is.
+                      type: array
+                      maxItems: 256
+                      items:
+                        type: string
+                        maxLength: 63
+                      x-kubernetes-list-type: atomic
+                    nextAt:
+                      description: When this site's open or next turn begins.
+                      type: string
+                      format: date-time
                 rollout:
                   description: The current or last rollout.
                   type: object

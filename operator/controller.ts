@@ -3,6 +3,7 @@
  * each swarm.
  */
 
+import { closeTurn } from "./apply/close-turn.ts";
 import { type Controller, type ControllerOptions, runController } from "./kube/controller-runtime.ts";
 import type { WatchedKind } from "./kube/informers.ts";
 import {
@@ -26,7 +27,7 @@ import { updateSwarmMetrics } from "./swarm-metrics.ts";
 
 export interface OperatorOptions
   extends Omit<ReconcileOptions, "seesNodes">,
-    Omit<ControllerOptions, "kinds" | "reconcile" | "name" | "clock" | "onScrape"> {}
+    Omit<ControllerOptions, "kinds" | "reconcile" | "name" | "clock" | "onScrape" | "onShutdown"> {}
 
 /** Starts at once. Only an operator of the whole cluster watches nodes, because no namespace holds them. */
 export function startOperator(options: OperatorOptions): Controller {
@@ -72,6 +73,7 @@ export function startOperator(options: OperatorOptions): Controller {
     name: operatorName,
     kinds,
     reconcile: createReconciler({ ...options, seesNodes }),
+    onShutdown: (tools) => Promise.all(tools.objects.list(validatorSwarms).map((swarm) => closeTurn(tools, swarm))),
     onScrape: (objects, leads) => updateSwarmMetrics(options.metrics, leads ? objects : undefined, options.validators),
   });
 }

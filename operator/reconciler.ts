@@ -2,6 +2,7 @@
  * Reconciles one swarm: observe, plan, update the status, perform the actions. The operator is level-triggered: every
  * reconcile starts from the current state.
  */
+import { closeTurn } from "./apply/close-turn.ts";
 import { createExpectations } from "./apply/pending-write-expectations.ts";
 import { createRefusals } from "./apply/rejected-request-tracker.ts";
 import { createStatusWriter } from "./apply/status-writer.ts";
@@ -42,12 +43,13 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
     const context = { options, run, object, now, writes, refusals, statusWriter, onProblem };
 
+    const giveUp = (result: RunResult) => closeTurn(run, object).then(() => result);
     const observed = observeAndPlan(context);
-    if (observed.kind === "unclear") return reportBlocked(context, observed.finding);
+    if (observed.kind === "unclear") return giveUp(await reportBlocked(context, observed.finding));
     const prepared = await ensurePrerequisites(context, observed, keys);
-    if (prepared.kind !== "prepared") return prepared;
+    if (prepared.kind !== "prepared") return giveUp(prepared);
     const updated = await updateStatus(context, observed);
-    if (updated.kind !== "updated") return updated;
+    if (updated.kind !== "updated") return giveUp(updated);
     return executePlan(context, observed, prepared, updated);
   }
 
@@ -67,6 +69,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     onProblem(key, { reason: "InternalError", message: stack ?? message });
     const object = objects.get(validatorSwarms, key);
     const sentence = `A bug in the operator prevents its work on this swarm: ${message}. It changes nothing, and tries again.`;
+    if (object) await closeTurn(run, object);
     if (object)
       await createStatusWriter({ run, object, writes, now: clock.wall(), onProblem }).report({
         reason: "InternalError",

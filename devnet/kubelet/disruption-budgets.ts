@@ -80,7 +80,9 @@ export function evaluateEviction(
   const status = computeBudgetStatus(budget, neighbours);
   const healthy = numberAt(status, "currentHealthy") ?? 0;
   const desired = numberAt(status, "desiredHealthy") ?? 0;
-  if (!isReady(pod["status"]) && healthy >= desired) return { kind: "allowed", budget };
+  const allowsUnready =
+    textAt(budget["spec"], "unhealthyPodEvictionPolicy") === "AlwaysAllow" || (desired > 0 && healthy >= desired);
+  if (!isReady(pod["status"]) && allowsUnready) return { kind: "allowed", budget };
   return (numberAt(status, "disruptionsAllowed") ?? 0) > 0
     ? { kind: "allowed", budget }
     : {

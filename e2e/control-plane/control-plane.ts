@@ -72,7 +72,7 @@ const readyTimeoutMs = 90_000;
 
 /** Resolves when the API server and the controllers are ready. On timeout, throws with the tail of the log. */
 export async function startControlPlane(
-  binary: Binary,
+  binary: Pick<Binary, "path" | "kubectl">,
   options: ControlPlaneOptions = withoutNodes,
 ): Promise<ControlPlane> {
   const directory = createTempDirectory();
@@ -91,7 +91,7 @@ export async function startControlPlane(
 }
 
 async function startComponents(
-  binary: Binary,
+  binary: Pick<Binary, "path" | "kubectl">,
   options: ControlPlaneOptions,
   directory: string,
   running: Component[],
@@ -347,7 +347,7 @@ async function callEtcd(etcd: string, path: string, body: unknown): Promise<unkn
 }
 
 /** Runs kubectl with the `kubeconfig` of this directory. */
-export function createKubectl({ kubectl }: Tools, directory: string): ApiServerAccess["kubectl"] {
+export function createKubectl({ kubectl }: Pick<Tools, "kubectl">, directory: string): ApiServerAccess["kubectl"] {
   const env = {
     ...process.env,
     KUBECONFIG: join(directory, "kubeconfig"),

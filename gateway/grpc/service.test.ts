@@ -122,13 +122,13 @@ test("a client that reads no results is not read either, and holds nothing once 
   const call = openSubmission(session, asSender);
   for (let n = 0; n < 5; n++) call.send(Array(1_000).fill({ xml: "x".repeat(200) }));
   openFeed(session, Feed.REPORTS, "", asSender);
-  await expect.poll(usedQuotas).toEqual([24, 0, 206_000, 2]);
+  await until(() => received.mock.calls.length > 0);
   for (let before = 0; before !== received.mock.calls.length; ) {
     before = received.mock.calls.length;
     for (let n = 0; n < 5; n++) await it.get("/healthz");
   }
   expect(received.mock.calls.length).toBeLessThan(300);
-  expect(usedQuotas()).toEqual([24, 0, 206_000, 2]);
+  await expect.poll(usedQuotas).toEqual([24, 0, 206_000, 2]);
   expect(call.stream.writableLength).toBeGreaterThan(0);
   session.destroy();
   await expect.poll(usedQuotas).toEqual([0, 0, 0, 0]);

@@ -427,6 +427,13 @@ export const status = z.strictObject({
   membershipChange: membershipChange.optional().meta({ description: "The current change of the validator set." }),
   capacity: capacity.optional().meta({ description: "What the declared capacity needs." }),
   governance: governance.optional().meta({ description: "Who governs the chain. Unset until a quorum has proven it." }),
+  turn: z
+    .strictObject({
+      sites: z.array(name()).max(256).meta({ description: "Sites whose turn it is." }),
+      nextAt: time().meta({ description: "When this site's open or next turn begins." }),
+    })
+    .optional()
+    .meta({ description: "The turns in which sites begin drains, restarts and scaling. Unset with a single site." }),
   rollout: rollout.optional().meta({ description: "The current or last rollout." }),
   canary: canary.optional().meta({ description: "The canary that the spec asks for. Unset: none." }),
   archive: z

@@ -45,6 +45,8 @@ export interface ControllerOptions extends Omit<InformerOptions, "onKey" | "onOb
   readonly graceMs?: number;
   readonly limits?: Partial<QueueLimits>;
   readonly onObservation?: (observation: ControllerObservation) => void;
+  /** The leader's last writes at shutdown, after all runs have ended. */
+  readonly onShutdown?: (tools: Pick<Run, "objects" | "writer">) => Promise<unknown>;
   /** Called before each scrape, for metrics that are read from the objects. */
   readonly onScrape?: (objects: ObjectCache, leads: boolean) => void;
 }
@@ -155,7 +157,8 @@ export function runController(options: ControllerOptions): Controller {
   async function shutDown(): Promise<void> {
     await waitForAbort(signal);
     const graceTimer = new AbortController();
-    await Promise.race([queue.drain().then(events.flush), sleep(clock, graceMs, graceTimer.signal)]);
+    const finish = () => term && options.onShutdown?.({ objects: watched.objects, writer: term.writer });
+    await Promise.race([queue.drain().then(finish).then(events.flush), sleep(clock, graceMs, graceTimer.signal)]);
     graceTimer.abort();
     halt.abort();
   }

@@ -27,6 +27,8 @@ export function budgetObject(swarm: StoredObject, { budget, version, held, minAv
     },
     spec: {
       minAvailable,
+      // Otherwise Kubernetes 1.34 refuses to evict an unready pod while none is ready, although none has to be.
+      ...(minAvailable === 0 && { unhealthyPodEvictionPolicy: "AlwaysAllow" }),
       selector: {
         matchLabels: labels,
         ...(held.length > 0 ? { matchExpressions: [{ key: seatLabel, operator, values: held }] } : {}),

@@ -65,6 +65,7 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
     canary: canaryOf(spec),
     allowSettlementPause: spec.disruption.allowSettlementPause,
     retainPolicy: spec.storage.retainPolicy,
+    takesTurns: true,
     paused: spec.paused,
     hibernate: spec.hibernate,
     replaced: known.replaced ?? [],
@@ -93,6 +94,7 @@ export function memoryOf(
     lost: lost.map((each) => ({ ...each, since: parseTime(each.since) })),
     epoch,
     refused: refused && { ...refused, at: parseTime(refused.at) },
+    ...(status.turn && { turnAt: parseTime(status.turn.nextAt) }),
     ...(canary ? { canary: deserializeTrial(canary) } : {}),
     ...(revision === undefined ? {} : { revision: nameOf(revision) }),
     ...(rollout ? { rollout: renamed(deserializeRolloutState(rollout), nameOf) } : {}),
@@ -175,6 +177,7 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
       ...(runBy === undefined ? {} : { runBy }),
     })),
     ...(snapshot.genesis && { sites: [...status.sites], requiredRegions: [...status.requiredRegions] }),
+    ...(status.turn && { turn: { sites: [...status.turn.sites], nextAt: formatTime(status.turn.nextAt) } }),
     ...(lock ? { disruptionLock: serializeLock(lock) } : {}),
     ...(lock && change
       ? {

@@ -99,6 +99,8 @@ export interface Desired {
   readonly allowSettlementPause: boolean;
   /** Whether volumes outlive the swarm (`Retain`) or are deleted with it (`Delete`). */
   readonly retainPolicy: "Retain" | "Delete";
+  /** False only in models whose clock stands still. */
+  readonly takesTurns?: boolean;
   readonly paused: boolean;
   readonly hibernate: boolean;
   /** Identities that a person has marked for replacement. */

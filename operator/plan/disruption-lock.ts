@@ -14,6 +14,7 @@ import type { Disruption, DisruptionLock, RefusedTransaction, SetMember } from "
 import { byZone, faultPower, powerOf, regionPower } from "./placement.ts";
 import { isBroken, isOutdated } from "./rolling-update.ts";
 import type { Decision } from "./sub-planner-decision-types.ts";
+import { turnOf } from "./turns.ts";
 
 /**
  * How long to wait before a transaction that is in no block is submitted again, ms: an epoch ends within a second or
@@ -277,6 +278,14 @@ const rules: readonly Rule[] = [
         };
     }
     return undefined;
+  },
+  /** Comes last, so that an obstacle which will outlast the wait is named first. Repairs take no power, and no turn. */
+  function itIsThisSitesTurn(facts, chain, claim) {
+    const takesPower = claim.transaction
+      ? confirmedPower(remainingMembers(chain, claim), chain) < chain.available ||
+        powerOf(nextMembers(chain, claim)) > chain.total
+      : !isDown(facts, chain, claim);
+    return takesPower ? turnOf(facts)?.obstacle : undefined;
   },
 ];
 

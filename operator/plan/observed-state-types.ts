@@ -303,6 +303,8 @@ export interface PlannerState {
   readonly rollout?: GreenRollout | undefined;
   /** The last rollout that was rolled back, kept while the spec still asks for its revision. */
   readonly failedRollout?: FailedRollout | undefined;
+  /** `Turn.nextAt` of the last plan. */
+  readonly turnAt?: number | undefined;
 }
 
 /** Progress of a canary trial. */

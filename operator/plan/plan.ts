@@ -23,6 +23,7 @@ import { planScale } from "./scale.ts";
 import { planProfile, planStanding, planUngranted } from "./site-profile.ts";
 import { computeStatus, type SwarmStatus } from "./status.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
+import { turnOf } from "./turns.ts";
 
 export interface Plan {
   /** Actions in order; the first that fails ends the round. */
@@ -89,9 +90,11 @@ export function plan(desired: Desired, snapshot: Snapshot, now: number): Plan {
   };
 }
 
-function selectPlanners({ desired, snapshot, standing }: Facts): readonly SubPlanner[] {
+function selectPlanners(facts: Facts): readonly SubPlanner[] {
+  const { desired, snapshot, standing } = facts;
   if (snapshot.swarm.deleting) return [planDeletion];
-  if (desired.paused) return [];
+  // Other sites rely on this one's budget to close.
+  if (desired.paused) return turnOf(facts) ? [planBudgets] : [];
   if (desired.hibernate) return [planFinalizer, planHibernation];
   return standing === "expelled" ? [planFinalizer, planStanding, planPods] : activePlanners;
 }
@@ -107,5 +110,5 @@ function requeueDelayMs(facts: Facts, decisions: readonly Decision[]): number {
     loss && !loss.due ? [Math.max(1_000, loss.since + desired.identityTimeout - now)] : [],
   );
   const pace = decisions.some(({ kind }) => kind !== "wait") ? 1_000 : decisions.length > 0 ? 10_000 : 60_000;
-  return Math.min(pace, samplingRequestOf(facts)?.every ?? pace, ...ends);
+  return Math.min(pace, samplingRequestOf(facts)?.every ?? pace, turnOf(facts)?.recheckMs ?? pace, ...ends);
 }

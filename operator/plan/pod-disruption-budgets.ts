@@ -8,6 +8,7 @@ import type { Facts } from "./derived-facts.ts";
 import type { Budget, SetMember } from "./observed-state-types.ts";
 import { byZone, powerOf, regionPower } from "./placement.ts";
 import { act, type Decision } from "./sub-planner-decision-types.ts";
+import { turnOf } from "./turns.ts";
 
 /**
  * Names of the two budgets. No swarm has a name with a dot, so that the second name never collides with another swarm's
@@ -25,6 +26,8 @@ export interface Evictions {
   readonly held: ReadonlyMap<string, string>;
   /** Why no seat may leave now, as a sentence; "" when one may. */
   readonly obstacle: string;
+  /** The obstacle in one word. */
+  readonly reason: string;
 }
 
 /** Computes how many seats the protocol can lose at this moment. */
@@ -45,14 +48,16 @@ export function evictionsOf(facts: Facts, chain: Chain): Evictions {
   const taken = lock?.power ?? 0;
   const left = fault - taken - powerOf(silent);
   const regions = maxByCoverage(facts, chain, free, silent) - (taken > 0 ? 1 : 0);
-  const maxUnavailable = trusted ? Math.max(0, Math.min(maxSeatsWithin(free, left), regions)) : 0;
-  const now = Math.max(0, maxUnavailable - away.length);
-  return {
-    maxUnavailable,
-    now,
-    held,
-    obstacle: now > 0 ? "" : describeObstacle(facts, chain, held, [...silent, ...away]),
-  };
+  const tolerated = trusted ? Math.max(0, Math.min(maxSeatsWithin(free, left), regions)) : 0;
+  const turn = turnOf(facts);
+  // A seat that is down needs no turn, so that its node can be drained.
+  const down = turn ? away.filter(({ id }) => !chain.liveMembers.has(id)).length : 0;
+  const maxUnavailable = Math.max(down, turn?.obstacle ? 0 : tolerated);
+  const { reason, message: obstacle } =
+    tolerated > away.length
+      ? (turn?.obstacle ?? { reason: "", message: "" })
+      : { reason: "InsufficientSeats", message: describeObstacle(facts, chain, held, [...silent, ...away]) };
+  return { maxUnavailable, now: Math.max(0, maxUnavailable - away.length), held, obstacle, reason };
 }
 
 const managed = ({ current }: Chain) => current.members.filter((member) => member.managed);
@@ -139,8 +144,8 @@ export function planBudgets(facts: Facts): readonly Decision[] {
   const fixed = seats.filter((id) => held.has(id)).sort();
   const [open, closed] = [openBudget(desired.name), heldBudget(desired.name)];
   const known = (name: string) => snapshot.budgets.find(({ budget }) => budget === name);
-  // Without a quorum of reports the existing budget stays: the API server still counts readiness.
-  const keeps = !chain.trusted && known(open) !== undefined;
+  // Without a quorum of reports the existing budget stays: the API server still counts readiness, but only in this site.
+  const keeps = !chain.trusted && !turnOf(facts) && known(open) !== undefined;
   const wanted: readonly Omit<Budget, "version">[] = keeps
     ? []
     : [

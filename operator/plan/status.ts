@@ -20,6 +20,7 @@ import { waitForOtherSites } from "./repair.ts";
 import { describeSites, describeStanding, type SiteStatus } from "./sites.ts";
 import type { Decision, Topic } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
+import { type Turn, turnOf } from "./turns.ts";
 
 export interface SeatStatus {
   readonly seat: string;
@@ -56,6 +57,8 @@ export interface SwarmStatus {
   readonly requiredRegions: readonly { readonly name: string; readonly power: number }[];
   /** What the disruption lock is held for; "" when it is free. */
   readonly disruption: string;
+  /** Undefined with a single site. */
+  readonly turn: Turn | undefined;
   /** Undefined when the spec asks for no canary. */
   readonly canary: CanaryStatus | undefined;
   /** Undefined before genesis. */
@@ -68,6 +71,7 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
   const { chain, snapshot, seats } = facts;
   const members = chain?.current.members.filter(({ managed }) => managed) ?? [];
   const trial = nextTrial(facts);
+  const turn = turnOf(facts);
   const rollouts = nextRollout(facts);
   const here = seats.filter(({ plan, member }) => plan ?? member);
   return {
@@ -84,6 +88,7 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
     sites: describeSites(facts.desired, chain),
     requiredRegions: Object.entries(chain?.current.requiredRegions ?? {}).map(([name, power]) => ({ name, power })),
     disruption: snapshot.lock?.id ?? "",
+    turn,
     conditions: computeConditions(facts, decisions, rollouts, now),
     canary: describeCanary(facts, trial, decisions),
     rollout: describeRollout(facts, rollouts, decisions),
@@ -91,6 +96,7 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
       ...nextPlannerState(facts, decisions, greenGenerations(rollouts.rollout, facts.memory)),
       ...(trial ? { canary: trial } : {}),
       ...omitAbsent(rollouts),
+      ...(turn && { turnAt: turn.nextAt }),
     },
   };
 }
@@ -215,7 +221,9 @@ function progressingCondition(facts: Facts, decisions: readonly Decision[]): Con
   const { desired, snapshot } = facts;
   if (desired.paused && !snapshot.swarm.deleting)
     return no("Paused", "The operator changes nothing, because spec.paused is true.");
-  const busy = decisions.find(({ kind }) => kind === "act" || kind === "claim" || kind === "remember");
+  // A site's budget opens and closes with every turn, also at rest.
+  const isRoutine = (topic: Topic) => topic === "Eviction" && facts.memory.turnAt !== undefined;
+  const busy = decisions.find(({ kind, topic }) => kind !== "wait" && !isRoutine(topic));
   if (busy?.kind === "act") return yes(busy.action.reason, busy.action.message);
   if (busy?.kind === "claim") {
     // The disruption lock refuses a claim with its message, followed by the obstacle.
@@ -356,8 +364,8 @@ function zonesCondition({ chain, desired }: Facts): ConditionValue {
 function evictionCondition(facts: Facts): ConditionValue {
   const { chain, desired } = facts;
   if (!chain || desired.hibernate) return yes("NotRunning", "No seat is expected to vote.");
-  const { now, held, obstacle } = evictionsOf(facts, chain);
-  if (now === 0) return no("InsufficientSeats", obstacle);
+  const { now, held, obstacle, reason } = evictionsOf(facts, chain);
+  if (now === 0) return no(reason, obstacle);
   const stay = [...held.values()].join(" ");
   return yes("SufficientSeats", `${now} ${now === 1 ? "seat" : "seats"} may be evicted now. ${stay}`.trimEnd());
 }

@@ -1,5 +1,6 @@
 /** The last step of a reconcile: applies what needs no plan, and performs the plan's actions in order. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { closeTurn } from "../apply/close-turn.ts";
 import { ensured } from "../apply/ensure-result.ts";
 import { ensureNetworkPolicy } from "../apply/network-policy-and-services.ts";
 import { type PerformContext, performAction } from "../apply/perform-action.ts";
@@ -35,6 +36,7 @@ export async function executePlan(
     const finding = { reason: "RevisionNotRecorded", message: prepared.recorded.message };
     context.onProblem(context.run.key, finding);
     refused.add(finding);
+    await closeTurn(context.run, context.object);
     await refused.flush();
     return { kind: "retry" };
   }

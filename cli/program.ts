@@ -2,6 +2,7 @@
 
 import { Argument, Command, CommanderError } from "commander";
 import { addAuditCommands } from "./audit/commands.ts";
+import { addGovernanceCommands } from "./governance/commands.ts";
 import { type ExitCode, exitCodes } from "./output/exit-codes.ts";
 import { type Output, sanitizeForTerminal } from "./output/output.ts";
 import type { OutputOptions } from "./parsing/arguments.ts";
@@ -16,7 +17,7 @@ import {
 } from "./parsing/completion.ts";
 import { addAnchorCommands, addArchiveCommands, addPaymentCommands, addProofCommands } from "./payments/commands.ts";
 import { addSiteCommands } from "./sites/commands.ts";
-import { addGovernanceCommands, addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
+import { addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
 
 export interface Program {
   /** Runs one command line and resolves with the exit code. */

@@ -2099,7 +2099,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     institutions:
-                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference or a webhook."
+                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference or a webhook."
                       type: array
                       default: []
                       maxItems: 500
@@ -3130,10 +3130,9 @@ spec:
                   required:
                     - threshold
                     - keys
-                    - sequence
                   properties:
                     threshold:
-                      description: Number of signatures that a governance transaction needs.
+                      description: Number of approvals that a proposal needs.
                       type: integer
                       format: int64
                       minimum: 0
@@ -3146,36 +3145,123 @@ spec:
                         type: string
                         maxLength: 64
                       x-kubernetes-list-type: atomic
-                    sequence:
-                      description: Number of governance transactions executed so far. The next transaction carries this number.
-                      type: integer
-                      format: int64
-                      minimum: 0
-                      maximum: 9007199254740991
-                    transaction:
-                      description: Last governance transaction submitted by a user (`swarm govern`).
-                      type: object
-                      required:
-                        - id
-                        - outcome
-                        - message
-                      properties:
-                        id:
-                          description: SHA-256 of the transaction, hexadecimal.
-                          type: string
-                          maxLength: 64
-                        outcome:
-                          description: "Outcome on the chain. Superseded: another transaction was executed first, and no validator knows this one."
-                          type: string
-                          enum:
-                            - Pending
-                            - Granted
-                            - Refused
-                            - Superseded
-                        message:
-                          description: Reason, or what the transaction waits for; may be empty.
-                          type: string
-                          maxLength: 1024
+                    faultModel:
+                      description: The chain's fault model.
+                      type: string
+                      enum:
+                        - Byzantine
+                        - Crash
+                    holders:
+                      description: Holders of voting power, with their keys.
+                      type: array
+                      maxItems: 65
+                      items:
+                        type: object
+                        required:
+                          - name
+                          - power
+                          - weight
+                          - zones
+                        properties:
+                          name:
+                            description: Name of the site; empty for all seats without one.
+                            type: string
+                            maxLength: 63
+                          owner:
+                            description: Public key of its owner.
+                            type: string
+                            maxLength: 64
+                          operator:
+                            description: Public key of its operator.
+                            type: string
+                            maxLength: 64
+                          power:
+                            description: Voting power that it holds.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          weight:
+                            description: Voting power that it is granted.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          zones:
+                            description: Residency zones whose private data it may hold.
+                            type: array
+                            maxItems: 32
+                            items:
+                              type: string
+                              maxLength: 64
+                            x-kubernetes-list-type: atomic
+                      x-kubernetes-list-type: atomic
+                    proposals:
+                      description: Open proposals.
+                      type: array
+                      maxItems: 256
+                      items:
+                        type: object
+                        required:
+                          - id
+                          - summary
+                          - expiresAt
+                          - approvals
+                        properties:
+                          id:
+                            description: Digest that approvals sign, hexadecimal.
+                            type: string
+                            maxLength: 64
+                          summary:
+                            description: What it does, in one line.
+                            type: string
+                            maxLength: 256
+                          expiresAt:
+                            description: When it lapses, RFC 3339.
+                            type: string
+                            maxLength: 32
+                          approvals:
+                            description: Public keys that have approved it.
+                            type: array
+                            maxItems: 32
+                            items:
+                              type: string
+                              maxLength: 64
+                            x-kubernetes-list-type: atomic
+                          document:
+                            description: The proposal as JSON. Unset if the status has no room for it.
+                            type: string
+                            maxLength: 65536
+                      x-kubernetes-list-type: atomic
+                    transactions:
+                      description: The last transactions that users submitted through this swarm.
+                      type: array
+                      maxItems: 16
+                      items:
+                        type: object
+                        required:
+                          - id
+                          - outcome
+                          - message
+                        properties:
+                          id:
+                            description: ID that its submitter chose.
+                            type: string
+                            maxLength: 64
+                          outcome:
+                            description: "Recorded: the proposal needs more approvals. Superseded: a later order of the same key was executed first."
+                            type: string
+                            enum:
+                              - Pending
+                              - Recorded
+                              - Granted
+                              - Refused
+                              - Superseded
+                          message:
+                            description: Reason, or what the transaction waits for; may be empty.
+                            type: string
+                            maxLength: 1024
+                      x-kubernetes-list-type: atomic
                 turn:
                   description: The turns in which sites begin drains, restarts and scaling. Unset with a single site.
                   type: object

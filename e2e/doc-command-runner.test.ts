@@ -93,8 +93,6 @@ test("untested blocks are few and each gives a reason", () => {
     blocks.flatMap((each) => (each.skipReason ? [`${link}: ${each.skipReason}`] : [])),
   );
   expect(untried).toEqual([
-    "operations/governance.md#a-bank-that-lost-its-only-validator: another bank",
-    "operations/governance.md#a-bank-that-lost-its-only-validator: another bank",
     "operations/hardware-keys.md#a-key-in-aws-kms: an AWS account",
     "operations/install.md#the-image: a registry",
     "operations/install.md#end-to-end-tests: kind",

@@ -1,5 +1,5 @@
 /**
- * Parses changes that people write for `swarm govern`: the action of a governance transaction (docs/operations/governance.md),
+ * Parses changes that people write for `swarm propose` and `swarm order`: the action of a governance transaction (docs/operations/governance.md),
  * with amounts in major units.
  */
 import { parse, stringify } from "yaml";
@@ -8,29 +8,61 @@ import { minorUnits } from "../../operator/api/spec/amounts.ts";
 import { issueToProblems } from "../../operator/api/validation-errors.ts";
 import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { currencyOf } from "../../protocol/ledger/currencies.ts";
-import { type ActionDocument, actionSchema } from "../../protocol/ledger/governance-transaction.ts";
+import { type Action, type ActionDocument, actionSchema } from "../../protocol/ledger/governance-transaction.ts";
+import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 
-const fieldsByKind = new Map(actionSchema.options.map(({ shape }) => [shape.kind.value as string, Object.keys(shape)]));
+const kinds: readonly string[] = actionSchema.options.map(({ shape }) => shape.kind.value);
 
-/** Reads YAML. `epoch` is the current one, for an action that has to name it and does not. */
-export function readChange(
-  text: string,
-  epoch: number,
-): { readonly kind: "change"; readonly action: ActionDocument } | Failed {
-  const usageError = (reason: string) => failed(exitCodes.usage, reason);
+type Change = { readonly kind: "change"; readonly action: Action } | Failed;
+
+export interface ChangeOptions {
+  /** YAML file with the change. */
+  readonly filename?: string;
+  /** `BIC:CURRENCY` or `BIC:CURRENCY:BALANCE`. */
+  readonly account?: readonly string[];
+  readonly threshold?: number;
+}
+
+const usageError = (reason: string) => failed(exitCodes.usage, reason);
+
+/** Reads the change that a command line names: `admit CARD`, `expel SITE`, or a file. */
+export function readProposedChange(words: readonly string[], { filename, account, threshold }: ChangeOptions): Change {
+  const [verb, subject = ""] = words;
+  if (filename !== undefined && !verb && !account && threshold === undefined) return withYaml(filename, readChange);
+  const isShort = filename === undefined && words.length === 2;
+  if (isShort && verb === "expel" && !account) return readChange({ kind: "expel-site", site: subject, threshold });
+  if (!isShort || verb !== "admit")
+    return usageError(
+      "Name one change: admit CARD [--account …] [--threshold N], expel SITE [--threshold N], or -f FILE.",
+    );
+  const accounts = account?.map((each) => {
+    const [institution, currency, ...balance] = each.split(":");
+    return { institution, currency, openingBalance: balance.join(":") || "0" };
+  });
+  return withYaml(subject, (card) => readChange({ kind: "admit-site", card, accounts, threshold }));
+}
+
+function withYaml(file: string, use: (document: unknown) => Change): Change {
+  const text = readInput(file)?.toString("utf8");
+  if (text === undefined) return usageError(`${file} cannot be read.`);
   let document: unknown;
   try {
     document = parse(text, { maxAliasCount: 100 });
   } catch (error) {
-    return usageError(`The change is not valid YAML: ${error instanceof Error ? error.message.split("\n")[0] : error}`);
+    return usageError(`${file} is not valid YAML: ${error instanceof Error ? error.message.split("\n")[0] : error}`);
   }
-  const fields = fieldsByKind.get(textAt(document, "kind"));
-  if (!isRecord(document) || !fields) return usageError(`kind: Must be one of ${[...fieldsByKind.keys()].join(", ")}.`);
-  const dated = fields.includes("epoch") ? { epoch, ...document } : document;
+  return use(document);
+}
+
+export function readChange(document: unknown): Change {
+  if (!isRecord(document) || !kinds.includes(textAt(document, "kind")))
+    return usageError(`kind: Must be one of ${kinds.join(", ")}.`);
+  // A card is signed as it is, with amounts in minor units.
+  const { card, ...written } = document;
   const inexact: string[] = [];
-  const converted = mapAmounts(dated, (amount, digits) => {
+  const converted = mapAmounts(written, (amount, digits) => {
     const isAmount = digits !== undefined && /^\d{1,15}(\.\d+)?$/.test(amount);
     const minor = isAmount ? minorUnits(amount, digits) : undefined;
     if (minor === undefined) inexact.push(amount);
@@ -38,7 +70,7 @@ export function readChange(
   });
   if (inexact.length > 0)
     return usageError(`${inexact.join(", ")}: Must be an amount of the currency, such as 25000000.00.`);
-  const parsed = actionSchema.safeParse(converted, { reportInput: true });
+  const parsed = actionSchema.safeParse(card === undefined ? converted : { ...converted, card }, { reportInput: true });
   if (parsed.success) return { kind: "change", action: parsed.data };
   const problems = parsed.error.issues.flatMap(issueToProblems).map(({ field, message }) => `${field}: ${message}`);
   return usageError(problems.join("\n"));

@@ -25,23 +25,22 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     device.close();
   });
 
-  test("shows its public key, and signs a governance transaction that a key in a file signs after it", async () => {
+  test("shows its public key, and approves a proposal beside a key in a file", async () => {
     const { env } = device;
     const key = device.uri("council", "first");
     expect(await cluster.run(["public-key", key], { env })).toEqual({ code: 0, out: `${keys[0]}\n`, err: "" });
 
-    const governance = { threshold: 3, keys, sequence: 5 };
+    const governance = { threshold: 3, keys };
     cluster.put(swarmResource, "quickstart", { ...quickstart(), status: healthyStatus({ governance }) });
     const file = (name: string) => join(cluster.home.path, name);
     writeFileSync(file("fund.yaml"), "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 1000.5 }");
     writeFileSync(file("2.hex"), seeds[1]!.toString("hex"));
-    const govern = (...args: string[]) => cluster.run(["govern", "quickstart", ...args], { env });
-    const first = await govern("--sign", key, "-f", file("fund.yaml"));
-    expect([first.code, first.err]).toEqual([0, expect.stringContaining("2 of 3 signatures are missing")]);
-    writeFileSync(file("signed"), first.out);
-    const second = await govern("--sign", file("2.hex"), "--transaction", file("signed"));
-    const parsed = parseTransaction(Buffer.from(second.out, "base64"));
-    if (parsed.kind !== "ok") throw new Error(second.err);
-    expect(parsed.value.signatures.map((signature) => signature.key)).toEqual([0, 1]);
+    writeFileSync(
+      file("proposal"),
+      (await cluster.run(["propose", "quickstart", "-f", file("fund.yaml"), "--export"])).out,
+    );
+    const { out, err } = await cluster.run(["approve", "-f", file("proposal"), "--sign", key, file("2.hex")], { env });
+    const approvals = keys.toSorted().map((each) => ({ key: each }));
+    expect(parseTransaction(Buffer.from(out, "base64")), err).toMatchObject({ value: { approvals } });
   });
 });

@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { governance } from "../../operator/api/governance-status.ts";
 import { unreachablePeers } from "../../operator/api/status.ts";
 import {
   dayResultSchema,
@@ -273,13 +274,14 @@ const governResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
   transaction: text("SHA-256 of the signed transaction, hexadecimal."),
-  outcome: z.enum(["Granted", "Refused", "Superseded", "Pending"]).meta({
+  proposal: text("ID of the proposal; empty for an order."),
+  outcome: z.enum(["Granted", "Recorded", "Refused", "Superseded", "Pending"]).meta({
     description:
-      "Answer of the chain. `Superseded`: another transaction was executed first. `Pending`: no answer in time.",
+      "Answer of the chain. `Recorded`: the proposal needs more approvals. `Superseded`: a later order was executed first. `Pending`: no answer in time.",
   }),
   message: text("Reason, in a sentence; may be empty."),
 });
-/** JSON output of `swarm govern` for a transaction with enough signatures. */
+/** JSON output of the commands that submit a governance transaction. */
 export type GovernResult = Readonly<z.infer<typeof governResultSchema>>;
 
 const publicKeyResultSchema = z.object({ publicKey: text("Ed25519 public key, 32 bytes in hexadecimal.") });
@@ -424,7 +426,11 @@ export const outputSchemas = {
     resume: rolloutControlResultSchema,
     rollback: rolloutControlResultSchema,
   },
-  govern: governResultSchema,
+  propose: governResultSchema,
+  proposals: governance.pick({ threshold: true, proposals: true }),
+  approve: governResultSchema,
+  order: governResultSchema,
+  relay: governResultSchema,
   "public-key": publicKeyResultSchema,
   explain: explainResultSchema,
   logs: logLine,

@@ -1,6 +1,5 @@
 /** Commands on swarms. Each command's code is loaded only when it runs. */
 
-import type { GovernOptions } from "../governance/govern.ts";
 import { parseCount, parseName, parseSeconds } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { ApplyOptions } from "./apply.ts";
@@ -124,31 +123,6 @@ export function addObjectCommands({ command, onCluster, inCluster }: CommandBuil
     .action((named: string, options: ClusterCommandOptions<DeleteOptions>) =>
       inCluster(options, async (cluster, output) =>
         (await import("./delete.ts")).deleteSwarm(cluster, named, options, output),
-      ),
-    );
-}
-
-/** Adds the commands that need keys of the governance set. */
-export function addGovernanceCommands({ command, onCluster, inCluster }: CommandBuilder): void {
-  onCluster(
-    command(
-      "govern",
-      "Change the chain's institutions, money, limits or keys, with a transaction signed by the governance keys.",
-    ),
-  )
-    .argument("<name>", "name of the swarm", parseName)
-    .option(
-      "--sign <file...>",
-      "governance keys: key files, or what a key file can contain (docs/operations/hardware-keys.md)",
-    )
-    .option("-f, --filename <file>", "YAML file with the change (docs/operations/governance.md), - for standard input")
-    .option("--transaction <file>", "transaction that others have signed, to which your signatures, if any, are added")
-    .option("--as-owner", "sign as the owner of the seat, or as the institution, that the change names", false)
-    .option("--print", "print the signed transaction, for others to submit", false)
-    .option("--timeout <seconds>", "how long to wait for the chain's answer", parseSeconds, 60)
-    .action((named: string, options: ClusterCommandOptions<GovernOptions>) =>
-      inCluster(options, async (cluster, output) =>
-        (await import("../governance/govern.ts")).governSwarm(cluster, named, options, output),
       ),
     );
 }

@@ -57,8 +57,8 @@ async function giveGatewaysKey(name: string): Promise<string> {
 }
 
 async function govern(signer: string, change: object, outcome = "granted"): Promise<void> {
-  const role = signer === "governor" ? [] : ["--as-owner"];
-  const args = ["govern", "quickstart", ...role, "--sign", `${signer}.hex`, "-f", "-"];
+  const command = signer === "governor" ? "propose" : "order";
+  const args = [command, "quickstart", "--sign", `${signer}.hex`, "-f", "-"];
   const { out, err } = await home.run(args, { input: JSON.stringify(change), env: { SWARM_DIR: directory } });
   expect(out, err).toContain(outcome);
 }

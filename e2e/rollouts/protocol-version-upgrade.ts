@@ -10,7 +10,7 @@ import { isSteady, quickstart, startSwarm, type Workspace, waitForStatus } from 
 import { type BuiltRelease, buildReleaseImage, laterRelease, type Release, release } from "./release-builds.ts";
 
 const root = join(import.meta.dirname, "../..");
-/** Many messages cause many blocks: the next protocol version begins 256 blocks later. */
+/** Many messages cause many blocks: the next protocol version begins 64 blocks later. */
 const loadIntervalMs = 50;
 const paymentsPerMessage = 20;
 const rolloutTimeoutMs = 60_000;
@@ -50,7 +50,7 @@ async function run({ directory, portBase }: Workspace): Promise<string> {
 async function replaceGovernors(devnet: Devnet, directory: string): Promise<void> {
   const operator = (await devnet.seeds()).get("") ?? "";
   const people = [1, 2, 3].map((fill) => Buffer.alloc(32, fill).toString("hex"));
-  const [own, ...keys] = [operator, ...people].map((seed) => readSeed(seed)?.publicKey);
+  const keys = people.map((seed) => readSeed(seed)?.publicKey);
   const file = (name: string, text: string) => {
     writeFileSync(join(directory, name), text);
     return join(directory, name);
@@ -59,14 +59,11 @@ async function replaceGovernors(devnet: Devnet, directory: string): Promise<void
   const operatorFile = fileOf(operator, 0);
   const [one = "", two = ""] = people.map((seed, i) => fileOf(seed, i + 1));
   const govern = async (change: Readonly<Record<string, unknown>>, ...signers: readonly string[]) => {
-    const args = ["govern", "quickstart", "-f", file("change.yaml", stringify(change)), "--sign", ...signers];
+    const args = ["propose", "quickstart", "-f", file("change.yaml", stringify(change)), "--sign", ...signers];
     const env = { ...process.env, SWARM_DIR: directory, NO_COLOR: "1" };
     return runProcess(process.execPath, [join(root, "cli/main.ts"), ...args], { env });
   };
-  const named = await govern(
-    { kind: "set-governance", threshold: 2, keys, operators: [own] },
-    file("founder.hex", founder),
-  );
+  const named = await govern({ kind: "set-governance", threshold: 2, keys }, file("founder.hex", founder));
   if (named.code !== 0) throw new Error(`the set-governance transaction failed: ${named.stderr}`);
   const fund = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: "1.00" };
   if ((await govern(fund, operatorFile)).code === 0) throw new Error("the operator's key can fund accounts");

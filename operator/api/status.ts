@@ -4,6 +4,7 @@
 import { z } from "zod";
 import { parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
+import { governance } from "./governance-status.ts";
 import { metric } from "./spec/rollout.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
@@ -362,28 +363,6 @@ const operatorState = z.strictObject({
   revision: anyText(80).optional().meta({ description: "Current revision." }),
   rollout: greenRollout.optional().meta({ description: "The current blue-green rollout." }),
   failedRollout: failedRollout.optional().meta({ description: "The last rollout that was rolled back." }),
-});
-
-const governance = z.strictObject({
-  threshold: count().meta({ description: "Number of signatures that a governance transaction needs." }),
-  keys: z.array(digest()).max(32).meta({
-    description:
-      "Ed25519 public keys that govern everything, hexadecimal. Empty: no key can change money or institutions.",
-  }),
-  sequence: count().meta({
-    description: "Number of governance transactions executed so far. The next transaction carries this number.",
-  }),
-  transaction: z
-    .strictObject({
-      id: digest().meta({ description: "SHA-256 of the transaction, hexadecimal." }),
-      outcome: z.enum(["Pending", "Granted", "Refused", "Superseded"]).meta({
-        description:
-          "Outcome on the chain. Superseded: another transaction was executed first, and no validator knows this one.",
-      }),
-      message: anyText(1_024).meta({ description: "Reason, or what the transaction waits for; may be empty." }),
-    })
-    .optional()
-    .meta({ description: "Last governance transaction submitted by a user (`swarm govern`)." }),
 });
 
 const capacity = z.strictObject({

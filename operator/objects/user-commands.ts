@@ -5,6 +5,7 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
+import { parseSubmissions } from "../api/governance-status.ts";
 import { isRecord, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import {
   governanceAnnotation,
@@ -65,9 +66,11 @@ export function readUserCommands(swarm: StoredObject, checkpoints: readonly Stor
   ];
 }
 
-/** A governance transaction is named as in the trail's record of its submission. */
+/** The author's governance transaction is the last one. It is named as in the trail's record of its submission. */
 const describeCommand = (kind: keyof typeof commandAnnotations, value: string): string =>
-  kind === "governance" ? bytesToHex(sha256(Buffer.from(value, "base64"))) : value.slice(0, maxTextLength);
+  kind === "governance"
+    ? bytesToHex(sha256(parseSubmissions(value).at(-1)?.bytes ?? new Uint8Array(0)))
+    : value.slice(0, maxTextLength);
 const maxTextLength = 900;
 
 /** Returns the settings at the top of the spec that are single values, such as `replicas 7, paused true`. */

@@ -8,7 +8,13 @@ import type { Genesis, GenesisDocument } from "../../protocol/ledger/genesis.ts"
 import { parseGenesis } from "../../protocol/ledger/genesis.ts";
 import { executedReason, supersededReason } from "../../protocol/ledger/governance-admission.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
-import { buildTransaction, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import {
+  buildInstitutionTransaction,
+  buildProposalTransaction,
+  type Governance,
+  parseTransaction,
+  proposalId,
+} from "../../protocol/ledger/governance-transaction.ts";
 import { inSites, type SiteKeys } from "../../protocol/ledger/testing/sites.ts";
 import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
 import { invalid } from "../../validator/rpc/errors.ts";
@@ -35,7 +41,7 @@ interface ChainOptions {
   readonly sites?: readonly (SiteKeys | undefined)[];
   readonly learners?: GenesisDocument["learners"];
   readonly governance?: GenesisDocument["governance"];
-  readonly sequence?: number;
+  readonly state?: Partial<Governance>;
 }
 
 /** Light client of a chain with four seats in epoch 0. */
@@ -72,7 +78,7 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
     chainId,
     newest,
     setOf: (at) => (at === 0 ? newest : undefined),
-    governance: () => ({ governance: { ...genesis.governance, sequence: options.sequence ?? 5, protocol }, header }),
+    governance: () => ({ governance: { ...genesis.governance, ...options.state, protocol }, header }),
     coverage: () => ({ modeSeq: 0, degraded: [] }),
     outcomes: () => [],
     verifyReport: () => ({ kind: "nothing" }),
@@ -95,7 +101,7 @@ const rotation = transactionOf(rotate);
 
 function sign(known: LightClient, transaction: Transaction, who = operator) {
   const { sign: signBytes } = signerOf(who);
-  return signTransaction(transaction, known, keyOf(who), signBytes);
+  return signTransaction(transaction, known, { site: "seat", key: keyOf(who), sign: signBytes });
 }
 
 /** The transaction as the chain parses it, with the chain's verdict on its signatures. */
@@ -103,15 +109,16 @@ function read(known: LightClient & { readonly genesis: Genesis }, signed: Signed
   if (signed.kind !== "signed") throw new Error(`${signed.kind}: ${signed.message}`);
   const parsed = parseTransaction(signed.bytes);
   if (parsed.kind === "refused") throw new Error(parsed.error.reason);
-  const { authority, sequence, action } = parsed.value;
-  const signers = { governance: { ...known.genesis.governance, sequence }, set: known.newest.set };
+  const { authority, action } = parsed.value;
+  const signers = { governance: known.genesis.governance, set: known.newest.set };
   const refusal = checkAuthorization(signers, known.chainId, parsed.value, verifyEd25519);
-  return { authority, sequence, action, refusal };
+  return { authority, action, refusal };
 }
 
 describe("signing authority", () => {
-  test("signs as its site's operator", () => {
-    expect(read(chain(), sign(chain(), rotation))).toMatchObject({
+  test("signs as its site's operator, although another site names its key", () => {
+    const known = chain({ sites: [{ name: "hostile", operator: keyOf(operator) }] });
+    expect(read(known, sign(known, rotation))).toMatchObject({
       authority: "site",
       refusal: "",
       action: { seat: "seat-1", ...keys },
@@ -181,7 +188,7 @@ function createClient(lightClient: () => LightClient | undefined, failures = 0, 
   let now = 0;
   const submitted: Uint8Array[] = [];
   let followed: readonly TrackedTransaction[] = [];
-  const collector: Parameters<typeof createGovernanceClient>[1] = {
+  const collector: Parameters<typeof createGovernanceClient>[2] = {
     lightClient,
     refresh: async () => {},
     submitGovernance: async (bytes) => {
@@ -194,11 +201,12 @@ function createClient(lightClient: () => LightClient | undefined, failures = 0, 
     },
   };
   const seed = new Uint8Array(32).fill(operator);
-  const governor = createGovernanceClient(seed, collector, { ...systemClock, monotonic: () => now });
+  const governor = createGovernanceClient("seat", seed, collector, { ...systemClock, monotonic: () => now });
   const advance = (ms: number) => {
     now += ms;
   };
-  return { governor, advance, submitted, followed: () => followed };
+  const relay = async (bytes: Uint8Array) => (await governor.relay([{ id: "1", bytes }]))[0];
+  return { governor, relay, advance, submitted, followed: () => followed };
 }
 
 describe("the governance client", () => {
@@ -213,10 +221,14 @@ describe("the governance client", () => {
   });
 
   test("a new operator tracks its predecessor's submission, whether or not it was granted meanwhile", async () => {
-    const first = createClient(() => chain({ sequence: 5 }), 1);
+    const first = createClient(() => chain(), 1);
     await first.governor.submit(rotation);
-    for (const sequence of [5, 6]) {
-      const { governor, followed } = createClient(() => chain({ sequence }), 1);
+    const { newest } = chain();
+    for (const at of [0, 1]) {
+      const { governor, followed } = createClient(
+        () => ({ ...chain(), newest: { ...newest, config: { ...newest.config, epoch: epoch(at) } } }),
+        1,
+      );
       governor.follow(rotation);
       const hashes = followed().map(({ hash }) => bytesToHex(hash));
       expect(hashes).toContain(bytesToHex(first.followed()[0]!.hash));
@@ -282,27 +294,52 @@ describe("the governance client", () => {
 
 describe("a user-signed transaction", () => {
   const funded = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: "100" } as const;
-  const signedBy = (who: number, { chainId } = chain()) =>
-    buildTransaction(chainId, 5, funded, [{ key: 1, sign: signerOf(who).sign }]).bytes;
+  const { chainId } = chain();
+  const proposal = { action: { ...funded, amount: 100 }, expiresAt: 1, nonce: 0 };
+  const approvalOf = (who: number) =>
+    buildProposalTransaction(chainId, "approval", proposal, [{ key: keyOf(who), sign: signerOf(who).sign }]).bytes;
+  const order = buildInstitutionTransaction(
+    chainId,
+    { kind: "delegate-institution", bic: "QSWADEFFXXX" },
+    signerOf(2).sign,
+  ).bytes;
 
   test("is resubmitted periodically until it has an outcome, and tracked alongside the operator's own", async () => {
-    const bytes = signedBy(operator);
-    const id = bytesToHex(sha256(bytes));
     let known: LightClient | undefined;
-    const { governor, advance, submitted, followed } = createClient(() => known);
-    expect(await governor.relay(bytes)).toMatchObject({ id, outcome: "Pending" });
+    const { governor, relay, advance, submitted, followed } = createClient(() => known);
+    expect(await relay(order)).toMatchObject({ outcome: "Pending" });
     known = chain();
     for (const after of [0, 1_000, 4_000]) {
       advance(after);
-      expect(await governor.relay(bytes)).toEqual({ id, outcome: "Pending", message: "" });
+      expect(await relay(order)).toEqual({ id: "1", outcome: "Pending", message: "" });
     }
-    expect(submitted).toEqual([bytes, bytes]);
+    expect(submitted).toEqual([order, order]);
     await governor.submit(rotation);
     expect(followed()).toHaveLength(2);
-    known = { ...chain({ sequence: 6 }), outcomes: () => [{ id, outcome: "granted", reason: "" }] };
-    expect(await governor.relay(bytes)).toEqual({ id, outcome: "Granted", message: "" });
-    await governor.relay(undefined);
+    known = { ...known, outcomes: () => [{ id: bytesToHex(sha256(order)), outcome: "granted", reason: "" }] };
+    expect(await relay(order)).toMatchObject({ outcome: "Granted" });
+    await governor.relay([]);
     expect(followed()).toHaveLength(1);
+  });
+
+  test("an approval has the outcome of its proposal, whichever transaction decided it", async () => {
+    const id = proposalId(chainId, proposal);
+    const proposals = [{ ...proposal, id, approvals: [{ key: keyOf(8), signature: "" }] }];
+    const decision = { id, expiresAt: 1, granted: false, closedEpoch: false, transaction: hexOf(7, 32) };
+    let known = chain();
+    const { relay } = createClient(() => known, 0, [supersededReason]);
+    for (const [state, outcome] of [
+      [{}, "Pending"],
+      [{ proposals, threshold: 2 }, "Recorded"],
+      [{ proposals }, "Pending"],
+      [{ keys: [], decisions: [{ ...decision, granted: true }] }, "Granted"],
+      [{ decisions: [decision] }, "Pending"],
+    ] as const) {
+      known = chain({ state });
+      expect(await relay(approvalOf(8))).toMatchObject({ outcome });
+    }
+    known = { ...known, outcomes: () => [{ id: decision.transaction, outcome: "refused", reason: "no" }] };
+    expect(await relay(approvalOf(8))).toMatchObject({ outcome: "Refused", message: "no" });
   });
 
   test.each([
@@ -317,37 +354,31 @@ describe("a user-signed transaction", () => {
     ["none has executed it", [supersededReason], ["Superseded", "Superseded", "Superseded"]],
     ["one invents a rival", [supersededReason, "", ""], ["Pending", "Pending", "Pending"]],
   ])("gets the answer of most validators, and a message that rests: %s", async (_, refusals, expected) => {
-    const { governor, advance } = createClient(() => chain(), 0, refusals);
+    const { relay, advance } = createClient(() => chain(), 0, refusals);
     const seen = [];
     for (const after of [0, 1_000, 4_000]) {
       advance(after);
-      seen.push(await governor.relay(signedBy(operator)));
+      seen.push(await relay(order));
     }
     expect(seen.map((status) => status?.outcome)).toEqual(expected);
     expect(new Set(seen.map((status) => status?.message)).size).toBe(1);
   });
 
-  test("that missed its sequence number is superseded at once, or if a promised proof does not come", async () => {
-    const clientOf = (...refusals: string[]) => createClient(() => chain({ sequence: 6 }), 0, refusals);
-    expect(await clientOf(supersededReason).governor.relay(signedBy(operator))).toMatchObject({
+  test("that has missed its turn is superseded at once, or if a promised proof does not come", async () => {
+    const clientOf = (...refusals: string[]) => createClient(() => chain(), 0, refusals);
+    expect(await clientOf(supersededReason).relay(order)).toMatchObject({
       outcome: "Superseded",
     });
-    const { governor, advance } = clientOf(supersededReason, supersededReason, executedReason);
-    expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Pending" });
+    const { relay, advance } = clientOf(supersededReason, supersededReason, executedReason);
+    expect(await relay(order)).toMatchObject({ outcome: "Pending" });
     advance(30_000);
-    expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Superseded" });
-  });
-
-  test("that changed the governance keys is not refused by the new keys while its outcome is pending", async () => {
-    const now = chain({ sequence: 6, governance: { threshold: 1, keys: [keyOf(unauthorized)] } });
-    const { governor } = createClient(() => now);
-    expect(await governor.relay(signedBy(operator, now))).toMatchObject({ outcome: "Pending" });
+    expect(await relay(order)).toMatchObject({ outcome: "Superseded" });
   });
 
   test("that has the wrong key or is malformed is refused and not submitted", async () => {
-    const { governor, submitted } = createClient(() => chain());
-    expect(await governor.relay(signedBy(unauthorized))).toMatchObject({ outcome: "Refused" });
-    expect(await governor.relay(Buffer.from("anything"))).toMatchObject({ outcome: "Refused" });
+    const { relay, submitted } = createClient(() => chain());
+    expect(await relay(approvalOf(unauthorized))).toMatchObject({ outcome: "Refused" });
+    expect(await relay(Buffer.from("anything"))).toMatchObject({ outcome: "Refused" });
     expect(submitted).toEqual([]);
   });
 });

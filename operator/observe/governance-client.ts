@@ -5,7 +5,11 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { isStaleTransaction } from "../../protocol/ledger/governance-authorization.ts";
-import { type ActionDocument, buildSiteTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import {
+  type ActionDocument,
+  buildSiteTransaction,
+  type Signer,
+} from "../../protocol/ledger/governance-transaction.ts";
 import { type Site, siteOfSeat, soleSite } from "../../protocol/ledger/site.ts";
 import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
@@ -61,13 +65,14 @@ const refuse = <Kind extends SigningFailure["kind"]>(kind: Kind, message: string
 
 /** `seed` is the 32-byte seed of the operator's ed25519 key. */
 export function createGovernanceClient(
+  site: string,
   seed: Uint8Array,
   collector: Pick<ReportCollector, "lightClient" | "refresh" | "submitGovernance" | "follow">,
   clock: Clock = systemClock,
 ): GovernanceClient {
   const signer = ed25519Signer(seed);
   const publicKey = Buffer.from(signer.publicKey).toString("hex");
-  const sign = (bytes: Uint8Array) => signer.sign(bytes);
+  const operator = { site, key: publicKey, sign: signer.sign };
   /** All submitted or possible encodings of one transaction, newest last. */
   let followed: readonly TrackedTransaction[] = [];
   let refused: readonly TransactionOutcome[] = [];
@@ -89,7 +94,7 @@ export function createGovernanceClient(
       await collector.refresh();
       const known = collector.lightClient();
       if (!known) return refuse("unknown-chain", "The chain has no genesis yet.");
-      const signed = signTransaction(transaction, known, publicKey, sign);
+      const signed = signTransaction(transaction, known, operator);
       refused = refusalOf(transaction, signed);
       if (signed.kind !== "signed") return signed;
       add(signed);
@@ -101,7 +106,7 @@ export function createGovernanceClient(
       return { kind: "submitted", hash: signed.hash };
     },
     withLocalOutcomes(reports) {
-      const more = [...refused, ...outlivedOutcome(current, collector.lightClient(), publicKey, sign)];
+      const more = [...refused, ...outlivedOutcome(current, collector.lightClient(), operator)];
       return reports.map((report) => withOutcomes(report, more));
     },
     follow(transaction) {
@@ -118,7 +123,7 @@ export function createGovernanceClient(
       const known = collector.lightClient();
       // It may have been executed since, so it is signed as in its own epoch.
       const trusted = known?.setOf(transaction.epoch) ?? known?.newest;
-      const signed = known && trusted && signUnder(trusted, transaction, known, publicKey, sign);
+      const signed = known && trusted && signUnder(trusted, transaction, known, operator);
       if (signed?.kind === "signed") add(signed);
     },
     relay: userRelay.relay,
@@ -133,15 +138,14 @@ const maxRefusals = 3;
 function outlivedOutcome(
   transaction: Transaction | undefined,
   known: LightClient | undefined,
-  publicKey: string,
-  sign: Sign,
+  operator: SiteOperator,
 ): readonly TransactionOutcome[] {
   if (!transaction || !known || known.newest.config.epoch <= transaction.epoch) return [];
-  const isValid = signTransaction(transaction, known, publicKey, sign).kind === "signed";
+  const isValid = signTransaction(transaction, known, operator).kind === "signed";
   return isValid ? [{ id: transaction.id, outcome: "pending", reason: "" }] : [];
 }
 
-type Sign = (bytes: Uint8Array) => Uint8Array;
+type SiteOperator = Signer & { readonly site: string };
 type KnownChain = Pick<LightClient, "chainId" | "newest" | "setOf" | "governance">;
 
 /** The refusal of a transaction that cannot be signed, however often that is tried. */
@@ -160,14 +164,13 @@ function withOutcomes(report: Report, more: readonly TransactionOutcome[]): Repo
 export function signTransaction(
   transaction: Transaction,
   known: KnownChain,
-  publicKey: string,
-  sign: Sign,
+  operator: SiteOperator,
 ): SignedTransaction | SigningFailure {
   const { id, epoch } = transaction;
   const newest = known.newest.config.epoch;
   const otherEpoch = refuse("other-epoch", `"${id}" is for epoch ${epoch}, the chain is in ${newest}.`);
   if (newest < epoch) return otherEpoch;
-  const signed = signUnder(known.newest, transaction, known, publicKey, sign);
+  const signed = signUnder(known.newest, transaction, known, operator);
   if (newest === epoch) return signed;
   const governance = known.governance()?.governance;
   if (signed.kind !== "signed" || !governance) return otherEpoch;
@@ -178,17 +181,17 @@ function signUnder(
   { set }: TrustedSet,
   { id, epoch, body }: Transaction,
   known: KnownChain,
-  publicKey: string,
-  sign: Sign,
+  operator: SiteOperator,
 ): SignedTransaction | SigningFailure {
   const proven = known.governance();
   if (!proven) return refuse("unknown-chain", "No validator has proven the chain's sites yet.");
   const { sites = [] } = proven.governance;
-  const site = sites.find(({ operator }) => operator === publicKey);
+  // Another site may name the same key.
+  const site = sites.find((each) => each.name === operator.site && each.operator === operator.key);
   if (!site) return refuse("no-authority", `"${id}" needs the key that the chain names as this site's operator.`);
   const action = actionOf(body, set, sites, site);
   if (action.kind === "not-possible") return action;
-  const { bytes } = buildSiteTransaction(known.chainId, epoch, action, { site: site.name, role: "operator", sign });
+  const { bytes } = buildSiteTransaction(known.chainId, epoch, action, { ...operator, role: "operator" });
   return { kind: "signed", id, bytes, hash: sha256(bytes) };
 }
 

@@ -1,33 +1,35 @@
 /**
- * Relays a user-signed governance transaction (`swarm govern`) from the swarm's annotation to validators, repeatedly
- * until it has an outcome. The operator adds nothing to it, so write access to the annotation is useless without the
- * keys.
+ * Relays user-signed governance transactions from the swarm's annotation to validators, repeatedly until each has an
+ * outcome. The operator adds nothing to them, so write access to the annotation is useless without the keys.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { checkAuthorization, isStaleTransaction } from "../../protocol/ledger/governance-authorization.ts";
-import { parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { findDecision, findOpen, isDue, newApprovals } from "../../protocol/ledger/governance-proposals.ts";
+import { isProposal, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { Clock } from "../kube/clock.ts";
-import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
-import { governanceAnnotation } from "../objects/names.ts";
 import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
 import type { ReportCollector } from "./reports/report-collector.ts";
 import type { SubmissionResult } from "./reports/submit-governance.ts";
-import type { Validators } from "./validator-client-interface.ts";
 
-/** Outcome of the transaction. */
-export type TransactionStatus = NonNullable<GovernanceStatus["transaction"]>;
+export type TransactionStatus = NonNullable<GovernanceStatus["transactions"]>[number];
+type Outcome = Omit<TransactionStatus, "id">;
 
 export interface GovernanceRelay {
-  /**
-   * Submits the transaction to validators unless it has an outcome. Another transaction replaces it; `undefined` stops
-   * the submission.
-   */
-  readonly relay: (transaction: Uint8Array | undefined) => Promise<TransactionStatus | undefined>;
-  /** The transaction whose outcome is awaited, if there is one. */
+  /** Submits those transactions to validators that have no outcome, and stops submitting any others. */
+  readonly relay: (submissions: readonly Submission[]) => Promise<readonly TransactionStatus[]>;
+  /** The transactions whose receipts are awaited. */
   readonly followed: () => readonly TrackedTransaction[];
+}
+
+interface Attempt {
+  submittedAt: number;
+  pastSince?: number;
+  /** Answers to the last two submissions, newest first. They stand until the next, so that the status rests. */
+  answers: readonly SubmissionResult[];
 }
 
 /** Interval between submissions; validators forward the transaction to each other. */
@@ -44,47 +46,47 @@ export function createGovernanceRelay(
   clock: Clock,
   onFollow: () => void,
 ): GovernanceRelay {
-  let current: TrackedTransaction | undefined;
-  let submittedAt = Number.NEGATIVE_INFINITY;
-  let pastSince: number | undefined;
-  /** Answers to the last two submissions, newest first. They stand until the next, so that the status rests. */
-  let answers: readonly SubmissionResult[] = [];
+  let attempts = new Map<string, Attempt>();
+  let followed: readonly string[] = [];
 
-  function track(next: TrackedTransaction | undefined): void {
-    if (next?.id === current?.id) return;
-    current = next;
-    submittedAt = Number.NEGATIVE_INFINITY;
-    pastSince = undefined;
-    answers = [];
-    onFollow();
+  async function advance(transaction: Uint8Array, attempt: Attempt): Promise<Outcome> {
+    const proven = evaluateTransaction(transaction, collector.lightClient());
+    const now = clock.monotonic();
+    const isOpen = proven.outcome === "Pending" || proven.outcome === "Superseded";
+    if (isOpen && now - attempt.submittedAt >= resubmitIntervalMs) {
+      attempt.submittedAt = now;
+      attempt.answers = [await collector.submitGovernance(transaction), ...attempt.answers.slice(0, 1)];
+    }
+    const [last] = attempt.answers;
+    // Nothing supersedes a proposal: validators are ahead of the proven state, which will show its outcome.
+    if (last?.kind === "superseded" && isOpen && proposalOf(transaction)) return proven;
+    const status = proven.outcome === "Pending" ? withAnswers(proven, attempt.answers) : proven;
+    const isDisputed = status.outcome === "Superseded" && (last?.kind !== "superseded" || last.disputed);
+    if (!isDisputed && status.message !== unknownReasonMessage) return status;
+    attempt.pastSince ??= now;
+    return now - attempt.pastSince < proofTimeoutMs ? { outcome: "Pending", message: awaitingProofMessage } : status;
   }
 
   return {
-    followed: () => (current ? [current] : []),
-    async relay(transaction) {
-      const hash = transaction && sha256(transaction);
-      track(hash && { id: bytesToHex(hash), hash });
-      if (!transaction) return undefined;
-      const proven = evaluateTransaction(transaction, collector.lightClient());
-      const now = clock.monotonic();
-      const isOpen = proven.outcome === "Pending" || proven.outcome === "Superseded";
-      if (isOpen && now - submittedAt >= resubmitIntervalMs) {
-        submittedAt = now;
-        answers = [await collector.submitGovernance(transaction), ...answers.slice(0, 1)];
-      }
-      const status = proven.outcome === "Pending" ? withAnswers(proven, answers) : proven;
-      if (status.outcome !== "Superseded") return status;
-      if (answers[0]?.kind === "superseded" && !answers[0].disputed) return status;
-      pastSince ??= now;
-      return now - pastSince < proofTimeoutMs
-        ? { ...status, outcome: "Pending", message: awaitingProofMessage }
-        : status;
+    followed: () => followed.map((id) => ({ id, hash: Buffer.from(id, "hex") })),
+    relay(submissions) {
+      const before = { attempts, followed };
+      followed = submissions.map(({ bytes }) => receiptOf(bytes, collector.lightClient()));
+      if (followed.join() !== before.followed.join()) onFollow();
+      attempts = new Map();
+      return Promise.all(
+        submissions.map(async ({ id, bytes }) => {
+          const attempt = before.attempts.get(id) ?? { submittedAt: Number.NEGATIVE_INFINITY, answers: [] };
+          attempts.set(id, attempt);
+          return { id, ...(await advance(bytes, attempt)) };
+        }),
+      );
     },
   };
 }
 
 /** Adds what validators answered to the status of a transaction without a proven outcome. */
-function withAnswers(status: TransactionStatus, [last, previous]: readonly SubmissionResult[]): TransactionStatus {
+function withAnswers(status: Outcome, [last, previous]: readonly SubmissionResult[]): Outcome {
   if (!last || last.kind === "done") return status;
   if (last.kind === "superseded") return { ...status, outcome: "Superseded", message: supersededMessage };
   if (last.kind !== "refused")
@@ -96,49 +98,41 @@ function withAnswers(status: TransactionStatus, [last, previous]: readonly Submi
 
 const supersededMessage =
   "Another transaction was executed first, and no validator knows this one. Check the current values before you sign again.";
-const awaitingProofMessage =
-  "The chain has executed a transaction of this signer. It is not proven yet whether it was this one.";
+const awaitingProofMessage = "The chain has executed a transaction of this signer. Its receipt is not proven yet.";
+const unknownReasonMessage = "The chain refused the proposal. The audit trail has the reason.";
 
-/** Evaluates the transaction from certified state only. */
-export function evaluateTransaction(
-  transaction: Uint8Array,
-  known: Pick<LightClient, "chainId" | "newest" | "governance" | "outcomes"> | undefined,
-): TransactionStatus {
-  const id = bytesToHex(sha256(transaction));
-  const statusOf = (outcome: TransactionStatus["outcome"], message = "") => ({ id, outcome, message });
+function proposalOf(transaction: Uint8Array) {
   const parsed = parseTransaction(transaction);
-  if (parsed.kind === "refused") return statusOf("Refused", `This is not a valid transaction: ${parsed.error.reason}.`);
-  const found = known?.outcomes().find((each) => each.id === id);
-  if (found) return found.outcome === "granted" ? statusOf("Granted") : statusOf("Refused", found.reason);
-  const governance = known?.governance()?.governance;
-  if (!known || !governance) return statusOf("Pending", "No validator has proven yet who governs the chain.");
-  const { set } = known.newest;
-  // This check comes first: the transaction may have changed the governance set, and the present keys then say nothing
-  // about its signatures.
-  if (isStaleTransaction(transaction, { governance, set })) return statusOf("Superseded", supersededMessage);
-  const fault = checkAuthorization({ governance, set }, known.chainId, parsed.value, verifyEd25519);
-  return fault === "" ? statusOf("Pending") : statusOf("Refused", `The chain refuses the transaction: ${fault}.`);
+  return parsed.kind === "ok" && isProposal(parsed.value) ? parsed.value : undefined;
 }
 
-/** Builds `status.governance` and submits a pending transaction. `before` is the present value. */
-export async function reconcileGovernance(
-  swarm: StoredObject,
-  before: GovernanceStatus | undefined,
-  validators: Pick<Validators, "govern">,
-): Promise<GovernanceStatus | undefined> {
-  const text = swarm.metadata.annotations?.[governanceAnnotation] ?? "";
-  const given = text === "" ? undefined : Buffer.from(text, "base64");
-  const last = before?.transaction;
-  const hasOutcome = given && last?.id === bytesToHex(sha256(given)) && last.outcome !== "Pending";
-  const governed = await validators.govern(keyOf(swarm), hasOutcome ? undefined : given);
-  const effective = governed.governance ?? before;
-  if (!effective) return undefined;
-  const { threshold, keys, sequence } = effective;
-  const transaction = hasOutcome ? last : governed.transaction;
-  return {
-    threshold,
-    keys: [...keys],
-    sequence,
-    ...(transaction ? { transaction } : {}),
-  };
+/** Returns the hash whose receipt answers the transaction. A proposal may be decided by one with other signatures. */
+function receiptOf(transaction: Uint8Array, known: LightClient | undefined): string {
+  const decision = findDecision(known?.governance()?.governance ?? {}, proposalOf(transaction)?.id ?? "");
+  return decision?.transaction ?? bytesToHex(sha256(transaction));
+}
+
+/** Evaluates the transaction from certified state only. */
+function evaluateTransaction(transaction: Uint8Array, known: LightClient | undefined): Outcome {
+  const statusOf = (outcome: Outcome["outcome"], message = "") => ({ outcome, message });
+  const parsed = parseTransaction(transaction);
+  if (parsed.kind === "refused") return statusOf("Refused", `This is not a valid transaction: ${parsed.error.reason}.`);
+  const governance = known?.governance()?.governance;
+  if (!known || !governance) return statusOf("Pending", "No validator has proven yet who governs the chain.");
+  const hash = receiptOf(transaction, known);
+  const receipt = known.outcomes().find(({ id }) => id === hash);
+  const now = { governance, set: known.newest.set };
+  // Signatures are checked last: the transaction may have changed the keys.
+  if (isProposal(parsed.value)) {
+    const { id } = parsed.value;
+    const decision = findDecision(governance, id);
+    if (decision)
+      return decision.granted ? statusOf("Granted") : statusOf("Refused", receipt?.reason || unknownReasonMessage);
+    if (isDue(governance, id)) return statusOf("Pending", "The proposal has enough approvals, and waits for a block.");
+    if (newApprovals(governance, parsed.value).length === 0)
+      return statusOf("Recorded", `${findOpen(governance, id)?.approvals.length} of ${governance.threshold} approvals`);
+  } else if (receipt) return statusOf(receipt.outcome === "granted" ? "Granted" : "Refused", receipt.reason);
+  else if (isStaleTransaction(transaction, now)) return statusOf("Superseded", supersededMessage);
+  const fault = checkAuthorization(now, known.chainId, parsed.value, verifyEd25519);
+  return fault === "" ? statusOf("Pending") : statusOf("Refused", `The chain refuses the transaction: ${fault}.`);
 }

@@ -1,5 +1,5 @@
-/** The operator's interface to validators: their reports, and what it sends them. */
-import type { Governance } from "../../protocol/ledger/governance-transaction.ts";
+import type { ChainState } from "../../protocol/ledger/chain-state.ts";
+import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
 import type { SamplingRequest } from "../plan/canary.ts";
@@ -54,8 +54,8 @@ export type CallResult =
 
 export interface GovernanceResult {
   /** The chain's governance; undefined until it is proven. */
-  readonly governance: Governance | undefined;
-  readonly transaction: GovernanceStatus["transaction"];
+  readonly proven: Pick<ChainState, "governance" | "set"> | undefined;
+  readonly transactions: Readonly<NonNullable<GovernanceStatus["transactions"]>>;
 }
 
 export interface Validators {
@@ -70,8 +70,8 @@ export interface Validators {
   readonly provideGenesis: (swarm: ObjectKey, identity: string, document: Uint8Array) => Promise<CallResult>;
   /** Signs the transaction with the given key and submits it to validators that follow the chain. */
   readonly submit: (swarm: ObjectKey, transaction: Transaction) => Promise<CallResult>;
-  /** Relays a user-signed transaction until it has an outcome; undefined when there is none. */
-  readonly govern: (swarm: ObjectKey, transaction: Uint8Array | undefined) => Promise<GovernanceResult>;
+  /** Relays user-signed transactions until they have outcomes. */
+  readonly govern: (swarm: ObjectKey, submissions: readonly Submission[]) => Promise<GovernanceResult>;
   /** Records a user command in the audit trails of the validators that respond. */
   readonly recordCommand: (swarm: ObjectKey, order: AuditedCommand) => Promise<CallResult>;
   /** Text of an anchor file with the newest proven validator set; "" before genesis. */

@@ -3,6 +3,7 @@
  * swarm when it is first seen.
  */
 
+import type { Submission } from "../api/governance-status.ts";
 import { createForkWatch, type ForkWatch } from "../fork/periodic-fork-check.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
@@ -76,7 +77,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
       site: nameOf(swarm),
       onChange: () => onChange(swarm),
     });
-    const governor = createGovernanceClient(key.seed, collector, clock);
+    const governor = createGovernanceClient(nameOf(swarm), key.seed, collector, clock);
     const sampler = createSampler(clock, () => onChange(swarm));
     const forks = createForkWatch(clock);
     const followed = { key: key.publicKey, collector, governor, sampler, forks, provided: new Map<string, number>() };
@@ -113,11 +114,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
       const result = await swarms.get(swarm)?.governor.submit(transaction);
       return result ? toCallResult(result) : notConnected;
     },
-    async govern(swarm, transaction) {
-      const followed = swarms.get(swarm);
-      const outcome = await followed?.governor.relay(transaction);
-      return { governance: followed?.collector.lightClient()?.governance()?.governance, transaction: outcome };
-    },
+    govern: (swarm, submissions) => govern(swarms.get(swarm), submissions),
     recordCommand: async (swarm, order) => swarms.get(swarm)?.collector.recordCommand(order) ?? notConnected,
     forget,
     async close() {
@@ -135,6 +132,13 @@ async function provideGenesis(followed: SwarmClients, identity: string, document
   const result = await collector.provideGenesis(identity, document);
   if (result.kind === "done") provided.set(identity, clock.wall());
   return result;
+}
+
+async function govern(followed: SwarmClients | undefined, submissions: readonly Submission[]) {
+  const transactions = (await followed?.governor.relay(submissions)) ?? [];
+  const known = followed?.collector.lightClient();
+  const governance = known?.governance()?.governance;
+  return { proven: known && governance && { governance, set: known.newest.set }, transactions };
 }
 
 function toCallResult(result: Awaited<ReturnType<GovernanceClient["submit"]>>): CallResult {

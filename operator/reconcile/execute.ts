@@ -109,7 +109,8 @@ const institutionsWithoutKeys = ({ genesis: { institutions, delegate } }: Valida
 
 /** Time until the next due work that no watch event announces. */
 function nextRequeueMs({ planned, checkpoints }: ObservedState, { status }: StatusUpdate): number {
-  const awaitsChain =
-    status.governance?.transaction?.outcome === "Pending" ? resubmitIntervalMs : Number.POSITIVE_INFINITY;
+  const awaitsChain = status.governance?.transactions?.some(({ outcome }) => outcome === "Pending")
+    ? resubmitIntervalMs
+    : Number.POSITIVE_INFINITY;
   return Math.min(planned.requeueAfterMs, checkpoints.plan.requeueAfterMs ?? Number.POSITIVE_INFINITY, awaitsChain);
 }

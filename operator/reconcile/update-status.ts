@@ -1,7 +1,7 @@
 /** Publishes the result of a reconcile: the status, the explanation, and Events. */
 
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
-import { contains, sameJson } from "../apply/compare.ts";
+import { contains } from "../apply/compare.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
 import { explanationWithRefusals, statusWithRefusals } from "../apply/rejected-request-tracker.ts";
 import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
@@ -12,7 +12,6 @@ import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts"
 import type { RunResult } from "../kube/work-queue.ts";
 import { swarmLabels } from "../objects/names.ts";
 import { explanationObject } from "../objects/state-config-maps.ts";
-import { reconcileGovernance } from "../observe/governance-relay.ts";
 import type { Action } from "../plan/actions.ts";
 import { toStatus } from "../plan/api-conversion.ts";
 import { summarizeArchive } from "../plan/archive.ts";
@@ -20,6 +19,7 @@ import { withCapacity } from "../plan/capacity-status.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { type ReconcileContext, retryAfter } from "./context.ts";
+import { reconcileGovernance } from "./governance-status.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import { publishAnchor } from "./publish-anchor.ts";
 import { publishDirectory } from "./site.ts";
@@ -77,13 +77,15 @@ async function writeExplanation(
 function recordGovernanceEvent(
   { run, object }: ReconcileContext,
   was: GovernanceStatus | undefined,
-  { transaction }: Partial<GovernanceStatus> = {},
+  { transactions = [] }: Partial<GovernanceStatus> = {},
 ): void {
-  if (!transaction || transaction.outcome === "Pending" || sameJson(transaction, was?.transaction)) return;
-  const { id, outcome, message } = transaction;
-  const type = outcome === "Granted" ? "Normal" : "Warning";
-  const note = `Governance transaction ${id.slice(0, 16)}…: ${outcome}. ${message}`.trimEnd();
-  run.events.report(object, { type, reason: `Governance${outcome}`, action: "RelayGovernance", note });
+  for (const { id, outcome, message } of transactions) {
+    if (outcome === "Pending" || was?.transactions?.some((each) => each.id === id && each.outcome === outcome))
+      continue;
+    const type = outcome === "Granted" || outcome === "Recorded" ? "Normal" : "Warning";
+    const note = `Governance transaction ${id.slice(0, 16)}…: ${outcome}. ${message}`.trimEnd();
+    run.events.report(object, { type, reason: `Governance${outcome}`, action: "RelayGovernance", note });
+  }
 }
 
 export function recordActionEvent(

@@ -41,7 +41,7 @@ function keysOf(identity: string): PublicKeys {
 
 const stubs: Pick<Validators, "govern" | "recordCommand" | "lastError"> = {
   lastError: () => "",
-  govern: async () => ({ governance: undefined, transaction: undefined }),
+  govern: async () => ({ proven: undefined, transactions: [] }),
   recordCommand: async () => ({ kind: "done" }),
 };
 

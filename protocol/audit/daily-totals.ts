@@ -1,6 +1,6 @@
 /** Adds up what verified blocks settled. */
 
-import { isEvidence } from "../consensus/governance-transaction-header.ts";
+import { authorityOf, isEvidence } from "../consensus/governance-transaction-header.ts";
 import type { RangeBlock } from "../ledger/block-range-codec.ts";
 import { settledRecords } from "../ledger/bookings.ts";
 import { currencyByNumber } from "../ledger/currencies.ts";
@@ -44,7 +44,8 @@ export function createDailyTotals(
         }
       }
       for (const { transaction, granted } of transactions)
-        if (granted) governance.push({ height, time, action: canonicalJson(actionOf(transaction)) });
+        if (granted && authorityOf(transaction) !== "approval")
+          governance.push({ height, time, action: canonicalJson(actionOf(transaction)) });
     },
     result: () => ({
       totals: [...Map.groupBy(accounts.values(), ({ currency }) => currency)].map(([currency, own]) => ({

@@ -39,11 +39,13 @@ export function extractSearchFields(record: AuditRecord): SearchFields {
   }
 }
 
-/** Adds what a governance transaction asked for, as JSON. */
+/** Adds what a governance transaction asked for, as JSON, and its authority: a granted `approval` executed nothing. */
 function withReadableAction(act: AuditAction): AuditAction {
   if (act.act !== "governance") return act;
   const parsed = parseTransaction(Buffer.from(String(act["transaction"]), "hex"));
-  return parsed.kind === "ok" ? { action: JSON.stringify(parsed.value.action), ...act } : act;
+  return parsed.kind === "ok"
+    ? { action: JSON.stringify(parsed.value.action), authority: parsed.value.authority, ...act }
+    : act;
 }
 
 function extractMessageFields(message: Gossip): SearchFields {

@@ -1,5 +1,5 @@
 /** The tree of blocks above the finalized one, and what makes a proposal valid in it (rule 4). */
-import { isInSequence, withinOrderQuota } from "./governance-transaction-selection.ts";
+import { withinOrderQuota } from "./governance-transaction-selection.ts";
 import { isRegionPresent } from "./region-coverage.ts";
 import { executedAt, newestExecuted, roundOf, type State } from "./state.ts";
 import type { Anchor, BatchReference, Block, CoverageChange, Digest, Header, Height, Proposal, View } from "./types.ts";
@@ -160,9 +160,6 @@ export function validateProposal(state: State, proposal: Proposal): Validity {
     const closes =
       body.governance.some((t) => t.closesEpoch) || header.height === anchor.height + parameters.epochBlocks;
     if (header.closing !== closes) return invalid("its closing flag is wrong");
-    const inSequence = isInSequence(state, header.parent, body.governance);
-    if (inSequence === undefined) return { kind: "wait", for: "execution" };
-    if (!inSequence) return invalid("a transaction is out of sequence");
     if (withinOrderQuota(state, header.parent, body.governance).length < body.governance.length)
       return invalid("its leader has carried too many orders");
   }

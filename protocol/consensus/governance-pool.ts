@@ -2,31 +2,30 @@
  * Governance transactions that wait for a block. Each kind has its own capacity, so that a flood of requests cannot
  * crowd out evidence or the governance set's transactions.
  */
-import { isEvidence, sameBytes, sequenceOf } from "./governance-transaction-header.ts";
+import { authorityOf, isEvidence, sameBytes } from "./governance-transaction-header.ts";
 import type { GovernanceTransaction } from "./types.ts";
 
 export interface PendingTransaction {
   readonly transaction: GovernanceTransaction;
   /**
-   * Whose quota it uses: the offender's BLS key for evidence, "" for the governance set, otherwise the requester's
-   * public key or BIC.
+   * Whose quota it uses: the offender's BLS key for evidence, otherwise see `requesterOf` in the ledger.
    */
   readonly chargedTo: string;
 }
 
-/** `request`: of a seat's owner or delegate, an operator or an institution. Each can create any number of them. */
-type Kind = "evidence" | "numbered" | "request";
+/** `request`: of a site, an institution or one governance key. Each can create any number of them. */
+type Kind = "evidence" | "decision" | "request";
 
-/** Capacity for numbered transactions, and for requests. Evidence is limited to one for each member. */
+/** Capacity for the governance set's decisions, and for requests. Evidence is limited to one for each member. */
 const maxPerKind = 64;
 
 export function kindOf({ transaction: { bytes } }: PendingTransaction): Kind {
-  return isEvidence(bytes) ? "evidence" : sequenceOf(bytes) === undefined ? "request" : "numbered";
+  return isEvidence(bytes) ? "evidence" : authorityOf(bytes) === "governance" ? "decision" : "request";
 }
 
 /**
  * Returns the pool with the transaction added: the same pool for a duplicate, undefined if it is full. A full pool
- * evicts the highest sequence number for a lower one, and a request of the largest requester for one that has fewer.
+ * evicts a request of the largest requester for one that has fewer.
  */
 export function addToPool(
   pool: readonly PendingTransaction[],
@@ -39,19 +38,8 @@ export function addToPool(
     kind === "evidence" ? chargedTo === next.chargedTo : sameBytes(bytes, next.transaction.bytes);
   if (same.some(isKnown)) return pool;
   if (kind === "evidence" || same.length < maxPerKind) return [...pool, next];
-  const last = kind === "numbered" ? pickNumberedToEvict(same, next) : pickRequestToEvict(same, next);
+  const last = pickRequestToEvict(same, next);
   return last && [...pool.filter((each) => each !== last), next];
-}
-
-const numberOf = ({ transaction }: PendingTransaction) => sequenceOf(transaction.bytes) ?? 0;
-
-/** Returns the transaction with the highest number; undefined if that of `next` is as high. */
-function pickNumberedToEvict(
-  waiting: readonly PendingTransaction[],
-  next: PendingTransaction,
-): PendingTransaction | undefined {
-  const last = waiting.reduce((a, b) => (numberOf(b) > numberOf(a) ? b : a));
-  return numberOf(last) > numberOf(next) ? last : undefined;
 }
 
 /**

@@ -8,26 +8,17 @@ export const governanceMagic = Uint8Array.of(0x56, 0x53, 0x47, 0x31);
 /** "VSE1" */
 export const evidenceMagic = Uint8Array.of(0x56, 0x53, 0x45, 0x31);
 /**
- * The authority that a transaction claims, by its code: the governance set, a site, or the institution that it names.
+ * The authority that a transaction claims, by its code: the governance set, a site, the institution that it names, or
+ * single keys of the governance set that approve a proposal.
  */
-export const authorities = ["governance", "site", "institution"] as const;
+export const authorities = ["governance", "site", "institution", "approval"] as const;
 
-/** Magic, version u16, authority u16, chainId 32, sequence u64. */
-const headBytes = 48;
-
-/** Returns the number of a transaction of the governance set, which are granted in order; undefined for any other. */
-export function sequenceOf(transaction: Uint8Array): number | undefined {
-  if (transaction.length < headBytes || !sameBytes(transaction.subarray(0, 4), governanceMagic)) return undefined;
-  const head = new DataView(transaction.buffer, transaction.byteOffset, headBytes);
-  if (head.getUint16(4, true) !== 1 || authorities[head.getUint16(6, true)] !== "governance") return undefined;
-  const sequence = Number(head.getBigUint64(40, true));
-  return Number.isSafeInteger(sequence) ? sequence : undefined;
+export function authorityOf(transaction: Uint8Array): (typeof authorities)[number] | undefined {
+  return sameBytes(transaction.subarray(0, 4), governanceMagic) ? authorities[transaction[6] ?? -1] : undefined;
 }
 
 /** Returns whether these bytes claim to be an order that an institution signed itself. */
-export function isOrder(transaction: Uint8Array): boolean {
-  return sameBytes(transaction.subarray(0, 4), governanceMagic) && authorities[transaction[6] ?? 0] === "institution";
-}
+export const isOrder = (transaction: Uint8Array): boolean => authorityOf(transaction) === "institution";
 
 /** Returns whether these bytes have the format of evidence, which takes the place of a transaction. */
 export function isEvidence(transaction: Uint8Array): boolean {

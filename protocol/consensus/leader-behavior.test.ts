@@ -97,8 +97,7 @@ describe("a leader's block", () => {
       one.feed(propose(next));
       one.feed(certified("finalize", next.header.view, next));
     }
-    for (let h = 1; h <= 3; h++)
-      one.feed({ kind: "executed", height: height(h), root: hashOf(h), coverage, sequence: 0 });
+    for (let h = 1; h <= 3; h++) one.feed({ kind: "executed", height: height(h), root: hashOf(h), coverage });
     let at = 5;
     while (electLeader(config, view(at)) !== self) {
       one.feed(certified("nullify", at, undefined));

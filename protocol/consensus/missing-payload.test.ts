@@ -33,7 +33,7 @@ describe("rule 3: a region that signs counts as having all payments up to the bl
     const one = startMember();
     one.feed(propose(first));
     one.feed(certified("finalize", 1, first));
-    const executed = { height: height(1), root: hashOf("mine"), coverage, sequence: 0 };
+    const executed = { height: height(1), root: hashOf("mine"), coverage };
     expect(casts(one.feed({ kind: "executed", ...executed, lacking }))).toEqual(expected);
   });
 
@@ -74,7 +74,7 @@ describe("rule 3: a region that signs counts as having all payments up to the bl
     ["begins anew", "nothing is", new Map(), [first, second], []],
   ])("that second %s in the next epoch if %s missing", (_, __, awaitedBatches, blocks, expected) => {
     const before = { ...lacking().state(), awaitedBatches };
-    const executed = { height: height(0), root: config.anchor.root, coverage, sequence: 0 };
+    const executed = { height: height(0), root: config.anchor.root, coverage };
     const one = startMember(config, self, startEpoch(config, self, executed, before));
     one.wait(1_000);
     expect(notarized(one, blocks).filter((vote) => vote.startsWith("finalize"))).toEqual(expected);

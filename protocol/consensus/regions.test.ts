@@ -123,7 +123,7 @@ describe("suspicions", () => {
     one.feed(propose(first));
     one.feed(certified("finalize", 1, first));
     const mode = { modeSeq: 1, degraded: [regionOf(a)] };
-    one.feed({ kind: "executed", height: height(1), root, coverage: mode, sequence: 0 });
+    one.feed({ kind: "executed", height: height(1), root, coverage: mode });
     const second = childOf(first, { rootHeight: height(1), root });
     one.feed(propose(second));
     for (const signers of [
@@ -144,7 +144,7 @@ describe("suspicions", () => {
     one.feed(certified("finalize", 1, first));
     const last = finalize(one, first, 20, [a, b, c]);
     const finalization = asVerified(certificate("finalize", last.header.view, last));
-    const executed = [{ height: height(0), root: config.anchor.root, coverage, sequence: 0 }];
+    const executed = [{ height: height(0), root: config.anchor.root, coverage }];
     const record = { votes: [], proposals: [], statements: [], blocks: [], certificates: [], unsettled: [], executed };
     const settled = height(0);
     const finalized = { block: last, finalization };

@@ -271,7 +271,7 @@ describe("roots", () => {
     const one = startMember();
     one.feed(propose(first));
     one.feed(certified("finalize", 1, first));
-    one.feed({ kind: "executed", height: height(1), root: hashOf("mine"), coverage, sequence: 0 });
+    one.feed({ kind: "executed", height: height(1), root: hashOf("mine"), coverage });
     return one;
   };
 
@@ -296,9 +296,9 @@ describe("roots", () => {
     one.feed(propose(first));
     one.feed(certified("finalize", 1, first));
     expect(casts(one.feed(propose(second("mine"))))).toEqual([]);
-    expect(
-      casts(one.feed({ kind: "executed", height: height(1), root: hashOf("mine"), coverage, sequence: 0 })),
-    ).toEqual(["notarize 2"]);
+    expect(casts(one.feed({ kind: "executed", height: height(1), root: hashOf("mine"), coverage }))).toEqual([
+      "notarize 2",
+    ]);
   });
 
   test("old ones are forgotten, whichever a faulty leader's blocks name", () => {
@@ -309,7 +309,7 @@ describe("roots", () => {
     one.feed(propose(next));
     one.feed(certified("finalize", 100, next));
     one.feed(propose(block(101, { rootHeight: height(0) })));
-    one.feed({ kind: "executed", height: height(2), root: hashOf("next"), coverage, sequence: 0 });
+    one.feed({ kind: "executed", height: height(2), root: hashOf("next"), coverage });
     expect(one.state().executed.map((state) => state.height)).toEqual([1, 2]);
   });
 });

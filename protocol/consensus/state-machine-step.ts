@@ -367,12 +367,12 @@ function isAwaited(state: State, hash: Digest): boolean {
 
 function onExecuted(
   draft: Draft,
-  { height, root, coverage, sequence, lacking = [] }: Extract<Input, { kind: "executed" }>,
+  { height, root, coverage, lacking = [] }: Extract<Input, { kind: "executed" }>,
 ): void {
   const { state } = draft;
   if (height <= (newestExecuted(state)?.height ?? -1)) return ignoreInput(draft, "executed-known");
   const oldest = oldestRootNeeded(state);
-  state.executed = [...state.executed.filter((entry) => entry.height >= oldest), { height, root, coverage, sequence }];
+  state.executed = [...state.executed.filter((entry) => entry.height >= oldest), { height, root, coverage }];
   state.coverage = pruneOtherModes(state.coverage, coverage.modeSeq);
   pruneAwaitedBatches(draft, height, lacking);
   for (const round of state.rounds.values()) {

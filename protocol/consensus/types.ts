@@ -293,8 +293,6 @@ export interface ExecutedState {
   readonly height: Height;
   readonly root: Digest;
   readonly coverage: CoverageState;
-  /** The number that the governance set's next transaction must carry. */
-  readonly sequence: number;
 }
 
 /** Every input of the core. `from` is the sender's seat, authenticated by the network. */
@@ -362,7 +360,6 @@ export type Input =
       readonly height: Height;
       readonly root: Digest;
       readonly coverage: CoverageState;
-      readonly sequence: number;
       readonly lacking?: readonly Digest[];
     }
   | { readonly kind: "timer"; readonly timer: Timer; readonly view: View }

@@ -129,13 +129,13 @@ test("an expired payment of a suspended institution is rejected as expired", () 
 });
 
 describe("governance", () => {
-  test("funds, suspends and resumes, each once by its sequence", () => {
+  test("funds, suspends and resumes, each once", () => {
     const chain = testChain();
     const fund = signAction(chain, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500 }, 0);
     expect(chain.execute([], { governance: [fund] }).governance).toMatchObject([{ granted: true }]);
     expect(chain.ledger.accounts.columns.balance[0]).toBe(100_000_500);
     expect(chain.execute([], { governance: [fund] }).governance).toMatchObject([
-      { granted: false, reason: "its sequence is 0, the chain's 1" },
+      { granted: false, reason: "the proposal was executed before" },
     ]);
     const suspend = signAction(chain, { kind: "suspend-institution", bic: "QSWBUS33XXX" }, 1);
     chain.execute([], { governance: [suspend] });

@@ -14,6 +14,7 @@ import { anchorHash } from "./genesis-parent-hash.ts";
 import { buildAccountFields } from "./governance-action-handlers.ts";
 import { createGovernanceAdmission, type GovernanceAdmission } from "./governance-admission.ts";
 import { executeGovernance, type LedgerCrypto } from "./governance-execution.ts";
+import { dropExpiredProposals } from "./governance-proposals.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
 import { advanceBeacon, mixReveal } from "./leader-election-beacon.ts";
 import { openPayments, type Payments } from "./payment-message-execution.ts";
@@ -49,6 +50,8 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission {
   components(rootHeight: number): CertifiedComponents | undefined;
   /** Rules that this release lacks and the chain has, or will have from this height on; undefined if none. */
   readonly unknownRules: { readonly version: number; readonly height: number } | undefined;
+  /** No executed block above this height has a governance transaction. */
+  readonly governanceHeight: number;
   /** Keys of blocks up to this height may be forgotten. A multiple of `eraBlocks`. */
   readonly forgotten: number;
   /** Time of the block at `forgotten`, ms; 0 if nothing is forgotten. */
@@ -101,13 +104,14 @@ export function openLedger(
 ): SettlementLedger {
   const accounts = createAccounts(content.accounts);
   const { history } = content;
-  let { state, height, time, times, anchor } = content;
+  let { state, height, time, times, anchor, height: governanceHeight } = content;
   const { record, ...recentProofs } = createRecentStates(history, accounts);
   const computeRoot = () => record(state, { height, time, times, anchor });
-  const executedNow = (): Ledger["executed"] => {
-    const { coverage, governance } = state;
-    return { height: toHeight(height), root: computeRoot(), coverage, sequence: governance.sequence };
-  };
+  const executedNow = (): Ledger["executed"] => ({
+    height: toHeight(height),
+    root: computeRoot(),
+    coverage: state.coverage,
+  });
   let executed = executedNow();
   // The anchor contains the root of its own height, which cannot be part of that root.
   if (anchor.height === height) anchor = { ...anchor, root: executed.root };
@@ -156,22 +160,14 @@ export function openLedger(
     });
     for (const change of body.coverage) state = { ...state, coverage: changeCoverage(state, change) ?? state.coverage };
     state = { ...state, beacon: mixReveal(state.beacon, header) };
-    if (header.closing) {
-      const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
-      const next = pruneFormerKeys(slashAndTrackRotations(state.set, set, header.height));
-      state = {
-        ...state,
-        beacon,
-        governance: forfeitSlashedWeight(state, next),
-        set: { ...next, epoch: set.epoch + 1 },
-      };
-    }
-    state = withDeclaration(state, header, set);
+    if (header.closing) state = closeEpoch(state, set, header);
+    state = dropExpiredProposals(withDeclaration(state, header, set), header);
     state = { ...state, settledPayments: outcomes.reduce((sum, { settled }) => sum + settled, state.settledPayments) };
     const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
     history.append(historyLeaf(receipts, keysDigest(sources)));
     if (sources.length + governance.length > 0) addReceiptsRoot(keys, receipts, header.height);
     ({ height, time } = header);
+    if (governance.length > 0) governanceHeight = height;
     times = advanceRetention(times, header, state);
     checkInvariants(state, accounts);
     checkCounts(body.batches, sources, outcomes);
@@ -192,7 +188,7 @@ export function openLedger(
       accounts,
       crypto,
       state: () => state,
-      position: () => ({ height, time }),
+      position: () => ({ height, time, epochStart: anchor.time }),
     }),
     get executed() {
       return executed;
@@ -204,8 +200,10 @@ export function openLedger(
       return config;
     },
     get unknownRules() {
-      const { version, next } = state.governance.protocol;
-      return [{ version, height: 0 }, ...(next ? [next] : [])].find((each) => !book.has(each.version));
+      return findUnknownRules(state, book);
+    },
+    get governanceHeight() {
+      return governanceHeight;
     },
     get forgotten() {
       return times[0].height;
@@ -231,6 +229,17 @@ export function openLedger(
       return encodeSnapshot({ state, accounts: fields, history, height, time, times, anchor: storedAnchor });
     },
   };
+}
+
+function findUnknownRules({ governance }: ChainState, book: RuleBook) {
+  const { version, next } = governance.protocol;
+  return [{ version, height: 0 }, ...(next ? [next] : [])].find((each) => !book.has(each.version));
+}
+
+function closeEpoch(state: ChainState, before: ChainState["set"], header: Block["header"]): ChainState {
+  const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
+  const next = pruneFormerKeys(slashAndTrackRotations(state.set, before, header.height));
+  return { ...state, beacon, governance: forfeitSlashedWeight(state, next), set: { ...next, epoch: before.epoch + 1 } };
 }
 
 function addReceiptsRoot(keys: ExecutedKeys, root: Uint8Array, height: number): void {

@@ -116,8 +116,8 @@ describe("a delegate", () => {
     const chain = testChain(delegating());
     const { bic } = chain.genesis.institutions[0]!;
     const limits = [{ currency: "EUR", perPaymentLimit: 1_000 }];
-    const order = [undefined, { key: delegate, limits }].map((named, sequence) =>
-      signAction(chain, { kind: "delegate-institution", bic, delegate: named }, sequence),
+    const order = [undefined, { key: delegate, limits }].map((named, nonce) =>
+      signAction(chain, { kind: "delegate-institution", bic, delegate: named }, nonce),
     );
     const entry = { message: "m", id: 1 };
     chain.execute([], { governance: order });

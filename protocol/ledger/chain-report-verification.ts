@@ -116,9 +116,16 @@ export function provenGovernance(
   header: Header,
   { governance, governancePath }: Pick<CertifiedComponents, "governance" | "governancePath">,
 ): Governance | undefined {
-  if (!isUnderRoot(header, "governance", sha256(governance), governancePath)) return undefined;
-  return governanceState.safeParse(parseCanonicalJson(governance)).data;
+  const known = provenBefore.get(governance);
+  const leaf = known?.leaf ?? sha256(governance);
+  if (!isUnderRoot(header, "governance", leaf, governancePath)) return undefined;
+  const value = known?.value ?? governanceState.safeParse(parseCanonicalJson(governance)).data;
+  provenBefore.set(governance, { leaf, value });
+  return value;
 }
+
+/** A reader that polls passes the same bytes until they change. */
+const provenBefore = new WeakMap<Uint8Array, { readonly leaf: Uint8Array; readonly value: Governance | undefined }>();
 
 /** Returns the coverage state under the header's root; undefined if the root does not commit to these bytes. */
 export function provenCoverage(

@@ -159,7 +159,6 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
     governance: {
       ...genesis.governance,
       ...foundingSites(genesis),
-      sequence: 0,
       protocol: { version: genesis.protocolVersion },
     },
     coverage: { modeSeq: 0, degraded: [] },

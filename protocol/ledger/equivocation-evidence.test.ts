@@ -10,9 +10,9 @@ import { blsSigner, verifyBls, verifyPossession } from "../crypto/bls.ts";
 import { sha256 } from "../crypto/hash.ts";
 import { restoreLedger } from "./block-execution.ts";
 import { encodeEvidence, evidenceTransaction, parseEvidence } from "./equivocation-evidence.ts";
-import { buildSiteTransaction, buildTransaction } from "./governance-transaction.ts";
+import { buildSiteTransaction } from "./governance-transaction.ts";
 import { createMemoryKeys } from "./in-memory-executed-keys.ts";
-import { type TestChain, testChain } from "./testing/chain.ts";
+import { signAction, type TestChain, testChain } from "./testing/chain.ts";
 import { inSites, type SiteKeys } from "./testing/sites.ts";
 import { slashOffenders } from "./validator-set-changes.ts";
 
@@ -194,7 +194,7 @@ describe("a convicted seat", () => {
       ),
     }));
     const sign = (bytes: Uint8Array) => governor.sign(bytes);
-    const restore = buildTransaction(chain.chainId, 0, { kind: "set-members", members }, [{ key: 0, sign }]);
+    const restore = signAction(chain, { kind: "set-members", members }, 0, sign);
     const block = chain.execute([], { governance: [restore] }, { closing: true });
     expect(block.governance).toMatchObject([{ granted: true, reason: "" }]);
     expect(chain.ledger.epochConfig.members.map((member) => member.power)).toEqual(Array(count).fill(1));
@@ -229,9 +229,7 @@ function rotateSeat3(chain: TestChain, name: string, by: "owner" | "governance")
   const transaction =
     by === "owner"
       ? buildSiteTransaction(chain.chainId, epoch, action, { site: "seat", role: "owner", sign: owner.sign })
-      : buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [
-          { key: 0, sign: governor.sign },
-        ]);
+      : signAction(chain, action, 0, governor.sign);
   return chain.execute([], { governance: [transaction] }, { closing: true, minutes: 1 }).governance[0]?.reason;
 }
 

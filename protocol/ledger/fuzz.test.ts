@@ -3,10 +3,10 @@ import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../codec/block.ts";
 import { type Certificate, epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { restoreLedger } from "./block-execution.ts";
-import { buildTransaction, parseTransaction } from "./governance-transaction.ts";
+import { parseTransaction } from "./governance-transaction.ts";
 import { receiptSource } from "./receipt-tree.ts";
 import { decodeProof, encodeProof, genesisAnchor, proveReceipt, verifyProof } from "./settlement-proof.ts";
-import { batchOf, ledgerOptionsOf, message, testChain } from "./testing/chain.ts";
+import { batchOf, decisionOf, ledgerOptionsOf, message, testChain } from "./testing/chain.ts";
 
 /** Set `FUZZ_FRAMES=100000` for the long run. */
 const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
@@ -107,11 +107,12 @@ describe("hostile frames", () => {
   });
 
   test("governance transactions: refused, or parsed, never an exception", () => {
-    const good = buildTransaction(
+    const good = decisionOf(
       chain.chainId,
       3,
       { kind: "relimit", institution: "QSWADEFFXXX", currency: "EUR", debitCap: 5, perDayLimit: "77" },
-      [0, 2].map((key) => ({ key, sign: () => new Uint8Array(64).fill(key) })),
+      0,
+      [0, 2].map((key) => ({ key: `${key}`.repeat(64), sign: () => new Uint8Array(64).fill(key) })),
     ).bytes;
     expect(parseTransaction(good).kind).toBe("ok");
     const next = createRandom(3);

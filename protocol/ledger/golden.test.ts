@@ -3,9 +3,8 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { sha256 } from "../crypto/hash.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
-import { buildTransaction } from "./governance-transaction.ts";
 import { receiptLeaves, receiptSource } from "./receipt-tree.ts";
-import { batchOf, message, testChain } from "./testing/chain.ts";
+import { batchOf, message, signAction, testChain } from "./testing/chain.ts";
 
 const names = (bytes: Uint8Array) => bytesToHex(sha256(bytes));
 
@@ -23,7 +22,7 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
   const first = chain.execute([batchOf(paid)]);
   roots.push(first.root);
   const fund = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500 } as const;
-  const transaction = buildTransaction(chain.chainId, 0, fund, [{ key: 0, sign: () => new Uint8Array(64) }]);
+  const transaction = signAction(chain, fund);
   const second = chain.execute(
     [],
     { governance: [transaction] },
@@ -48,17 +47,17 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
       "leaf": "26465ee6ff3390a9c98a6663977c8cc1e820037b8419f23b168965b3c72f7ba6",
       "receipts": [
         "f529634072a23bc54942655d6d81ee68f954544c8121397d04e20684b596b5a3",
-        "390789a3467d3f62d228cac869614a7ca1f165b6fe7b3539af8dc3828bf6b06e",
+        "dac9d49cb21bc6beb8f44751931298f51a04b7c6ef1b124c40778929edeeb8e5",
       ],
       "roots": [
-        "b0cacf3bb5c420fcef146ea746096a88179aaa8fcfd52efec763a25d86ff1787",
-        "ed548c438fa8060fe52770cddf67c2d894d28fe7a52e3fd5817e1efe5bb95bbf",
-        "3f0f5f38875cf4b180df2871fe128c0d1e370eaf7b46663f0852b4ede71fae74",
+        "9ed52733ba40e19184b5fc4b44151ca5c60d19b7e3297dc31d6151a2676e45ff",
+        "a2fc13b9f982528dcd93c339d7913ed23c04b81d4ed7deace7679509738a0721",
+        "f9cbed954afdd56bea2358bcf4e4a63fb68ad31a996a4c6cb60bf77f3e71b947",
       ],
       "snapshot": [
-        "dcef51c08825473c0a0391554399268bd09f8497580e946ab292f158607c5b07",
+        "7a425d85595f6eaf784b671ce33c3d588064c45fd9bb8bcdc8cca9a8c9380895",
       ],
-      "transaction": "53e05290472ed114b005d04761b218a40ff93e437fccd29bea824634468a04f4",
+      "transaction": "29a80b542242c0920b73161145b4d971b480fb77c73d43637ff251352d60b2e4",
     }
   `);
 });

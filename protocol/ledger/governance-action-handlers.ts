@@ -4,12 +4,11 @@ import type { ChainState, InstitutionState, ValidatorSet } from "./chain-state.t
 import { currencyOf } from "./currencies.ts";
 import { dayMs } from "./duplicate-window.ts";
 import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, parametersSchema } from "./genesis.ts";
-import type { LedgerCrypto } from "./governance-execution.ts";
 import type { Action, ActionOf, Authority } from "./governance-transaction.ts";
 import { changeInstitutionKeys, type KeyChange } from "./institution-keys.ts";
 import { approveVersion } from "./protocol-version.ts";
 import { admitSite } from "./site-admission.ts";
-import { checkCard } from "./site-card.ts";
+import { type CardCrypto, checkCard } from "./site-card.ts";
 import { changeSite, expelSite, setMembersAndWeights, setSeats, updateSite } from "./site-changes.ts";
 import { dayOf } from "./transfers.ts";
 import { type ActionResult, changeLearners, grant, refuse, rotateSeat, setLearners } from "./validator-set-changes.ts";
@@ -30,7 +29,7 @@ export function applyGovernanceAction(
   accounts: Accounts,
   action: Action,
   before: ValidatorSet,
-  crypto: LedgerCrypto,
+  crypto: CardCrypto,
   now: ActionContext,
 ): ActionResult {
   const possesses = crypto.provesPossession;

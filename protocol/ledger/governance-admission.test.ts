@@ -19,11 +19,11 @@ const naming = ({ chainId }: TestChain, epoch: number, operator: string) =>
   );
 
 describe("admission of a governance transaction", () => {
-  test("it waits before its sequence number and is void after it; a block may carry it either way unless it closes the epoch", () => {
+  test("it waits until it is executed and is void after that; a block may carry it either way unless it closes the epoch", () => {
     const chain = testChain();
     const [first, later] = [signAction(chain, fund, 0), signAction(chain, fund, 3)];
-    const waits = { kind: "waits", chargedTo: "" };
-    expect([first, later].map(chain.ledger.admissionStatus)).toEqual([waits, waits]);
+    const waits = { kind: "waits" };
+    expect([first, later].map(chain.ledger.admissionStatus)).toMatchObject([waits, waits]);
     chain.execute([], { governance: [first] });
     expect(chain.ledger.admissionStatus(first)).toMatchObject({ kind: "void" });
     expect([first, later].map((each) => chain.ledger.isAdmissibleInBlock(each))).toEqual([true, true]);
@@ -61,12 +61,12 @@ test("only a transaction that changes something may end an epoch", () => {
     signAction(chain, { ...close, parameters: { idleInterval: -1 } }, 0),
   ];
   expect(idle.map((each) => chain.ledger.admissionStatus(each).kind)).toEqual(["void", "void"]);
-  expect(idle.map((each) => chain.ledger.isAdmissibleInBlock(each))).toEqual([false, false]);
   expect(chain.ledger.isAdmissibleInBlock(signAction(chain, close, 0))).toBe(true);
   const [named, again] = [0, 1].map((epoch) => naming(chain, epoch, key));
   expect(chain.ledger.isAdmissibleInBlock(named!)).toBe(true);
   chain.execute([], { governance: [named!] }, { closing: true });
   expect(chain.ledger.admissionStatus(again!)).toEqual({ kind: "void", reason: "it changes nothing" });
+  expect(chain.ledger.isAdmissibleInBlock(again!)).toBe(false);
   // The draws continue where the last epoch stopped.
   expect(chain.ledger.epochConfig).toMatchObject({ epoch: 1, drawn: 1 });
 });

@@ -11,7 +11,14 @@ import type { ChainState } from "./chain-state.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./equivocation-evidence.ts";
 import { canonicalJson } from "./genesis.ts";
 import { checkAuthorization, checkTurn, epochOf, isStaleTransaction, requesterOf } from "./governance-authorization.ts";
-import { closesEpoch, type ParsedTransaction, parseTransaction } from "./governance-transaction.ts";
+import { checkUndecided, findOpen, isDue, minProposalLifetimeMs, recordApprovals } from "./governance-proposals.ts";
+import {
+  closesEpoch,
+  isProposal,
+  type ParsedTransaction,
+  type ProposalTransaction,
+  parseTransaction,
+} from "./governance-transaction.ts";
 import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "./institution-keys.ts";
 import { versionAt } from "./protocol-version.ts";
 import { limitsOf } from "./requester-roles.ts";
@@ -27,7 +34,7 @@ import {
 
 /** `chargedTo`: whose quota the transaction uses in a pool (`consensus/governance-pool.ts`). */
 export type AdmissionStatus =
-  /** A block may grant it, now or when its number is next. `next`: the set that it leads to, if it ends the epoch. */
+  /** A block may grant it. `next`: the set that it leads to, if it ends the epoch. */
   | { readonly kind: "waits"; readonly chargedTo: string; readonly next?: ChainState["set"] | undefined }
   /** Its signer's rate limit holds it back until this block time, ms; infinite if it is for a later epoch. */
   | { readonly kind: "early"; readonly chargedTo: string; readonly notBefore: number }
@@ -54,9 +61,9 @@ export interface GovernanceAdmissionOptions {
   readonly book: RuleBook;
   readonly accounts: Accounts;
   readonly crypto: EvidenceCrypto & { readonly provesPossession: ProvesPossession };
-  /** The executed state, and its newest block. */
+  /** The executed state, and its newest block. `epochStart`: time of the last epoch's closing block, ms. */
   readonly state: () => ChainState;
-  readonly position: () => Position;
+  readonly position: () => Position & { readonly epochStart: number };
 }
 
 export function createGovernanceAdmission(options: GovernanceAdmissionOptions): GovernanceAdmission {
@@ -82,14 +89,10 @@ function isUnsignedOrder(
 ): boolean {
   const parsed = parseTransaction(bytes);
   if (parsed.kind === "refused" || parsed.value.authority !== "institution") return false;
-  const {
-    action,
-    signedBytes,
-    signatures: [only],
-  } = parsed.value;
+  const { action, signedBytes, signature } = parsed.value;
   const institution = institutions.find(({ bic }) => "bic" in action && bic === action.bic);
   return ![institution, institution?.retired?.at(-1)].some(
-    (holder) => holder && only && crypto.verifyEd25519(hexToBytes(holder.key), signedBytes, only.signature),
+    (holder) => holder && crypto.verifyEd25519(hexToBytes(holder.key), signedBytes, signature),
   );
 }
 
@@ -113,16 +116,31 @@ function checkAdmissible(
   const rules = book.get(version);
   if (parsed.kind === "refused" || rules?.knows(parsed.value.action) === false) return refuse(malformedReason);
   const { action, authority } = parsed.value;
-  if (transaction.closesEpoch !== closesEpoch(action)) return refuse("its closesEpoch flag contradicts its action");
+  if (transaction.closesEpoch !== closesEpoch(action, authority))
+    return refuse("its closesEpoch flag contradicts its action");
   // Institutions' keys change within an epoch, so they are not among what is checked here.
   const reason =
     checkTurn(now, parsed.value, time) ||
     checkAuthorization({ governance, set }, chainId, parsed.value, crypto.verifyEd25519);
-  // The version in force and the institutions change within an epoch, so no block is judged by them.
-  const isUndecided = judged === "block" && (action.kind === "activate-protocol" || action.kind === "admit-site");
-  if (reason !== "" || !rules || !transaction.closesEpoch || isUndecided) return unless(reason);
+  if (reason !== "") return refuse(reason);
+  if (isProposal(parsed.value)) {
+    // By the block's time, a decision that expired in the pools would make every leader's block invalid.
+    if (judged === "block")
+      return unless(
+        transaction.closesEpoch ? checkUndecided(governance, parsed.value, time, options.position().epochStart) : "",
+      );
+    // An open proposal gets its answer from execution.
+    if (authority === "approval" ? findOpen(governance, parsed.value.id) : isDue(governance, parsed.value.id))
+      return grant(now);
+  }
+  // The version in force changes within an epoch, so no block is judged by it.
+  if (!rules || !closesEpoch(action) || (judged === "block" && action.kind === "activate-protocol")) return grant(now);
   // No epoch ends for an action that would be refused or change nothing.
-  const result = rules.govern(now, accounts, action, set, crypto, { chainName, time, authority });
+  const result = rules.govern(now, accounts, action, set, crypto, {
+    chainName,
+    time,
+    authority: authority === "approval" ? "governance" : authority,
+  });
   const fixed = (state: ChainState) => canonicalJson([state.set, state.governance]);
   return result.kind === "granted" && fixed(result.state) === fixed(now) ? refuse("it changes nothing") : result;
 }
@@ -139,7 +157,7 @@ function admissionStatus(options: GovernanceAdmissionOptions, transaction: Gover
   const now = options.state();
   if (isObsoleteTransaction(transaction.bytes, now)) return { kind: "void", reason: supersededReason };
   const parsed = parseTransaction(transaction.bytes);
-  const chargedTo = parsed.kind === "ok" ? requesterOf(parsed.value) : offenderOf(transaction.bytes);
+  const chargedTo = parsed.kind === "ok" ? requesterOf(now, parsed.value) : offenderOf(transaction.bytes);
   const { height, time } = options.position();
   const late = isEvidence(transaction.bytes) ? checkStillAccountable(chargedTo, now.set, height + 1) : "";
   if (late !== "") return { kind: "void", reason: late };
@@ -176,8 +194,17 @@ function earliestTime(
     return typeof changed === "string" ? changed : (institution.notBefore ?? 0);
   }
   if (unauthorized !== "") return unauthorized;
+  if (isProposal(transaction)) return checkProposalPoolable(now, transaction, time) || 0;
   if ((epochOf(transaction) ?? 0) > now.set.epoch) return Number.POSITIVE_INFINITY;
   return limitsOf(now, transaction).notBefore;
+}
+
+function checkProposalPoolable({ governance }: ChainState, transaction: ProposalTransaction, time: number): string {
+  const ended = checkUndecided(governance, transaction, time);
+  if (ended !== "" || transaction.authority === "governance" || findOpen(governance, transaction.id)) return ended;
+  if (transaction.expiresAt < time + minProposalLifetimeMs) return "the proposal expires too soon to be opened";
+  const recorded = recordApprovals(governance, transaction);
+  return typeof recorded === "string" ? recorded : "";
 }
 
 const malformedReason = "not a governance transaction";

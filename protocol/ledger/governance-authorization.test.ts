@@ -8,16 +8,14 @@ import {
   actionSchema,
   buildInstitutionTransaction,
   buildSiteTransaction,
-  buildTransaction,
   closesEpoch,
 } from "./governance-transaction.ts";
 import { ruleBook } from "./rules-by-version.ts";
-import { type TestChain, testChain, testGenesis } from "./testing/chain.ts";
+import { decisionOf, type TestChain, testChain, testGenesis } from "./testing/chain.ts";
 import { inSites } from "./testing/sites.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
 const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
-const signAs = (key: number, fill: number) => ({ key, sign: (bytes: Uint8Array) => signerOf(fill).sign(bytes) });
 const [governor, operator, outsider] = [1, 2, 3];
 const bic = "QSWADEFFXXX";
 const crypto = { verifyEd25519, verifyBls: () => true, provesPossession: () => true };
@@ -29,14 +27,16 @@ const site = { name: "test", operator: keyOf(operator) };
 const chainOf = (governors = governance): TestChain =>
   testChain({ ...inSites(testGenesis().genesis.members, governors, () => site), institutions, accounts }, { crypto });
 
-type Transaction = ReturnType<typeof buildTransaction>;
+type Transaction = ReturnType<typeof decisionOf>;
 
 /** Returns why the chain refuses the transaction; "" if it grants it. */
 const execute = (chain: TestChain, transaction: Transaction): string | undefined =>
   chain.execute([], { governance: [transaction] }, { closing: transaction.closesEpoch }).governance[0]?.reason;
 
 const byGovernance = (chain: TestChain, action: ActionDocument) =>
-  buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [signAs(0, governor)]);
+  decisionOf(chain.chainId, chain.genesis.time, action, chain.blocks.length, [
+    { key: keyOf(governor), sign: signerOf(governor).sign },
+  ]);
 
 const byBank = (chain: TestChain, action: ActionDocument, key = 11) =>
   buildInstitutionTransaction(chain.chainId, action, (bytes) => signerOf(key).sign(bytes));
@@ -108,7 +108,7 @@ describe("the operator of the only site", () => {
   test("governs a chain that has no governance keys for money", () => {
     const chain = chainOf({ threshold: 1, keys: [] });
     const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1 };
-    expect(execute(chain, byGovernance(chain, fund))).toBe("too few good signatures of the governance set");
+    expect(execute(chain, byGovernance(chain, fund))).toBe("one of its keys is not in the governance set");
     expect(executeAsOperator(chain, slower)).toBe("");
   });
 });

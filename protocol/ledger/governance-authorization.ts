@@ -2,7 +2,14 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import type { Digest } from "../consensus/types.ts";
 import type { InstitutionState, ValidatorSet } from "./chain-state.ts";
-import { type Action, type Governance, type ParsedTransaction, parseTransaction } from "./governance-transaction.ts";
+import { findDecision, newApprovals } from "./governance-proposals.ts";
+import {
+  type Action,
+  type Governance,
+  isProposal,
+  type ParsedTransaction,
+  parseTransaction,
+} from "./governance-transaction.ts";
 import { limitsOf, roleOf } from "./requester-roles.ts";
 import { soleSite } from "./site.ts";
 import { checkSiteLimits } from "./site-limits.ts";
@@ -25,31 +32,29 @@ export function checkAuthorization(
   verify: Verify,
 ): string {
   if (transaction.chainId !== chainId) return "it is for another chain";
-  const { authority, action, signatures, signedBytes } = transaction;
+  const { action, signedBytes } = transaction;
   const signed: SignatureCheck = (publicKey, signature) =>
     publicKey !== undefined && verify(hexToBytes(publicKey), signedBytes, signature);
-  if (authority === "governance") {
+  if (isProposal(transaction)) {
     const { keys, threshold } = now.governance;
-    const good = signatures.filter(({ key, signature }) => signed(keys[key], signature));
-    if (good.length < threshold) return "too few good signatures of the governance set";
-    // Anyone could add one, and have the transaction executed under a hash that its signers do not follow.
-    return good.length === signatures.length ? "" : "one of its signatures is bad";
+    const { approvals, authority } = transaction;
+    if (!approvals.every(({ key }) => keys.includes(key))) return "one of its keys is not in the governance set";
+    if (authority === "governance" && approvals.length < threshold) return "too few signatures of the governance set";
+    return approvals.every(({ key, signature }) => signed(key, signature)) ? "" : "one of its signatures is bad";
   }
-  const [only, ...others] = signatures;
-  if (!only || others.length > 0) return "it needs one signature";
-  // The position is not signed. With others anyone could fill the signer's share of a pool with copies.
-  if (only.key !== 0) return "it needs one signature";
-  if (transaction.authority !== "site") return checkInstitutionAuthority(now, action, only, signed);
+  if (transaction.authority !== "site") return checkInstitutionAuthority(now, action, transaction.signature, signed);
   const { sites = [] } = now.governance;
   const site = sites.find(({ name }) => name === transaction.site);
   if (!site) return `no site ${transaction.site}`;
-  if (!signed(site[transaction.role], only.signature))
+  if (!signed(site[transaction.role], transaction.signature))
     return `not a good signature of the ${transaction.role} of ${site.name}`;
   return checkSiteLimits(sites, now.set, site, transaction.role, action);
 }
 
-/** Returns who asks for the action: a site's role, or the institution's BIC; "" for the governance set. */
-export function requesterOf(transaction: ParsedTransaction): string {
+/** Returns whose room the transaction takes in a pool: a site's role, a BIC, an approving key, or a decided proposal. */
+export function requesterOf({ governance }: Authorities, transaction: ParsedTransaction): string {
+  if (transaction.authority === "governance") return transaction.id;
+  if (transaction.authority === "approval") return newApprovals(governance, transaction)[0]?.key ?? "";
   const { authority, action } = transaction;
   return authority === "institution" && "bic" in action ? action.bic : roleOf(transaction);
 }
@@ -61,21 +66,23 @@ export function signersOf(
 ): readonly string[] {
   switch (transaction.authority) {
     case "governance":
-      return transaction.signatures.flatMap(({ key }) => governance.keys[key] ?? []);
+    case "approval":
+      return transaction.approvals.map(({ key }) => key);
     case "site":
       return [governance.sites?.find(({ name }) => name === transaction.site)?.[transaction.role] ?? ""];
     case "institution":
-      return [institutions?.find(({ bic }) => bic === requesterOf(transaction))?.key ?? ""];
+      return [
+        institutions?.find(({ bic }) => "bic" in transaction.action && bic === transaction.action.bic)?.key ?? "",
+      ];
   }
 }
 
-type Signature = ParsedTransaction["signatures"][number];
 type SignatureCheck = (publicKey: string | undefined, signature: Uint8Array) => boolean;
 
 function checkInstitutionAuthority(
   { institutions }: Authorities,
   action: Action,
-  { signature }: Signature,
+  signature: Uint8Array,
   signed: SignatureCheck,
 ) {
   if (action.kind !== "rotate-institution" && action.kind !== "delegate-institution")
@@ -93,8 +100,8 @@ function checkInstitutionAuthority(
 }
 
 /** Returns the epoch that a site's request names; undefined for any other transaction. */
-export function epochOf({ authority, sequence }: ParsedTransaction): number | undefined {
-  return authority === "site" ? sequence : undefined;
+export function epochOf(transaction: ParsedTransaction): number | undefined {
+  return transaction.authority === "site" ? transaction.epoch : undefined;
 }
 
 /**
@@ -123,6 +130,8 @@ export function checkTurn(now: Authorities, transaction: ParsedTransaction, time
 export function isStaleTransaction(bytes: Uint8Array, now: Authorities): boolean {
   const parsed = parseTransaction(bytes);
   if (parsed.kind === "refused") return false;
-  const { authority, sequence } = parsed.value;
-  return authority === "governance" ? sequence < now.governance.sequence : isPastRequest(now, parsed.value);
+  const transaction = parsed.value;
+  if (!isProposal(transaction)) return isPastRequest(now, transaction);
+  if (findDecision(now.governance, transaction.id)) return true;
+  return transaction.authority === "approval" && newApprovals(now.governance, transaction).length === 0;
 }

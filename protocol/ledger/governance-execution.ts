@@ -1,5 +1,6 @@
 /** Executes a block's governance transactions. */
 import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex } from "@noble/hashes/utils.js";
 import { isEvidence } from "../consensus/governance-transaction-header.ts";
 import type { Digest, GovernanceTransaction, Header } from "../consensus/types.ts";
 import type { Accounts } from "./accounts.ts";
@@ -7,7 +8,8 @@ import type { ChainState, ValidatorSet } from "./chain-state.ts";
 import type { EvidenceCrypto } from "./equivocation-evidence.ts";
 import { checkEvidence, parseEvidence } from "./equivocation-evidence.ts";
 import { checkAuthorization, checkTurn, signersOf } from "./governance-authorization.ts";
-import { closesEpoch, parseTransaction } from "./governance-transaction.ts";
+import { checkUndecided, recordApprovals, recordDecision } from "./governance-proposals.ts";
+import { closesEpoch, isProposal, parseTransaction } from "./governance-transaction.ts";
 import type { GovernanceReceipt } from "./receipt-tree.ts";
 import { updateRoles } from "./requester-roles.ts";
 import type { Rules } from "./rules-by-version.ts";
@@ -51,27 +53,38 @@ export function executeGovernance(
   }
   const parsed = parseTransaction(transaction.bytes);
   if (parsed.kind === "refused") return toResult(parsed.error.reason);
-  const { action, authority, sequence } = parsed.value;
-  const { governance } = state;
+  const signed = parsed.value;
+  const { action, authority } = signed;
+  const { time } = header;
   if (!rules.knows(action)) return toResult("the rules in force have no such action");
-  if (authority === "governance" && sequence !== governance.sequence)
-    return toResult(`its sequence is ${sequence}, the chain's ${governance.sequence}`);
-  const outOfTurn = checkTurn(state, parsed.value, header.time);
-  if (outOfTurn !== "") return toResult(outOfTurn);
-  const authError = checkAuthorization(state, chainId, parsed.value, crypto.verifyEd25519);
-  if (authError !== "") return toResult(authError);
-  if (closesEpoch(action) && !header.closing) return toResult("only a block that closes its epoch may carry it");
-  // A refused transaction uses up its number too. Otherwise anyone could submit it again and make another block close
-  // its epoch for nothing.
-  const advanced =
-    authority === "governance" ? { ...state, governance: { ...governance, sequence: governance.sequence + 1 } } : state;
-  const result = rules.govern(advanced, accounts, action, before, crypto, { chainName, time: header.time, authority });
+  const fault =
+    (isProposal(signed) ? checkUndecided(state.governance, signed, time) : checkTurn(state, signed, time)) ||
+    checkAuthorization(state, chainId, signed, crypto.verifyEd25519);
+  if (fault !== "") return toResult(fault);
+  const authorized = (reason: string, next = state) => ({
+    state: next,
+    receipt: { ...toResult(reason).receipt, signers: signersOf(state, signed) },
+  });
+  if (signed.authority === "approval") {
+    const governance = recordApprovals(state.governance, signed);
+    return typeof governance === "string" ? authorized(governance) : authorized("", { ...state, governance });
+  }
+  const closedEpoch = closesEpoch(action);
+  if (closedEpoch && !header.closing) return toResult("only a block that closes its epoch may carry it");
+  const result = rules.govern(state, accounts, action, before, crypto, { chainName, time, authority });
   if (result.kind === "granted") for (const account of result.opened ?? []) accounts.open(account);
-  const [reason, next] = result.kind === "refused" ? [result.reason, advanced] : ["", result.state];
-  return {
-    state: closesEpoch(action) ? updateRoles(state, next, parsed.value, header.time) : next,
-    receipt: { ...toResult(reason).receipt, signers: signersOf(state, parsed.value) },
+  const [reason, changed] = result.kind === "refused" ? [result.reason, state] : ["", result.state];
+  const next = closedEpoch ? updateRoles(state, changed, signed, time) : changed;
+  if (!isProposal(signed)) return authorized(reason, next);
+  // A refused proposal ends too. Otherwise anyone could submit it again: to close epochs, or when it would be granted.
+  const decision = {
+    id: signed.id,
+    expiresAt: signed.expiresAt,
+    granted: reason === "",
+    closedEpoch,
+    transaction: bytesToHex(hash),
   };
+  return authorized(reason, { ...next, governance: recordDecision(next.governance, decision) });
 }
 
 /** Records a proven offender, for the epoch that follows this block. Returns the reason if it is refused. */

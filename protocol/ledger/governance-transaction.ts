@@ -5,7 +5,7 @@
  * when it executes (`governance-action-handlers.ts`).
  */
 import { sha256 } from "@noble/hashes/sha2.js";
-import { utf8ToBytes } from "@noble/hashes/utils.js";
+import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
 import { bytesEqual, concat, createReader, createWriter } from "../codec/binary-reader-writer.ts";
 import { domain } from "../codec/certificate.ts";
@@ -134,7 +134,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     requiredRegions,
   }),
   z.strictObject({ kind: z.literal("expel-site"), site, threshold }),
-  /** Absent fields stay, except that a new owner ends the operator. It names nothing that the site can change. */
+  /** Absent fields stay, except that replacing an owner ends its operator. It names nothing that the site can change. */
   z.strictObject({
     kind: z.literal("change-site"),
     site,
@@ -178,8 +178,9 @@ export interface Governance {
   readonly threshold: number;
   /** ed25519 public keys, hexadecimal. */
   readonly keys: readonly string[];
-  /** Number that the next transaction must carry. It counts executed transactions, granted or refused. */
-  readonly sequence: number;
+  /** Open proposals, oldest first. */
+  readonly proposals?: readonly OpenProposal[] | undefined;
+  readonly decisions?: readonly Decision[] | undefined;
   readonly protocol: Protocol;
   /** In the order of their names. Absent if no operator runs a seat. */
   readonly sites?: readonly Site[] | undefined;
@@ -193,24 +194,62 @@ export type Authority = (typeof authorities)[number];
 export const siteRoles = ["owner", "operator"] as const;
 export type SiteRole = (typeof siteRoles)[number];
 
-const plainBody = z.strictObject({ action: actionSchema });
-const siteBody = plainBody.extend({ site, role: z.enum(siteRoles) });
+export const proposalSchema = z.strictObject({
+  action: actionSchema,
+  /** Block time, ms since the Unix epoch. */
+  expiresAt: z.int().positive().max(8e15),
+  /** Distinguishes proposals that are otherwise equal. */
+  nonce: z.int().nonnegative(),
+});
+export type Proposal = z.output<typeof proposalSchema>;
 
-export type ParsedTransaction = Signed &
-  (
-    | { readonly authority: "governance" | "institution" }
-    | { readonly authority: "site"; readonly site: string; readonly role: SiteRole }
-  );
+export interface OpenProposal extends Proposal {
+  /** Its digest, hexadecimal. */
+  readonly id: string;
+  /** Hexadecimal, in the order of arrival. The proposal takes room of the first key. */
+  readonly approvals: readonly { readonly key: string; readonly signature: string }[];
+}
+
+/** An executed proposal, remembered until it expires so that it cannot be replayed. */
+export interface Decision {
+  readonly id: string;
+  readonly expiresAt: number;
+  readonly granted: boolean;
+  readonly closedEpoch: boolean;
+  /** Hash of the transaction, whose receipt has the reason of a refusal. */
+  readonly transaction: string;
+}
+
+/** The action itself prevents replays: it names the key that it ends, or when it was signed. */
+const orderSchema = z.strictObject({ action: actionSchema });
+const requestSchema = z.strictObject({
+  action: actionSchema,
+  site,
+  role: z.enum(siteRoles),
+  epoch: z.int().nonnegative(),
+});
 
 interface Signed {
   readonly chainId: Digest;
-  /** Prevents repetition: the governance set's own counter, or for a site the epoch in which it signs. Otherwise 0. */
-  readonly sequence: number;
-  readonly action: Action;
-  readonly signatures: readonly { readonly key: number; readonly signature: Uint8Array }[];
   /** The 32 bytes that the keys sign. */
   readonly signedBytes: Uint8Array;
 }
+
+export interface ProposalTransaction extends Signed, Proposal {
+  /** `approval`: the signatures are only recorded. `governance`: they reach the threshold, and execute the action. */
+  readonly authority: "governance" | "approval";
+  /** `signedBytes`, hexadecimal. */
+  readonly id: string;
+  /** By ascending public key, hexadecimal. */
+  readonly approvals: readonly { readonly key: string; readonly signature: Uint8Array }[];
+}
+
+export type ParsedTransaction =
+  | ProposalTransaction
+  | (Signed & z.output<typeof requestSchema> & { readonly authority: "site"; readonly signature: Uint8Array })
+  | (Signed & z.output<typeof orderSchema> & { readonly authority: "institution"; readonly signature: Uint8Array });
+
+export const isProposal = (transaction: ParsedTransaction): transaction is ProposalTransaction => "id" in transaction;
 
 const epochClosingActions: ReadonlySet<Action["kind"]> = new Set([
   "set-members",
@@ -228,51 +267,68 @@ const epochClosingActions: ReadonlySet<Action["kind"]> = new Set([
   "set-governance",
 ]);
 
-/** Returns whether the block that carries the action closes its epoch. */
-export function closesEpoch(action: Pick<Action, "kind">): boolean {
-  return epochClosingActions.has(action.kind);
+/** Returns whether the block that carries the action closes its epoch. An approval never does. */
+export function closesEpoch(action: Pick<Action, "kind">, authority?: Authority): boolean {
+  return authority !== "approval" && epochClosingActions.has(action.kind);
 }
 
-const maxActionBytes = 48 * 1024;
-const maxSignatures = 32;
-/** Position (u16) and signature. */
-const signatureBytes = 2 + 64;
+const maxBodyBytes = 48 * 1024;
 
-/**
- * Encodes the signed part: `"VSG1"`, version u16, authority u16, chainId 32, sequence u64, action length u32 and the
- * action's canonical JSON.
- */
-function encodeUnsigned(chainId: Digest, authority: Authority, sequence: number, content: object): Uint8Array {
-  const body = utf8ToBytes(canonicalJson(content));
+const encodeBody = (content: object) => utf8ToBytes(canonicalJson(content));
+
+/** Encodes `"VSG1"`, version u16, authority u16, chainId 32, body length u32 and the body. */
+function encodeUnsigned(chainId: Digest, authority: Authority, body: Uint8Array): Uint8Array {
   const out = createWriter(64 + body.length);
   out.bytes(governanceMagic);
   out.u16(1);
   out.u16(authorities.indexOf(authority));
   out.digest(chainId);
-  out.u64(sequence);
   out.u32(body.length);
   out.bytes(body);
   return out.finish();
 }
 
-function bytesToSign(unsigned: Uint8Array): Uint8Array {
-  return sha256(concat(domain("governance"), unsigned));
+/** An approval signs the same bytes as the decision, which is built from the approvals. */
+function bytesToSign(chainId: Digest, authority: Authority, body: Uint8Array): Uint8Array {
+  return sha256(
+    concat(domain("governance"), encodeUnsigned(chainId, authority === "approval" ? "governance" : authority, body)),
+  );
 }
 
-interface Signer {
-  /** Position of the key in the governance set. */
-  readonly key: number;
+export interface Signer {
+  /** ed25519 public key, hexadecimal. */
+  readonly key: string;
   sign(bytes: Uint8Array): Uint8Array;
 }
 
-/** Builds a transaction signed by these keys of the governance set, given by position. */
-export function buildTransaction(
+type ProposalDocument = z.input<typeof proposalSchema>;
+
+/** Fills in defaults, so that the proposal in chain state encodes to the bytes that were signed. */
+function encodeProposal({ action, expiresAt, nonce }: ProposalDocument): Uint8Array {
+  return encodeBody({ action: actionSchema.safeParse(action).data ?? action, expiresAt, nonce });
+}
+
+/** Returns the digest that approvals of the proposal sign, hexadecimal. */
+export function proposalId(chainId: Digest, proposal: ProposalDocument): string {
+  return bytesToHex(bytesToSign(chainId, "governance", encodeProposal(proposal)));
+}
+
+/** Builds a proposal with the approvals of these keys of the governance set. */
+export function buildProposalTransaction(
   chainId: Digest,
-  sequence: number,
-  action: ActionDocument,
+  authority: ProposalTransaction["authority"],
+  proposal: ProposalDocument,
   signers: readonly Signer[],
 ): GovernanceTransaction {
-  return build(chainId, "governance", sequence, action, signers);
+  const body = encodeProposal(proposal);
+  const message = bytesToSign(chainId, authority, body);
+  const approvals = signers
+    .toSorted((a, b) => (a.key < b.key ? -1 : 1))
+    .flatMap((signer) => [hexToBytes(signer.key), signer.sign(message)]);
+  return {
+    bytes: concat(encodeUnsigned(chainId, authority, body), ...approvals),
+    closesEpoch: closesEpoch(proposal.action, authority),
+  };
 }
 
 /** Builds a site's request. It is valid from `epoch` on, until a request of the same role executes. */
@@ -282,8 +338,7 @@ export function buildSiteTransaction(
   action: ActionDocument,
   { site, role, sign }: { readonly site: string; readonly role: SiteRole; readonly sign: Signer["sign"] },
 ): GovernanceTransaction {
-  const unsigned = encodeUnsigned(chainId, "site", epoch, { action, site, role });
-  return { bytes: withSignatures(unsigned, [{ key: 0, sign }]), closesEpoch: closesEpoch(action) };
+  return { bytes: signAlone(chainId, "site", { action, site, role, epoch }, sign), closesEpoch: closesEpoch(action) };
 }
 
 /** Builds a transaction of the institution that the action names. `sign`: signs with the institution's current key. */
@@ -292,45 +347,18 @@ export function buildInstitutionTransaction(
   action: ActionDocument,
   sign: Signer["sign"],
 ): GovernanceTransaction {
-  return build(chainId, "institution", 0, action, [{ key: 0, sign }]);
+  return { bytes: signAlone(chainId, "institution", { action }, sign), closesEpoch: closesEpoch(action) };
 }
 
-function build(
-  chainId: Digest,
-  authority: Authority,
-  sequence: number,
-  action: ActionDocument,
-  signers: readonly Signer[],
-): GovernanceTransaction {
-  const unsigned = encodeUnsigned(chainId, authority, sequence, { action });
-  return { bytes: withSignatures(unsigned, signers), closesEpoch: closesEpoch(action) };
-}
-
-function withSignatures(unsigned: Uint8Array, signers: readonly Signer[]): Uint8Array {
-  const message = bytesToSign(unsigned);
-  const out = createWriter(unsigned.length + 2 + signatureBytes * signers.length);
-  out.bytes(unsigned);
-  out.u16(signers.length);
-  for (const signer of [...signers].sort((a, b) => a.key - b.key)) {
-    out.u16(signer.key);
-    out.bytes(signer.sign(message));
-  }
-  return out.finish();
-}
-
-/** Adds signatures to a transaction. Returns undefined if the bytes are none. */
-export function signAlso(transaction: Uint8Array, signers: readonly Signer[]): Uint8Array | undefined {
-  const parsed = parseTransaction(transaction);
-  if (parsed.kind === "refused") return undefined;
-  const { signatures } = parsed.value;
-  const unsigned = transaction.subarray(0, transaction.length - 2 - signatureBytes * signatures.length);
-  const others = signatures.filter(({ key }) => signers.every((signer) => signer.key !== key));
-  const kept = others.map(({ key, signature }) => ({ key, sign: () => signature }));
-  return withSignatures(unsigned, [...kept, ...signers]);
+function signAlone(chainId: Digest, authority: Authority, content: object, sign: Signer["sign"]): Uint8Array {
+  const body = encodeBody(content);
+  return concat(encodeUnsigned(chainId, authority, body), sign(bytesToSign(chainId, authority, body)));
 }
 
 /** Memoized, because the pool, block validation and execution all parse the same transaction. */
 export const parseTransaction = memoizeParser(parse);
+
+const notCanonical = () => refused("governance: not a canonical action", "not-canonical");
 
 function parse(bytes: Uint8Array): Decoded<ParsedTransaction> {
   const input = createReader(bytes);
@@ -338,28 +366,30 @@ function parse(bytes: Uint8Array): Decoded<ParsedTransaction> {
   const authority = authorities[input.u16()];
   if (authority === undefined) return refused("governance: unknown authority");
   const chainId = input.digest();
-  const sequence = input.u64();
   const length = input.u32();
-  if (length > maxActionBytes) return refused("governance: too large", "too-large");
+  if (length > maxBodyBytes) return refused("governance: too large", "too-large");
   const body = input.bytes(length);
-  const unsigned = bytes.subarray(0, bytes.length - input.remaining);
-  const count = input.u16();
-  if (count > maxSignatures) return refused("governance: too many signatures", "too-large");
-  const signatures = Array.from({ length: count }, () => ({ key: input.u16(), signature: input.bytes(64) }));
-  if (input.failed || input.remaining > 0) return refused("governance: invalid layout");
-  if (signatures.some(({ key }, i) => i > 0 && key <= (signatures[i - 1]?.key ?? 0)))
-    return refused("governance: signatures not ascending", "not-canonical");
-  if (authority === "institution" && sequence !== 0) return refused("governance: it has no sequence", "not-canonical");
-  const content = parseBody(authority, parseCanonicalJson(body));
-  if (!content) return refused("governance: not a canonical action", "not-canonical");
-  return decoded({ ...content, chainId, sequence, signatures, signedBytes: bytesToSign(unsigned) });
-}
-
-function parseBody(authority: Authority, body: unknown) {
+  const isSingle = authority === "site" || authority === "institution";
+  const count = input.remaining / (isSingle ? 64 : 32 + 64);
+  if (input.failed || count < 1 || !Number.isInteger(count)) return refused("governance: invalid layout");
+  if (count > (isSingle ? 1 : maxGovernanceKeys)) return refused("governance: too many signatures", "too-large");
+  const signed = { chainId, signedBytes: bytesToSign(chainId, authority, body) };
+  const content = parseCanonicalJson(body);
   if (authority === "site") {
-    const { data } = siteBody.safeParse(body);
-    return data && { ...data, authority };
+    const { data } = requestSchema.safeParse(content);
+    return data ? decoded({ ...signed, ...data, authority, signature: input.bytes(64) }) : notCanonical();
   }
-  const { data } = plainBody.safeParse(body);
-  return data && { ...data, authority };
+  if (authority === "institution") {
+    const { data } = orderSchema.safeParse(content);
+    return data ? decoded({ ...signed, ...data, authority, signature: input.bytes(64) }) : notCanonical();
+  }
+  const approvals = Array.from({ length: count }, () => ({
+    key: bytesToHex(input.bytes(32)),
+    signature: input.bytes(64),
+  }));
+  if (approvals.some(({ key }, i) => key <= (approvals[i - 1]?.key ?? "")))
+    return refused("governance: signatures not ascending", "not-canonical");
+  const { data } = proposalSchema.safeParse(content);
+  if (!data || !bytesEqual(encodeBody(data), body)) return notCanonical();
+  return decoded({ ...signed, ...data, authority, approvals, id: bytesToHex(signed.signedBytes) });
 }

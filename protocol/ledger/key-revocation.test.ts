@@ -7,15 +7,14 @@ import {
   type ActionDocument,
   buildInstitutionTransaction,
   buildSiteTransaction,
-  buildTransaction,
   type SiteRole,
 } from "./governance-transaction.ts";
-import { batchOf, bundle, ledgerOptionsOf, testChain, testGenesis } from "./testing/chain.ts";
+import { batchOf, bundle, ledgerOptionsOf, signAction, testChain, testGenesis } from "./testing/chain.ts";
 import { inSites } from "./testing/sites.ts";
 
 const hex = (n: number, bytes = 32) => n.toString(16).padStart(2 * bytes, "0");
 /** A test signature is the public key twice. */
-const signer = (who: number, key = 0) => ({ key, sign: () => Buffer.from(hex(who).repeat(2), "hex") });
+const signer = (who: number) => ({ sign: () => Buffer.from(hex(who).repeat(2), "hex") });
 const verify = (key: Uint8Array, _: Uint8Array, signature: Uint8Array) =>
   Buffer.from(key).equals(signature.subarray(32));
 const [governor, second, operator, bank, thief, next] = [99, 98, 97, 200, 66, 55];
@@ -53,8 +52,7 @@ function setUp(sites = threeSites) {
     ledger,
     run,
     receiptOf,
-    govern: (action: ActionDocument) =>
-      run(buildTransaction(chainId, ledger.state.governance.sequence, action, [signer(governor)])),
+    govern: (action: ActionDocument) => run(signAction(chain, action, undefined, signer(governor).sign)),
     byBank: (who: number, action: ActionDocument) => buildInstitutionTransaction(chainId, action, signer(who).sign),
     bySite,
     byOperator: (action: ActionDocument) => bySite(operator, action, "operator", "c"),
@@ -102,7 +100,7 @@ describe("a bank's key", () => {
     expect(run(byBank(last, delegation(thief, now() + 60_000)), 0)).toBe("");
     expect(ledger.admissionStatus(byBank(last, rotation(last, thief))).kind).toBe("early");
     expect(restoreLedger(ledgerOptionsOf(chain), ledger.snapshot(), ledger.executed.root).kind).toBe("ok");
-    expect(run(buildTransaction(chain.chainId, 0, rotation(bank, next), [signer(governor)]), 0)).toBe("");
+    expect(run(signAction(chain, rotation(bank, next), 0, signer(governor).sign), 0)).toBe("");
     expect(valid()).toEqual([]);
     expect(ledger.admissionStatus(byBank(next, delegation(deputy, now() + 1))).kind).toBe("waits");
     expect(govern(rotation(next, next))).toBe("a key is never used again");
@@ -127,7 +125,9 @@ describe("a bank's key", () => {
   test("has its request in one form only, and is named in the receipt", () => {
     const { receiptOf, byBank, ledger } = setUp();
     const request = byBank(bank, rotation(bank, next));
-    expect(ledger.isAdmissibleInBlock({ ...request, bytes: request.bytes.with(-66, 1) })).toBe(false);
+    expect(
+      ledger.isAdmissibleInBlock({ ...request, bytes: Buffer.concat([request.bytes, request.bytes.subarray(-64)]) }),
+    ).toBe(false);
     expect(receiptOf(request)).toMatchObject({ granted: true, signers: [hex(bank)] });
   });
 });
@@ -244,19 +244,4 @@ describe("an operator's key", () => {
       expect([ledger.admissionStatus(open).kind, learners()]).toEqual(["void", ["honest"]]);
     }
   });
-});
-
-test("a governor below the threshold uses up no sequence number, and its signatures end with its key", () => {
-  const { run, govern, chain, ledger } = setUp();
-  const keys = [governor, second, thief].map((who) => hex(who));
-  expect(govern({ kind: "set-governance", threshold: 2, keys })).toBe("");
-  const [one, two, stolen] = [signer(governor), signer(second, 1), signer(thief, 2)];
-  const funding = (sequence: number, ...signers: (typeof one)[]) =>
-    buildTransaction(chain.chainId, sequence, { kind: "fund", institution: bic, currency: "EUR", amount: 1 }, signers);
-  expect(run(funding(1, stolen))).toBe("too few good signatures of the governance set");
-  expect(run(funding(1, one, two, signer(0, 2)))).toBe("one of its signatures is bad");
-  expect(ledger.admissionStatus(funding(2, one, stolen)).kind).toBe("waits");
-  const replacement = { kind: "set-governance", threshold: 2, keys: keys.with(2, hex(next)) } as const;
-  expect(run(buildTransaction(chain.chainId, 1, replacement, [one, two]))).toBe("");
-  expect(ledger.admissionStatus(funding(2, one, stolen)).kind).toBe("void");
 });

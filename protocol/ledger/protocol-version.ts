@@ -6,8 +6,6 @@
 import { z } from "zod";
 import type { EpochConfig, Header } from "../consensus/types.ts";
 import { computeThresholds } from "../consensus/voting-power.ts";
-import type { ChainState } from "./chain-state.ts";
-import type { ActionOf } from "./governance-transaction.ts";
 import { maxSites, powerIn, type Site, seatsOfSite, siteSchema } from "./site.ts";
 
 /** Blocks between scheduling a version and its first block. Releases without its rules warn meanwhile. */
@@ -39,6 +37,11 @@ export function versionAt({ version, next }: Protocol, height: number): number {
 
 type Electorate = Pick<EpochConfig, "members" | "faultModel">;
 
+interface Chain {
+  readonly governance: { readonly protocol: Protocol; readonly sites?: readonly Site[] | undefined };
+  readonly set: Electorate & { readonly siteOf: Readonly<Record<string, string>> };
+}
+
 /** Returns why the version after the one in force may not be activated yet; "" if a quorum has declared it. */
 export function checkDeclared({ version, declared = {} }: Protocol, { members, faultModel }: Electorate): string {
   const { quorum } = computeThresholds(members, faultModel);
@@ -50,8 +53,8 @@ export function checkDeclared({ version, declared = {} }: Protocol, { members, f
 
 /** Returns the versions after an approval or its withdrawal, or why it is refused. */
 export function approveVersion(
-  { governance: { protocol, sites = [] }, set }: ChainState,
-  { version, leaveBehind = [] }: ActionOf<"activate-protocol">,
+  { governance: { protocol, sites = [] }, set }: Chain,
+  { version, leaveBehind = [] }: { readonly version: number; readonly leaveBehind?: readonly string[] | undefined },
 ): Protocol | string {
   if (version === protocol.version) return { version, declared: protocol.declared };
   if (version !== protocol.version + 1)
@@ -76,7 +79,7 @@ export function awaitedSites({ approved }: Protocol, sites: readonly Site[] = []
  * right before it, because members may have gone back to another release. `before`: the set at the start of the block.
  */
 export function recordDeclaration(
-  { governance: { protocol, sites }, set: after }: ChainState,
+  { governance: { protocol, sites }, set: after }: Chain,
   header: Header,
   before: Electorate,
 ): Protocol {

@@ -32,8 +32,18 @@ interface RecentState {
   readonly count: number;
 }
 
+/** Every site's operator asks for it every few seconds, and it rarely changes. */
+function createGovernanceEncoder() {
+  let last: { readonly governance: object; readonly bytes: Uint8Array } | undefined;
+  return ({ governance }: ChainState): Uint8Array => {
+    if (last?.governance !== governance) last = { governance, bytes: utf8ToBytes(canonicalJson(governance)) };
+    return last.bytes;
+  };
+}
+
 export function createRecentStates(history: History, accounts: Accounts) {
   const recent = new Map<number, RecentState>();
+  const encodeGovernance = createGovernanceEncoder();
   const owners = createAccountOwners(accounts);
   return {
     /** Computes the state's tree, keeps it, and returns its root. */
@@ -87,7 +97,7 @@ export function createRecentStates(history: History, accounts: Accounts) {
       const then = recent.get(rootHeight);
       return (
         then && {
-          governance: utf8ToBytes(canonicalJson(then.state.governance)),
+          governance: encodeGovernance(then.state),
           governancePath: componentPath(then.tree, "governance"),
           coverage: encodeCoverage(then.state),
           coveragePath: componentPath(then.tree, "coverage"),

@@ -5,7 +5,6 @@ import { z } from "zod";
 import { concat } from "../codec/binary-reader-writer.ts";
 import { domain } from "../codec/certificate.ts";
 import { canonicalJson, institutionSchema, memberSchema } from "./genesis.ts";
-import type { LedgerCrypto } from "./governance-execution.ts";
 import { checkSeatsAsGranted, hasPrefixOf, maxSeatsOfSite, siteSchema } from "./site.ts";
 
 export const cardContentSchema = z.strictObject({
@@ -22,6 +21,11 @@ export const cardSchema = z.strictObject({
   /** ed25519 signature of `cardBytes` by `content.site.owner`. */
   signature: z.string().regex(/^[0-9a-f]{128}$/, "must be 64 bytes as lower-case hexadecimal"),
 });
+
+export interface CardCrypto {
+  readonly verifyEd25519: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+  readonly provesPossession: (blsKey: Uint8Array, peerKey: Uint8Array, proof: Uint8Array) => boolean;
+}
 
 export type CardContent = z.output<typeof cardContentSchema>;
 export type Card = z.output<typeof cardSchema>;
@@ -40,7 +44,7 @@ export function cardId(site: string, seats: readonly { readonly blsKey: string }
 export function checkCard(
   { content, signature }: Card,
   chain: { readonly chainName: string; readonly time: number },
-  crypto: Pick<LedgerCrypto, "verifyEd25519" | "provesPossession">,
+  crypto: CardCrypto,
 ): string {
   const { site, seats, institutions, chainName, expiresAt } = content;
   const card = `the card of ${site.name}`;

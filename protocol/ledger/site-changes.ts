@@ -114,7 +114,7 @@ export function changeSite(state: ChainState, action: ActionOf<"change-site">): 
     institutions = site.institutions,
     maxSeats = site.maxSeats,
   } = action;
-  const { operator = owner === site.owner ? site.operator : null } = action;
+  const { operator = owner === (site.owner ?? owner) ? site.operator : null } = action;
   const unknown = action.institutions?.find((bic) => !state.institutions.some((each) => each.bic === bic));
   if (unknown !== undefined) return refuse(`${unknown} is not on the chain`);
   // A replaced owner may be stolen, so it loses every role: its other sites, and its place in the governance set.

@@ -156,7 +156,7 @@ test("the root commits to every kind of state that execution reads or writes", (
     predecessors: inSet({ predecessors: { x: { blsKey: "", peerKey: "" } } }),
     epoch: inSet({ epoch: 9 }),
     "governance keys": inState({ governance: { ...state.governance, keys: [] } }),
-    "governance sequence": inState({ governance: { ...state.governance, sequence: 9 } }),
+    "governance threshold": inState({ governance: { ...state.governance, threshold: 9 } }),
     "coverage mode": inState({ coverage: { ...state.coverage, modeSeq: 1 } }),
     "degraded regions": inState({ coverage: { ...state.coverage, degraded: ["eu-west"] } }),
     "beacon now": inBeacon({ current: other }),

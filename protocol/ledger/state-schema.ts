@@ -18,6 +18,8 @@ import {
   memberSchema,
   parametersSchema,
 } from "./genesis.ts";
+import { maxDecisions } from "./governance-proposals.ts";
+import { proposalSchema } from "./governance-transaction.ts";
 import { protocolSchema } from "./protocol-version.ts";
 import { maxSeatsOfSite, maxSites, maxUsedCards } from "./site.ts";
 
@@ -71,9 +73,22 @@ const anchor = z.strictObject({
   root: digestSchema,
 });
 
+const approval = z.strictObject({ key, signature: z.string().regex(/^[0-9a-f]{128}$/) });
+const decision = z.strictObject({
+  id: digestSchema,
+  expiresAt: count,
+  granted: z.boolean(),
+  closedEpoch: z.boolean(),
+  transaction: digestSchema,
+});
+
 export const governanceState = z.strictObject({
   ...governance.shape,
-  sequence: count,
+  proposals: z.array(proposalSchema.extend({ id: digestSchema, approvals: z.array(approval).min(1) })).optional(),
+  decisions: z
+    .array(decision)
+    .max(2 * maxDecisions)
+    .optional(),
   protocol: protocolSchema,
   usedCards: z.array(digestSchema).max(maxUsedCards).optional(),
 });

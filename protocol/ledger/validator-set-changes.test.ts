@@ -29,8 +29,7 @@ const membersOf = ({ ledger }: TestChain): Members =>
 
 /** Executes the actions in one closing block. Returns the reasons in its receipts, "" for granted ones. */
 function executeActions(chain: TestChain, ...actions: readonly ActionDocument[]): readonly string[] {
-  const { sequence } = chain.ledger.state.governance;
-  const governance = actions.map((action, i) => signAction(chain, action, sequence + i));
+  const governance = actions.map((action, i) => signAction(chain, action, i));
   const closing = governance.some((transaction) => transaction.closesEpoch);
   return chain.execute([], { governance }, { closing }).governance.map(({ reason }) => reason);
 }

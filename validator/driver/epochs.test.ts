@@ -63,8 +63,8 @@ test("a transaction that comes again closes no other epoch", async () => {
 
 test("a transaction that comes between the execution of an epoch's last block and the next epoch closes that one", async () => {
   const actions = [60, 70].map((idleInterval) => ({ kind: "set-parameters", parameters: { idleInterval } }) as const);
-  const submit = (node: number, sequence: number) =>
-    swarm.driver(node).services.submitGovernance(swarm.governance(sequence, actions[sequence]!).bytes);
+  const submit = (node: number, nonce: number) =>
+    swarm.driver(node).services.submitGovernance(swarm.governance(nonce, actions[nonce]!).bytes);
   const isGovernance = (bytes: Uint8Array) => {
     const gossip = decodeGossip(bytes);
     return gossip.kind === "ok" && gossip.value.kind === "governance";

@@ -241,6 +241,8 @@ export interface ValidatorStatus {
   readonly archive?: ArchiveStatus | undefined;
   /** The chain's duplicate window, ms. */
   readonly duplicateWindow: number;
+  /** No executed block above this height has a governance transaction. */
+  readonly governanceHeight: number;
   readonly executedHeight: number;
   /** State root after `executedHeight`. */
   readonly stateRoot: Digest;

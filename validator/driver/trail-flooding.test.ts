@@ -46,13 +46,13 @@ function order(sign: (bytes: Uint8Array) => Uint8Array): GovernanceTransaction {
 }
 
 const unsigned = order(() => new Uint8Array(64));
-const outOfSequence = governance(7, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 });
+const decision = governance(7, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 });
 
 test.each<[string, Body["governance"], number]>([
   ["full of unsigned orders", Array(32).fill(unsigned), 0],
   ["with one unsigned order", [unsigned], 0],
   ["that repeat a signed order", [order(ed25519Signer(seeded("institution 0")).sign)], 2],
-  ["with transactions out of sequence", Array(64).fill(outOfSequence), 0],
+  ["full of one decision", Array(64).fill(decision), 0],
 ])("blocks %s cost their leader its turns, and fill no trail", async (_, transactions, allowed) => {
   let attacks = 0;
   const { bytes, refusals } = await run((member) => ({

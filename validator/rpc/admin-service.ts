@@ -1,5 +1,6 @@
 /** The admin service for operators and tools (protocol/proto/validator/v1/validator.proto). */
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import { challengeLength } from "../../protocol/crypto/peer-key-challenge.ts";
 import { ruleBook } from "../../protocol/ledger/rules-by-version.ts";
 import { AdminService, type WatchStatusRequest } from "../../protocol/proto/validator/v1/validator_pb.js";
@@ -91,12 +92,14 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
 
   router.rpc(
     AdminService.method.getChainReport,
-    unary(async ({ trustedEpoch, transactions }) => {
+    unary(async ({ trustedEpoch, transactions, knownGovernance }) => {
       const services = requireServices(host);
       if (trustedEpoch > Number.MAX_SAFE_INTEGER) throw invalid("trusted_epoch", "is above 2^53 − 1");
       if (transactions.length > maxTransactions) throw invalid("transactions", `at most ${maxTransactions}`);
       if (transactions.some(({ length }) => length !== 32)) throw invalid("transactions", "are 32 bytes each");
-      return chainReportMessage(await services.chainReport(Number(trustedEpoch), transactions));
+      const report = chainReportMessage(await services.chainReport(Number(trustedEpoch), transactions));
+      const isKnown = report.governance && Buffer.compare(sha256(report.governance), knownGovernance) === 0;
+      return isKnown ? { ...report, governance: new Uint8Array(0) } : report;
     }),
   );
 }

@@ -165,5 +165,6 @@ export function statusMessage(
       archive: { ...status.archive, height: BigInt(status.archive.height), time: BigInt(status.archive.time) },
     }),
     duplicateWindow: BigInt(status.duplicateWindow),
+    governanceHeight: BigInt(status.governanceHeight),
   };
 }

@@ -55,9 +55,9 @@ export function createKeyTheft(world: HostileWorld): KeyTheft {
       if (round > noticedAt) await revoke(node);
     },
     async finish() {
-      recorder.record({ kind: "revocation", of: "institution", sequence: 0, account: bank });
-      recorder.record({ kind: "revocation", of: "owner", sequence: 1 });
-      recorder.record({ kind: "revocation", of: "operator", sequence: 2 });
+      recorder.record({ kind: "revocation", of: "institution", nonce: 0, account: bank });
+      recorder.record({ kind: "revocation", of: "owner", nonce: 1 });
+      recorder.record({ kind: "revocation", of: "operator", nonce: 2 });
       for (let i = 0; i < maxAttempts && !world.violation(); i++) {
         const node = drawNode();
         // A transaction is refused once it was executed.

@@ -10,8 +10,7 @@ import type { HostileWorld } from "./world.ts";
 /** Returns a function that moves the zone to other members by governance, or repeats a pending change. */
 export function createZoneMoves({ swarm, scenario, correct, isUp, log }: HostileWorld): () => Promise<void> {
   let pending: Uint8Array | undefined;
-  // The protocol upgrade has taken the first number.
-  let sequence = scenario.upgrades ? 1 : 0;
+  let nonce = 0;
   return async () => {
     const services = swarm.nodes[correct.find(isUp) ?? 0]?.driver?.services;
     if (!services || (pending && (await services.submitGovernance(pending)).kind === "accepted")) return;
@@ -23,13 +22,13 @@ export function createZoneMoves({ swarm, scenario, correct, isUp, log }: Hostile
     // A small set has only one possible zone, and then no transaction would end an epoch for this strategy to replay.
     const isForReplay = !pending && scenario.faulty.values().some((strategy) => strategy === epochEnding);
     const { bytes } = swarm.governance(
-      sequence,
+      nonce,
       isForReplay ? { kind: "set-parameters", parameters: { idleInterval: 200 } } : { kind: "set-members", members },
     );
-    // A move that changes nothing is refused before it uses up its sequence number.
+    // A move that changes nothing is refused.
     if ((await services.submitGovernance(bytes)).kind !== "accepted") return;
     pending = bytes;
-    sequence += 1;
+    nonce += 1;
     log(isForReplay ? "a parameter is to change" : `the zone is to be of ${zone.join(" ")}`);
   };
 }

@@ -71,7 +71,7 @@ export type Fact = { readonly at: number } & (
   | {
       readonly kind: "revocation";
       readonly of: "institution" | "owner" | "operator";
-      readonly sequence: number;
+      readonly nonce: number;
       readonly account?: number;
     }
   /** One clock or all jumped ahead by so much, or back. */

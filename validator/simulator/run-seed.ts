@@ -104,7 +104,7 @@ async function runFaultPhase(world: HostileWorld, theft: KeyTheft | undefined): 
     submitLoad(world, round);
     for (const { store } of swarm.nodes) store?.trail?.publish().catch(() => {});
     if (random() < 0.8) injectFault(world);
-    // Both use the governance set's sequence numbers.
+    // The checker finds the revocations by their nonces, which zone moves use too.
     if (theft) await theft.round();
     else if (random() < 0.3) await moveZone();
     if (scenario.owned && random() < 0.5) await ownersWork();

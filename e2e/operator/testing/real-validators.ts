@@ -55,7 +55,7 @@ export async function startReportedFleet(portBase: number): Promise<ReportedFlee
     for (const check of [...waiting]) check();
   };
   const reporters = createReportCollector({ site: "quickstart", onChange, statusEveryMs: 200, roundEveryMs: 400 });
-  const governor = createGovernanceClient(seed, reporters);
+  const governor = createGovernanceClient("quickstart", seed, reporters);
   const targets: ReportTarget[] = endpoints.seats.map(({ identity, rpc }) => {
     return { identity, podUid: `uid of ${identity}`, url: rpc };
   });

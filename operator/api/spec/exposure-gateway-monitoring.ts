@@ -113,7 +113,7 @@ export const gateway = z
       }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
-        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference or a webhook.",
+        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference or a webhook.",
     }),
     resources: resources().meta({ description: "Resource requests and limits of each gateway." }),
     serviceAccountName: objectName().optional().meta({

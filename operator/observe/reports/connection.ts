@@ -8,6 +8,7 @@ import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, ConnectError, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { withReadDeadline } from "../../../lib/net/timeout-after-io-transport.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { challengeLength } from "../../../protocol/crypto/peer-key-challenge.ts";
 import { AdminService, type GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { backoffDelay } from "../../kube/backoff.ts";
@@ -143,10 +144,16 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
   const ended = run();
 
   const call = { timeoutMs: callTimeoutMs, signal: closing.signal };
+  let governance: Uint8Array = new Uint8Array(0);
   return {
     target,
-    chainReport: (trustedEpoch, transactions) =>
-      link.large.getChainReport({ trustedEpoch: BigInt(trustedEpoch), transactions: [...transactions] }, call),
+    async chainReport(trustedEpoch, transactions) {
+      const known = governance;
+      const request = { trustedEpoch: BigInt(trustedEpoch), transactions: [...transactions] };
+      const report = await link.large.getChainReport({ ...request, knownGovernance: sha256(known) }, call);
+      governance = report.governance.length > 0 ? report.governance : known;
+      return { ...report, governance };
+    },
     async provideGenesis(genesis, anchor) {
       await link.small.provideGenesis({ genesis, anchor }, call);
     },

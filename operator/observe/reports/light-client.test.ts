@@ -46,7 +46,7 @@ describe("what a report proves", () => {
     const examined = known.verifyReport(answer, []);
     expect(examined).toMatchObject({ kind: "proven", header: { epoch: 3 } });
     expect(known.newest.config.epoch).toBe(3);
-    expect(known.governance()?.governance).toMatchObject({ threshold: 1, sequence: 0 });
+    expect(known.governance()?.governance).toMatchObject({ threshold: 1 });
     const sets = certifiedSets(known.newest, known, "00");
     expect(sets).toMatchObject({ current: { epoch: 3, learners: [], degradedRegions: [] }, pending: undefined });
     expect(sets.current.members.map(({ id }) => id)).toEqual(["seat-0", "seat-1", "seat-2", "seat-3"]);

@@ -17,6 +17,8 @@ export interface ClaimedStatus extends Pick<Report, "archive" | "dialErrors"> {
   readonly view: number;
   /** Newest final height. */
   readonly height: number;
+  /** Height of the newest block with a governance transaction. */
+  readonly governanceHeight?: number;
   /** Time of the newest final block, ms since the Unix epoch. */
   readonly blockTime?: number;
   /** State root after its newest executed block, hexadecimal. */
@@ -59,6 +61,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     epoch: toSafeInteger(status.epoch),
     view: toSafeInteger(status.view),
     height: toSafeInteger(status.finalizedHeight),
+    governanceHeight: toSafeInteger(status.governanceHeight),
     blockTime: toSafeInteger(status.blockTime),
     root: hex(status.stateRoot.subarray(0, 32)),
     liveMembers: [...new Set(status.liveMembers.slice(0, maxMembers).filter((id) => memberName.test(id)))].sort(),

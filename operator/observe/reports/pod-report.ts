@@ -29,7 +29,7 @@ export const initialPodState: Pick<PodState, "keys" | "status" | "receivedAt" | 
 export function reportOf(pod: PodState, lightClient: LightClient | undefined, site: string): Report | undefined {
   const { target, keys, status, receivedAt, examined } = pod;
   if (!status) return undefined;
-  const { height, root, ...claimed } = status;
+  const { height, root, governanceHeight: _, ...claimed } = status;
   const origin = { identity: target.identity, podUid: target.podUid, observedAt: receivedAt, keys };
   const shared = { ...origin, ...claimed };
   if (examined.kind !== "proven" || !lightClient)

@@ -10,7 +10,13 @@ export interface PollState {
   readonly polledAt: number;
   /** Content of the last report; undefined when the next one is due whatever the status says. */
   readonly shown:
-    | { readonly epoch: number; readonly height: number; readonly followings: number; readonly diverged: boolean }
+    | {
+        readonly epoch: number;
+        readonly height: number;
+        readonly rootHeight: number;
+        readonly followings: number;
+        readonly diverged: boolean;
+      }
     | undefined;
   /**
    * Time since which its reports have not confirmed its statuses; for an honest validator this lasts seconds, between
@@ -72,7 +78,9 @@ export function dueAt(
   if (status.role === "quarantined" && !shown.diverged) return now;
   const moved = status.height - shown.height;
   if (moved <= 0) return undefined;
-  const isUrgent = awaited || moved >= (learning ? blocksPerPoll.learning : blocksPerPoll.resting);
+  // Another site's proposal ends no epoch.
+  const isGoverned = (status.governanceHeight ?? 0) > shown.rootHeight;
+  const isUrgent = awaited || isGoverned || moved >= (learning ? blocksPerPoll.learning : blocksPerPoll.resting);
   return isUrgent ? now : Math.max(now, polledAt + idlePollIntervalMs);
 }
 
@@ -92,7 +100,13 @@ export function afterReport(
     const height = Math.max(status.height, shown.height);
     return {
       polledAt,
-      shown: { epoch: shown.epoch, height, followings, diverged: showsMismatch(examined) },
+      shown: {
+        epoch: shown.epoch,
+        height,
+        rootHeight: shown.rootHeight,
+        followings,
+        diverged: showsMismatch(examined),
+      },
       unconfirmedSince: undefined,
       refusals: refusals >> 1,
     };

@@ -140,11 +140,11 @@ test("a user's transaction that validators refuse has their reason after one sub
   const { governor, reporters } = swarm;
   const action = { kind: "delegate-institution", bic: "NONEDEFFXXX", signedAt: Date.now() } as const;
   const { bytes } = buildInstitutionTransaction(reporters.lightClient()!.chainId, action, () => new Uint8Array(64));
-  expect(await governor.relay(bytes)).toMatchObject({
+  expect((await governor.relay([{ id: "1", bytes }]))[0]).toMatchObject({
     outcome: "Refused",
     message: "Validators refuse the transaction: NONEDEFFXXX is unknown or suspended.",
   });
-  await governor.relay(undefined);
+  await governor.relay([]);
 });
 
 test("an idle swarm costs only its statuses", { timeout: limit }, async () => {

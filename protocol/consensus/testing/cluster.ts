@@ -127,7 +127,7 @@ export function createCluster(options: ClusterOptions): Cluster {
   const time = createTimeline();
   const { at } = time;
   const initialCoverage: CoverageState = { modeSeq: 0, degraded: [] };
-  const initialExecuted = { height: height(0), root: config.anchor.root, coverage: initialCoverage, sequence: 0 };
+  const initialExecuted = { height: height(0), root: config.anchor.root, coverage: initialCoverage };
   const nodes: Node[] = config.members.map((_, i) => ({
     seat: seatIndex(i),
     state: startEpoch(config, seatIndex(i), initialExecuted),
@@ -250,7 +250,7 @@ export function createCluster(options: ClusterOptions): Cluster {
       node.coverage = { modeSeq: node.coverage.modeSeq + 1, degraded };
     }
     const { height } = block.header;
-    feed(node, { kind: "executed", height, root: hashOf(`root ${height}`), coverage: node.coverage, sequence: 0 });
+    feed(node, { kind: "executed", height, root: hashOf(`root ${height}`), coverage: node.coverage });
   }
 
   function restart(node: Node): void {
@@ -394,7 +394,7 @@ function certificatesOf(nodes: readonly Node[], above: View, below: View): reado
 function recoverNode(config: EpochConfig, { seat, disk, coverage }: Node, initial: ExecutedState): State {
   const last = disk.final.at(-1);
   const { height: at = height(0) } = last?.block.header ?? {};
-  const executed = last ? { height: at, root: hashOf(`root ${at}`), coverage, sequence: 0 } : initial;
+  const executed = last ? { height: at, root: hashOf(`root ${at}`), coverage } : initial;
   return recover(config, seat, {
     votes: [...disk.votes.values()],
     proposals: [...disk.proposals.values()].map((proposal) => asVerified(proposal)),

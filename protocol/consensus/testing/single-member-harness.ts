@@ -24,7 +24,7 @@ export const batch = { digest: hashOf("a batch"), payments: 1, bytes: 300, zone:
 /** Creates a member that is fed by hand and collects its effects. */
 export function createMember(self: SeatIndex, epochConfig: EpochConfig = config, begin?: State) {
   let state: State =
-    begin ?? startEpoch(epochConfig, self, { height: height(0), root: epochConfig.anchor.root, coverage, sequence: 0 });
+    begin ?? startEpoch(epochConfig, self, { height: height(0), root: epochConfig.anchor.root, coverage });
   let monotonic = 0;
   let wall = 100_000;
   const feed = (input: Input): readonly Effect[] => {

@@ -44,7 +44,7 @@ export function runTranscript(text: string): string {
 
 /** Returns a function that feeds one line's input to the member and returns its reactions. */
 function createInterpreter(): (line: string) => readonly string[] {
-  const begin = { height: height(0), root: config.anchor.root, coverage, sequence: 0 };
+  const begin = { height: height(0), root: config.anchor.root, coverage };
   let state = startEpoch(config, self, begin);
   let now = 0;
   const timers = new Map<Timer, { readonly at: number; readonly view: View }>();

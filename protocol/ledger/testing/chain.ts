@@ -21,7 +21,7 @@ import { type Block, type Body, type Digest, epoch, height, seatIndex, view } fr
 import { createLedger, type LedgerOptions, openLedger, type SettlementLedger } from "../block-execution.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
 import type { LedgerCrypto } from "../governance-execution.ts";
-import { type ActionDocument, buildTransaction } from "../governance-transaction.ts";
+import { type ActionDocument, buildProposalTransaction, type Signer } from "../governance-transaction.ts";
 import { createMemoryKeys } from "../in-memory-executed-keys.ts";
 import { createHistory, eraBlocks } from "../receipt-history-tree.ts";
 import { type RuleBook, ruleBook } from "../rules-by-version.ts";
@@ -78,11 +78,27 @@ export const rulesOfTwo: RuleBook = new Map([
 export const acceptingCrypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
 
 /** Signs as the first governance key, for a ledger with `acceptingCrypto`. */
-export const governor = { key: 0, sign: () => new Uint8Array(64) };
+export const governor = { key: seed(99, 32), sign: () => new Uint8Array(64) };
 
-/** Builds a transaction of `governor`, by default with the chain's next sequence number. */
-export const signAction = (chain: TestChain, action: ActionDocument, sequence?: number) =>
-  buildTransaction(chain.chainId, sequence ?? chain.ledger.state.governance.sequence, action, [governor]);
+/** Builds a decision that is valid for six days from `time` (ms) on. */
+export const decisionOf = (
+  chainId: Digest,
+  time: number,
+  action: ActionDocument,
+  nonce = 0,
+  signers: readonly Signer[] = [governor],
+) => buildProposalTransaction(chainId, "governance", { action, expiresAt: time + 6 * 86_400_000, nonce }, signers);
+
+/** Builds a decision of the chain's first governance key. By default it differs from those signed at other heights. */
+export function signAction(
+  chain: TestChain,
+  action: ActionDocument,
+  nonce = chain.blocks.length,
+  sign: Signer["sign"] = governor.sign,
+) {
+  const { time } = chain.blocks.at(-1)?.header ?? chain.genesis;
+  return decisionOf(chain.chainId, time, action, nonce, [{ key: chain.ledger.state.governance.keys[0] ?? "", sign }]);
+}
 
 /** Returns the options for a second ledger of the chain, without executed keys. */
 export function ledgerOptionsOf({ genesis, chainId }: TestChain) {

@@ -3,15 +3,10 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, concat } from "../../codec/binary-reader-writer.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
-import {
-  type ActionDocument,
-  buildSiteTransaction,
-  buildTransaction,
-  type SiteRole,
-} from "../governance-transaction.ts";
+import { type ActionDocument, buildSiteTransaction, type SiteRole } from "../governance-transaction.ts";
 import { powerIn, regionsOf, seatsOfSite } from "../site.ts";
 import { type Card, cardBytes, cardContentSchema } from "../site-card.ts";
-import { testChain, testGenesis } from "./chain.ts";
+import { decisionOf, testChain, testGenesis } from "./chain.ts";
 import { inSites } from "./sites.ts";
 
 export const keyOf = (name: string): string => bytesToHex(sha256(utf8ToBytes(name)));
@@ -71,17 +66,12 @@ export function foundConsortium(powers: readonly number[] = [12, 12, 12, 12]) {
     return buildSiteTransaction(chainId, ledger.state.set.epoch, action, { site, role, sign });
   };
   const byGovernance = (action: ActionDocument) => {
-    const { keys, sequence, threshold } = ledger.state.governance;
+    const { keys, threshold } = ledger.state.governance;
     const signers = names
       .map(signerOf)
       .filter(({ key }) => keys.includes(key))
       .slice(0, threshold);
-    return buildTransaction(
-      chainId,
-      sequence,
-      action,
-      signers.map(({ key, sign }) => ({ key: keys.indexOf(key), sign })),
-    );
+    return decisionOf(chainId, chain.genesis.time, action, chain.blocks.length, signers);
   };
   return {
     chain,

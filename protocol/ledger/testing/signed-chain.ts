@@ -18,12 +18,12 @@ import { blockLeaf } from "../block-range.ts";
 import type { BlockRange, RangeBlock, RangeProof } from "../block-range-codec.ts";
 import { restoredState } from "../disaster-recovery.ts";
 import { canonicalJson } from "../genesis.ts";
-import { type ActionDocument, buildTransaction } from "../governance-transaction.ts";
+import type { ActionDocument } from "../governance-transaction.ts";
 import { createMemoryKeys } from "../in-memory-executed-keys.ts";
 import { eraEndOf } from "../receipt-history-tree.ts";
 import { decodeSnapshot, type SnapshotContent } from "../snapshot-codec.ts";
 import { genesisAnchor } from "../validator-set-handover.ts";
-import { acceptingCrypto, batchOf, delegating, governor, testGenesis } from "./chain.ts";
+import { acceptingCrypto, batchOf, decisionOf, delegating, testGenesis } from "./chain.ts";
 
 const signers = new Map<string, BlsSigner>();
 
@@ -107,9 +107,7 @@ export function createSignedChain(
   function execute(messages: readonly PaymentMessage[], actions: readonly ActionDocument[] = []): number {
     time += 1_000;
     const batches = messages.length > 0 ? [batchOf(...messages)] : [];
-    const governance = actions.map((action, i) =>
-      buildTransaction(chainId, ledger.state.governance.sequence + i, action, [governor]),
-    );
+    const governance = actions.map((action, i) => decisionOf(chainId, time, action, i));
     const references = batches.map(({ digest, payments, bytes }) => ({
       digest,
       payments,

@@ -24,7 +24,7 @@ function createMember() {
     now: 0,
     /** False while the disk still works on new ballots, which therefore have no signature. */
     writes: true,
-    state: startEpoch(config, self, { height: height(0), root: config.anchor.root, coverage, sequence: 0 }),
+    state: startEpoch(config, self, { height: height(0), root: config.anchor.root, coverage }),
     feed(input: Input) {
       const { state, effects } = step(core.state, input, { monotonic: core.now, wall: 1_000_000 + core.now });
       core.state = state;
@@ -83,7 +83,7 @@ test("a checkpoint within the epoch preserves own votes: a nullified view is not
   core.feed({ kind: "blocks", blocks: [fourth], finalization: undefined });
 
   const finalized = { blocks: [third], finalization: certificate("finalize", 3, third.hash) };
-  const executed = [{ height: height(3), root: hashOf("root 3"), coverage, sequence: 0 }];
+  const executed = [{ height: height(3), root: hashOf("root 3"), coverage }];
   core.state = fastForwardCore(core.state, core.signingGuard, { finalized, executed, ordered: new Set() });
   core.feed({ kind: "start" });
   expect(core.asked.filter(({ view: at }) => at === 4)).toMatchObject([{ kind: "nullify" }]);
@@ -100,7 +100,7 @@ test("a ballot that is still being written is remembered through a checkpoint, a
   expect(core.asked).toMatchObject([{ kind: "nullify", view: 2 }]);
 
   const finalized = { blocks: [first], finalization: certificate("finalize", 1, first.hash) };
-  const executed = [{ height: height(1), root: hashOf("root 1"), coverage, sequence: 0 }];
+  const executed = [{ height: height(1), root: hashOf("root 1"), coverage }];
   core.state = fastForwardCore(core.state, core.signingGuard, { finalized, executed, ordered: new Set() });
   const { own, votes } = core.state.rounds.get(view(2)) ?? {};
   expect(own?.nullify).toBe(true);

@@ -64,8 +64,8 @@ export async function replayBlocks(
       rest.push(final.block);
       continue;
     }
-    const { height, root, coverage, sequence } = await execute(final.block);
-    executed = [...executed, { height, root, coverage, sequence }].slice(-maxExecutedStates);
+    const { height, root, coverage } = await execute(final.block);
+    executed = [...executed, { height, root, coverage }].slice(-maxExecutedStates);
   }
   return { executed, rest };
 }

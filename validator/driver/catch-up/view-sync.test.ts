@@ -21,7 +21,7 @@ const members = plain.members.map((member, i) => ({
 /** Returns what a driver knows in an epoch. In the second one the seats are in another order. */
 function epochOf(epoch: number) {
   const config = { ...plain, epoch: epoch as Epoch, members: epoch === 0 ? members : members.toReversed() };
-  const executed = { height: height(0), root: config.anchor.root, coverage: { modeSeq: 0, degraded: [] }, sequence: 0 };
+  const executed = { height: height(0), root: config.anchor.root, coverage: { modeSeq: 0, degraded: [] } };
   return {
     keys: memberKeys(config),
     membership: createMembership(config, members[3]!.peerKey, (key) => key),

@@ -73,10 +73,10 @@ export async function createExecution(options: ExecutionOptions) {
   async function executed(block: Block, result: ExecutedBlock): Promise<void> {
     options.passed(block);
     const before = state().executed.at(-1)?.coverage.degraded ?? [];
-    const { height, root, coverage, sequence } = result;
+    const { height, root, coverage } = result;
     settlement.executed(block, result);
     const lacking = [...state().awaitedBatches.keys()].filter((digest) => options.batches.lacks(digest) !== undefined);
-    feed({ kind: "executed", height, root, coverage, sequence, lacking });
+    feed({ kind: "executed", height, root, coverage, lacking });
     // After a restart only reading a batch shows what is missing, so it has not been requested yet.
     for (const batch of block.body.batches) if (lacking.includes(batch.digest)) options.batchFetcher.fetchFinal(batch);
     governance.executed(block, result);
@@ -86,7 +86,7 @@ export async function createExecution(options: ExecutionOptions) {
     }
     store.keys.setWindow(ledger().state.duplicateWindow);
     await checkpoints.executed(block, result);
-    if (block.header.closing) await options.advanceEpoch(block, { height, root, coverage, sequence });
+    if (block.header.closing) await options.advanceEpoch(block, { height, root, coverage });
     options.onExecuted();
     if (store.keys.needsFlush) await flushKeys(options);
     voting.checkProtocolSupport(ledger());

@@ -64,7 +64,7 @@ test("a member that has left a zone no longer awaits its private payloads", asyn
   const { batches } = createMember(() => isInside);
   await batches.store(unchecked, []);
   const config = testConfig({ powers: [1, 1, 1, 1] });
-  const executed = { height: height(1), root: config.anchor.root, coverage: { modeSeq: 0, degraded: [] }, sequence: 0 };
+  const executed = { height: height(1), root: config.anchor.root, coverage: { modeSeq: 0, degraded: [] } };
   const state = {
     ...startEpoch(config, seatIndex(0), executed),
     awaitedBatches: new Map([

@@ -3,8 +3,7 @@ import { expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { buildBatch } from "../../../protocol/codec/batch.ts";
 import { buildMessage, checkMessage, messageKey, recordLength } from "../../../protocol/codec/payment-message.ts";
-import { buildTransaction } from "../../../protocol/ledger/governance-transaction.ts";
-import { testChain } from "../../../protocol/ledger/testing/chain.ts";
+import { signAction, testChain } from "../../../protocol/ledger/testing/chain.ts";
 import { createChainView } from "../executed-state-view.ts";
 import { isAuthentic } from "./message-signatures.ts";
 
@@ -46,9 +45,7 @@ test("a signature by an institution's previous key is valid until that key expir
 
   expect(goodAt(chain.genesis.time)).toEqual([true, false]);
   const action = { kind: "rotate-institution", bic, key: keyOf(2), overlapSeconds: 60 } as const;
-  const governance = [
-    buildTransaction(chain.chainId, 0, action, [{ key: 0, sign: (bytes) => signerOf(9).sign(bytes) }]),
-  ];
+  const governance = [signAction(chain, action, 0, signerOf(9).sign)];
   expect(chain.execute([], { governance }).governance).toMatchObject([{ granted: true }]);
   const { time } = chain.blocks.at(-1)!.header;
   expect([goodAt(time), goodAt(time + 59_999), goodAt(time + 60_000)]).toEqual([

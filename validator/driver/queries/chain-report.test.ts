@@ -65,7 +65,10 @@ test("a report leads from genesis to the set, the governance set and the outcome
     for (let at = 0; at < receipt.length; at += 7)
       expect(provesOutcome(header, { hash, granted }, receipt.with(at, receipt[at]! ^ 1))).toBe(false);
   }
-  expect(provenGovernance(header, after.components!)).toMatchObject({ sequence: 2, threshold: 1 });
+  expect(provenGovernance(header, after.components!)).toMatchObject({
+    decisions: [{ granted: true }, { granted: false }],
+    threshold: 1,
+  });
   expect(provenCoverage(header, after.components!)).toMatchObject({ degraded: [] });
   expect(provenGovernance(header, { ...after.components!, governance: hexToBytes("7b7d") })).toBeUndefined();
   // A reader that already has the set gets no handovers.

@@ -6,6 +6,7 @@ import type { Block, Height } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { buildGovernanceReceipt } from "../../../protocol/ledger/chain-report-verification.ts";
 import { executedReason, supersededReason } from "../../../protocol/ledger/governance-admission.ts";
+import { decidedReason } from "../../../protocol/ledger/governance-proposals.ts";
 import type { GovernanceReceipt } from "../../../protocol/ledger/receipt-tree.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
@@ -35,8 +36,8 @@ export function createGovernanceOutcomes(): GovernanceOutcomes {
     executed({ height, governance }) {
       for (const receipt of governance) {
         const key = bytesToHex(receipt.hash);
-        // A transaction stays granted although a later block refuses its repetition.
-        if (found.peek(key)?.receipt.granted) continue;
+        // A transaction keeps its outcome although a later block refuses its repetition.
+        if (found.peek(key)?.receipt.granted || (found.peek(key) && receipt.reason === decidedReason)) continue;
         found.set(key, { height, receipt });
       }
     },

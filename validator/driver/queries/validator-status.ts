@@ -145,6 +145,7 @@ export function createStatus(options: StatusOptions): Status {
         historyFrom: settlement.historyFrom,
         archive: settlement.archive,
         duplicateWindow: options.ledger().state.duplicateWindow,
+        governanceHeight: options.ledger().governanceHeight,
         executedHeight: height,
         stateRoot: root,
         role: isQuarantined() ? "quarantined" : self === undefined ? "learner" : "validator",

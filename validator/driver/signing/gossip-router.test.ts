@@ -24,7 +24,7 @@ const limits = { clock, messagesPerPeer: 4, bytesPerPeer: 1 << 20 };
  * A member in a view that has timed out. `inputs`: the core's inputs; `checked`: transactions looked at in proposals.
  */
 function createReceiver(runCooperatively = createCooperativeScheduler(clock)) {
-  const executed = { height: height(0), root: zeroDigest, coverage: { degraded: [], modeSeq: 0 }, sequence: 0 };
+  const executed = { height: height(0), root: zeroDigest, coverage: { degraded: [], modeSeq: 0 } };
   let state = startEpoch(config, seatIndex(0), executed);
   state = { ...state, rounds: new Map([[turn, { ...roundOf(state, turn), giveUp: "timeout" }]]) };
   const inputs: string[] = [];

@@ -73,11 +73,11 @@ test.each([
 test("a leader who repeats a transaction that ended an epoch ends no other", async () => {
   const swarm = createByzantineSwarm(3, epochEnding, { seed: 43, parameters });
   await swarm.startAll();
-  // After the second change the first would have an effect again, so only its sequence number stands against it.
-  for (const [sequence, idleInterval] of [60, 70].entries()) {
-    const change = swarm.governance(sequence, { kind: "set-parameters", parameters: { idleInterval } });
+  // After the second change the first would have an effect again, so only its remembered digest stands against it.
+  for (const [nonce, idleInterval] of [60, 70].entries()) {
+    const change = swarm.governance(nonce, { kind: "set-parameters", parameters: { idleInterval } });
     expect((await submit(swarm, change)).kind).toBe("accepted");
-    await swarm.until(() => epochs(swarm).every((at) => at > sequence), 5_000);
+    await swarm.until(() => epochs(swarm).every((at) => at > nonce), 5_000);
   }
   const [attacks, refused] = [swarm.attacks(), refusals(swarm, [0, 1, 2]).length];
   for (let i = 0; i < 4; i++) await submitUntilSettled(swarm, i % 3, `m${i}`);

@@ -14,6 +14,7 @@ import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { accountableKeys } from "../../../protocol/ledger/chain-state.ts";
 import { parseEvidence } from "../../../protocol/ledger/equivocation-evidence.ts";
 import { type AdmissionStatus, isSlashedOrRemoved, offenderOf } from "../../../protocol/ledger/governance-admission.ts";
+import { dueDecisions } from "../../../protocol/ledger/governance-proposals.ts";
 import { closesEpoch, parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
@@ -38,7 +39,7 @@ export interface GovernancePool {
   receive(from: PeerName, transaction: Uint8Array): void;
   /** Returns whether more evidence is useless: some waits for a block, or the member was convicted or has new keys. */
   isAccused(member: Pick<Member, "blsKey">): boolean;
-  /** Drops transactions that an executed block made void. Called for every block. */
+  /** Drops transactions that an executed block made void, and adds the decisions that are due. Called for every block. */
   executed(block: Block, result: ExecutedBlock): void;
   /** Returns the pooled transactions that a block of the ledger's new epoch may carry, and defers early ones. */
   carriedOver(pool: State["governance"]): State["governance"];
@@ -112,7 +113,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
       if (block.header.closing) return;
       const leaving = block.body.governance.length > 0 ? state().governance.filter((each) => !stays(each)) : [];
       if (leaving.length > 0) feed({ kind: "governance-void", transactions: leaving.map((each) => each.transaction) });
-      deferred.takeDue(block.header.time).forEach(addTransaction);
+      [...deferred.takeDue(block.header.time), ...dueDecisions(ledger().state)].forEach(addTransaction);
     },
     carriedOver(pool) {
       const kept = pool.filter(stays);
@@ -186,5 +187,5 @@ function createDeferred() {
 function closesEpochOf(transaction: Uint8Array): boolean | undefined {
   if (isEvidence(transaction)) return parseEvidence(transaction).kind === "ok" ? true : undefined;
   const parsed = parseTransaction(transaction);
-  return parsed.kind === "ok" ? closesEpoch(parsed.value.action) : undefined;
+  return parsed.kind === "ok" ? closesEpoch(parsed.value.action, parsed.value.authority) : undefined;
 }

@@ -9,9 +9,10 @@ import type { EpochConfig, GovernanceTransaction } from "../../../protocol/conse
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
 import { memberSigners, type Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
 import { type GenesisDocument, parseGenesis } from "../../../protocol/ledger/genesis.ts";
-import { type ActionDocument, buildTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import type { ActionDocument } from "../../../protocol/ledger/governance-transaction.ts";
 import { createMemoryKeys } from "../../../protocol/ledger/in-memory-executed-keys.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
+import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { inSites, type SiteKeys } from "../../../protocol/ledger/testing/sites.ts";
 import { createSigningGuard, type SigningGuard } from "../../signing/double-sign-guard.ts";
 import { processDisk } from "../../simulator/ports/process-disk.ts";
@@ -144,7 +145,7 @@ export interface Swarm {
   /** Opening balance of each account, minor units. */
   readonly openings: readonly bigint[];
   signersOf(index: number): Signers;
-  governance(sequence: number, action: ActionDocument): GovernanceTransaction;
+  governance(nonce: number, action: ActionDocument): GovernanceTransaction;
   until(condition: () => boolean, limitMs: number): Promise<void>;
   status(index: number): ValidatorStatus;
   settled(index: number): number;
@@ -324,8 +325,14 @@ export function createSwarm(options: SwarmOptions): Swarm {
         });
       return outcome;
     },
-    governance: (sequence, action) =>
-      buildTransaction(chain.chainId, sequence, action, [{ key: 0, sign: (bytes) => governor.sign(bytes) }]),
+    governance: (nonce, action) =>
+      decisionOf(
+        chain.chainId,
+        chain.genesis.time + wholeDays((nodes[0]?.clock.now().wall ?? 0) - chain.genesis.time),
+        action,
+        nonce,
+        [{ key: bytesToHex(governor.publicKey), sign: governor.sign }],
+      ),
     async until(condition, limitMs) {
       const reached = await world.until(() => condition() || nodes.some((node) => node.failures.length > 0), limitMs);
       const failure = nodes.flatMap((node) => node.failures)[0];
@@ -389,6 +396,9 @@ interface Keys {
   readonly governor: Ed25519Signer;
   readonly delegate: Ed25519Signer;
 }
+
+/** Rounds down, so that signing a proposal again gives the same bytes. */
+const wholeDays = (ms: number) => Math.max(0, ms - (ms % 86_400_000));
 
 function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDocument {
   const { members, learners, institutions, governor, delegate } = keys;

@@ -76,6 +76,7 @@ export const status: ValidatorStatus = {
   settledHeight: 4,
   historyFrom: 1,
   duplicateWindow: 432_000_000,
+  governanceHeight: 0,
   executedHeight: 5,
   stateRoot: zeroDigest,
   role: "validator",

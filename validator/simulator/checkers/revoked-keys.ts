@@ -19,9 +19,11 @@ export function checkRevokedKeys({ facts, blocks, submitted }: History): readonl
       .filter(({ messages }) =>
         messages.some(({ hash, codes }) => codes.includes(0) && submitted.get(hash)?.payments[0]?.debtor === account),
       );
-  return revocations.flatMap(({ of, sequence, account, at }) => {
+  return revocations.flatMap(({ of, nonce, account, at }) => {
     const broken = (detail: string) => [{ rule: "revocation", detail: `the stolen ${of} key ${detail}`, at }];
-    const revoked = ordered.find((each) => each.authority === "governance" && each.sequence === sequence)?.height;
+    const revoked = ordered.find(
+      (each) => each.authority === "governance" && each.action.kind !== "activate-protocol" && each.nonce === nonce,
+    )?.height;
     if (revoked === undefined) return broken("was never revoked");
     const acts =
       account === undefined

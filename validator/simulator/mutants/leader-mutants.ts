@@ -152,9 +152,13 @@ export const leaderMutants: readonly Mutant[] = [
   },
   {
     name: "repeated transaction closes an epoch",
-    breaks: "a transaction may close an epoch only in sequence",
+    breaks: "a transaction may close an epoch only once",
     edits: [
-      { file: "protocol/consensus/block-tree.ts", search: "if (!inSequence) return", replace: "if (false) return" },
+      {
+        file: "protocol/ledger/governance-proposals.ts",
+        search: "if (findDecision(governance, id))",
+        replace: "if (false)",
+      },
     ],
     test: { file: "validator/driver/signing/governance-pool.slow.test.ts", title: "a leader who repeats" },
   },
@@ -164,8 +168,8 @@ export const leaderMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/consensus/governance-pool.ts",
-        search: ": pickRequestToEvict(same, next)",
-        replace: ": undefined",
+        search: "= pickRequestToEvict(same, next)",
+        replace: "= undefined",
       },
     ],
     test: { file: "validator/driver/signing/governance-pool.slow.test.ts", title: "a bank that floods requests" },

@@ -17,7 +17,7 @@ export const ledgerMutants: readonly Mutant[] = [
   {
     name: "request in many forms",
     breaks: "a bank's request has one encoding",
-    edits: [{ file: "protocol/ledger/governance-authorization.ts", search: "only.key !== 0", replace: "false" }],
+    edits: [{ file: "protocol/ledger/governance-transaction.ts", search: "isSingle ? 1 :", replace: "isSingle ? 2 :" }],
     test: { file: "protocol/ledger/key-revocation.test.ts", title: "in one form only" },
   },
   {
@@ -86,11 +86,11 @@ export const ledgerMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/governance-authorization.ts",
-        search: "good.length < threshold",
-        replace: "good.length < 1",
+        search: "approvals.length < threshold",
+        replace: "approvals.length < 1",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "a governor below the threshold" },
+    test: { file: "protocol/ledger/governance-proposals.test.ts", title: "fewer keys than the threshold" },
   },
   {
     name: "forged message executed",

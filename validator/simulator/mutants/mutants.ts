@@ -4,6 +4,7 @@ import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import { abuseMutants } from "./abuse-mutants.ts";
 import { batchMutants } from "./batch-mutants.ts";
 import { clientMutants } from "./client-mutants.ts";
+import { consortiumMutants } from "./consortium-mutants.ts";
 import { duplicateMutants } from "./duplicate-mutants.ts";
 import { gatewayMutants } from "./gateway-mutants.ts";
 import { keyMutants } from "./key-mutants.ts";
@@ -114,6 +115,7 @@ export const mutants: readonly Mutant[] = [
   ...clientMutants,
   ...reportMutants,
   ...ledgerMutants,
+  ...consortiumMutants,
   ...strategyMutants,
   ...schemeMutants,
   ...withAndWithoutGuard(
@@ -405,12 +407,12 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an old transaction ends an epoch",
-    breaks: "a transaction may close an epoch only in sequence",
+    breaks: "a transaction may close an epoch only once",
     edits: [
       {
-        file: "protocol/consensus/block-tree.ts",
-        search: "if (!inSequence) return",
-        replace: "if (inSequence === undefined) return",
+        file: "protocol/ledger/governance-proposals.ts",
+        search: "if (findDecision(governance, id))",
+        replace: "if (false)",
       },
     ],
     scenario: "replayed-transaction",

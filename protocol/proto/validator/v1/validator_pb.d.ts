@@ -1580,6 +1580,13 @@ export declare type GetChainReportRequest = Message<"validator.v1.GetChainReport
    * @generated from field: repeated bytes transactions = 2;
    */
   transactions: Uint8Array[];
+
+  /**
+   * SHA-256 of the `governance` that the reader has. If it is unchanged, the response leaves it out.
+   *
+   * @generated from field: bytes known_governance = 3;
+   */
+  knownGovernance: Uint8Array;
 };
 
 /**
@@ -2127,6 +2134,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: uint64 duplicate_window = 31;
    */
   duplicateWindow: bigint;
+
+  /**
+   * No executed block above this height has a governance transaction. A reader with an older report asks again.
+   *
+   * @generated from field: uint64 governance_height = 32;
+   */
+  governanceHeight: bigint;
 
   /**
    * Absent if there is no archiver.

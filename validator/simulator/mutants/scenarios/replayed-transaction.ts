@@ -13,11 +13,11 @@ export const replayedTransaction: Scenario = {
     const { swarm } = harness;
     await swarm.startAll();
     const epoch = () => Math.max(...harness.correct.map((member) => swarm.status(member).epoch));
-    // After the second change the first would have an effect again, so only its sequence number stands against it.
-    for (const [sequence, idleInterval] of [60, 70].entries()) {
-      const change = swarm.governance(sequence, { kind: "set-parameters", parameters: { idleInterval } });
+    // After the second change the first would have an effect again, so only its remembered digest stands against it.
+    for (const [nonce, idleInterval] of [60, 70].entries()) {
+      const change = swarm.governance(nonce, { kind: "set-parameters", parameters: { idleInterval } });
       await swarm.driver(0).services.submitGovernance(change.bytes);
-      await harness.until(() => epoch() > sequence, 5_000, "liveness", "the change ends the epoch");
+      await harness.until(() => epoch() > nonce, 5_000, "liveness", "the change ends the epoch");
     }
     const before = port.attacks();
     const ids = await payInTurn(harness, 8, () => 100);

@@ -68,8 +68,8 @@ export const stolenBankKey: Scenario = {
       { ...rotation, overlapSeconds: 0 },
       { kind: "resume-institution", bic },
     ];
-    for (const [sequence, action] of runbook.entries())
-      await expectGranted(harness, swarm.governance(sequence, action), "revocation");
+    for (const [nonce, action] of runbook.entries())
+      await expectGranted(harness, swarm.governance(nonce, action), "revocation");
     if ((await steal("after")) !== 2) throw new Violation("revocation", "the thief still pays");
   },
 };

@@ -1,0 +1,97 @@
+/** Commands that sign and submit governance transactions. Each command's code is loaded only when it runs. */
+import { Option } from "commander";
+import { exitCodes } from "../output/exit-codes.ts";
+import { parseCount, parseName, parseSeconds } from "../parsing/arguments.ts";
+import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
+import type { OrderOptions } from "./orders.ts";
+import type { ApproveOptions, ProposeOptions } from "./proposals.ts";
+
+const keysHelp =
+  "governance keys: key files, or what a key file can contain (docs/operations/hardware-keys.md); without any, the proposal is only shown";
+const changeHelp = "YAML file with the change (docs/operations/governance.md), - for standard input";
+const exportHelp = "print the proposal as a file for `swarm approve -f`, which works offline";
+const timeout = () =>
+  new Option("--timeout <seconds>", "how long to wait for the chain's answer").argParser(parseSeconds).default(60);
+
+export function addGovernanceCommands(builder: CommandBuilder): void {
+  addProposalCommands(builder);
+  addOrderCommands(builder);
+}
+
+function addProposalCommands({ command, onCluster, inCluster, run }: CommandBuilder): void {
+  onCluster(command("propose", "Propose a change of the chain's sites, institutions, money or keys, and approve it."))
+    .argument("<name>", "name of the swarm", parseName)
+    .argument("[change...]", "`admit CARD` or `expel SITE`; any other change is given with -f")
+    .option("-f, --filename <file>", changeHelp)
+    .option("--sign <file...>", keysHelp)
+    .option("--account <account...>", "with admit: accounts to open, as BIC:CURRENCY or BIC:CURRENCY:BALANCE")
+    .option("--threshold <count>", "with admit or expel: approvals that later proposals need", parseCount)
+    .option(
+      "--expires-in <hours>",
+      "how long it stays open; default: 167, or 1 if your keys reach the threshold",
+      parseCount,
+    )
+    .addOption(new Option("--export", exportHelp).default(false).conflicts("sign"))
+    .addOption(timeout())
+    .action((name: string, words: string[], options: ClusterCommandOptions<ProposeOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./proposals.ts")).propose(cluster, name, words, options, output),
+      ),
+    );
+  onCluster(command("proposals", "Show the open proposals, with voting power before and after each."))
+    .argument("<name>", "name of the swarm", parseName)
+    .argument("[id]", "one proposal, to show with all its fields")
+    .option("--export", exportHelp, false)
+    .action((name: string, id: string | undefined, options: ClusterCommandOptions<{ export: boolean }>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./proposals.ts")).showProposals(cluster, name, id, options, output),
+      ),
+    );
+  onCluster(command("approve", "Approve a proposal. The chain executes it once it has enough approvals."))
+    .argument("[name]", "name of the swarm", parseName)
+    .argument("[id]", "ID of the proposal, at least 16 characters")
+    .option("-f, --filename <file>", "exported proposal: sign it offline, and print the approval for `swarm relay`")
+    .option("--sign <file...>", keysHelp)
+    .addOption(timeout())
+    .action(
+      async (
+        name: string | undefined,
+        id: string | undefined,
+        options: ClusterCommandOptions<ApproveOptions & { filename?: string }>,
+      ) => {
+        const { approve, approveOffline } = await import("./proposals.ts");
+        const { filename } = options;
+        if (name && id && !filename)
+          return inCluster(options, (cluster, output) => approve(cluster, name, id, options, output));
+        return run(options, async (output) =>
+          filename && !name
+            ? approveOffline(filename, options, output)
+            : output.fail(exitCodes.usage, "Name either a swarm and a proposal's ID, or an exported proposal with -f."),
+        );
+      },
+    );
+}
+
+function addOrderCommands({ command, onCluster, inCluster }: CommandBuilder): void {
+  onCluster(command("order", "Make a change that an institution, or a site's owner, decides alone."))
+    .argument("<name>", "name of the swarm", parseName)
+    .requiredOption("-f, --filename <file>", changeHelp)
+    .requiredOption("--sign <file>", "the institution's or the owner's key: a key file, or what one can contain")
+    .option("--site <name>", "the owner's site; default: the one that the change names, or else the swarm's", parseName)
+    .option("--print", "print the signed transaction, for `swarm relay`", false)
+    .addOption(timeout())
+    .action((name: string, options: ClusterCommandOptions<OrderOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./orders.ts")).order(cluster, name, options, output),
+      ),
+    );
+  onCluster(command("relay", "Submit an approval or an order that was signed elsewhere."))
+    .argument("<name>", "name of the swarm", parseName)
+    .argument("<file>", "the signed transaction, - for standard input")
+    .addOption(timeout())
+    .action((name: string, file: string, options: ClusterCommandOptions<{ timeout: number }>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./orders.ts")).relay(cluster, name, file, options.timeout, output),
+      ),
+    );
+}

@@ -1,0 +1,130 @@
+/** Shows a proposal to those who sign it: every field, and its effect on voting power and on the governance set. */
+import type { GovernanceStatus } from "../../operator/api/status.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
+import { computeThresholds, countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
+import { type Action, type Proposal, proposalId } from "../../protocol/ledger/governance-transaction.ts";
+import { summarizeAction } from "../../protocol/ledger/proposal-summary.ts";
+import { hasPrefixOf, regionsOf, type Site } from "../../protocol/ledger/site.ts";
+import { resizeGovernance } from "../../protocol/ledger/site-changes.ts";
+import { bold, table } from "../client/terminal-formatting.ts";
+import { formatChange } from "./change-document.ts";
+
+/** 64 bits, so that no other proposal can be made to match an ID that signers have agreed on. */
+export const shortId = (id: string): string => id.slice(0, 16);
+
+type Holder = Pick<NonNullable<GovernanceStatus["holders"]>[number], "name" | "owner" | "power" | "zones">;
+interface Standing {
+  readonly holders: readonly Holder[];
+  readonly keys: readonly string[];
+  readonly threshold: number;
+}
+
+const grantOf = (regions: Site["regions"]) => ({
+  power: regions.reduce((sum, { weight }) => sum + weight, 0),
+  zones: [...new Set(regions.flatMap(({ zones }) => zones))],
+});
+
+/** Returns the standing after the action; undefined if it concerns neither power nor keys. */
+function standingAfter(now: Standing, action: Action): Standing | undefined {
+  const { holders, keys } = now;
+  const named = holders.find(({ name }) => "site" in action && name === action.site);
+  const regranted = (regions?: Site["regions"]) =>
+    holders.map((each) => (each === named && regions ? { ...each, ...grantOf(regions) } : each));
+  switch (action.kind) {
+    case "admit-site": {
+      const { name, owner = "", regions } = action.card.content.site;
+      const governors = resizeGovernance(now, [...new Set([...keys, owner])], action.threshold);
+      return { ...governors, holders: [...holders, { name, owner, ...grantOf(regions) }] };
+    }
+    case "expel-site": {
+      const rest = holders.filter((each) => each !== named);
+      const kept = keys.filter((key) => key !== named?.owner || rest.some(({ owner }) => owner === key));
+      return { ...resizeGovernance(now, kept, action.threshold), holders: rest };
+    }
+    case "change-site":
+      return {
+        ...now,
+        holders: regranted(action.regions),
+        keys: keys.map((key) => (key === named?.owner ? (action.owner ?? key) : key)),
+      };
+    case "set-seats":
+      return { ...now, holders: regranted(regionsOf(action.members)) };
+    case "set-members": {
+      const bySite = Map.groupBy(
+        action.members,
+        ({ id, site }) => site ?? holders.find((each) => hasPrefixOf(each, id))?.name ?? "",
+      );
+      return { ...now, holders: [...bySite].map(([name, seats]) => ({ name, ...grantOf(regionsOf(seats)) })) };
+    }
+    case "set-governance":
+      return { holders, keys: action.keys, threshold: action.threshold };
+    default:
+      return undefined;
+  }
+}
+
+export const nameOfKey = (key: string, holders: readonly Holder[] = []): string =>
+  holders.find(({ owner }) => owner === key)?.name ?? `${shortId(key)}…`;
+
+function describeEffect(
+  { holders = [], faultModel = "Byzantine", ...governors }: GovernanceStatus,
+  action: Action,
+): readonly string[] {
+  const before: Standing = { ...governors, holders };
+  // Sites that have not taken their weight yet can do so without another proposal.
+  const after = standingAfter({ ...before, holders: holders.map((each) => ({ ...each, power: each.weight })) }, action);
+  if (!after) return [];
+  const everyone = [...before.holders, ...after.holders];
+  const limits = (of: Standing) => computeThresholds(of.holders, faultModel);
+  const spare = (of: Standing) => countTolerableFailures(of.holders, limits(of).fault);
+  const row = (title: string, cell: (of: Standing) => number | string) => [title, `${cell(before)}`, `${cell(after)}`];
+  const rows = [
+    ...[...new Set(everyone.map(({ name }) => name))].map((name) =>
+      row(
+        `power of ${name || "seats without a site"}`,
+        (of) => of.holders.find((each) => each.name === name)?.power ?? "-",
+      ),
+    ),
+    row("total power", (of) => limits(of).total),
+    row("power that may fail (F)", (of) => Math.max(0, limits(of).fault)),
+    row("sites that may fail", spare),
+    row("approvals needed", ({ threshold, keys }) => `${threshold} of ${keys.length}`),
+  ];
+  const onlyIn = (a: Standing, b: Standing) =>
+    a.keys.filter((key) => !b.keys.includes(key)).map((key) => nameOfKey(key, everyone));
+  const zonesOf = (of: Standing) => new Set(of.holders.flatMap(({ zones, power }) => (power > 0 ? zones : [])));
+  const vital = after.holders.filter(
+    ({ power }) => everyone.some(({ name }) => name !== everyone[0]?.name) && power > limits(after).fault,
+  );
+  const notes = {
+    "Joins the governance set": onlyIn(after, before),
+    "Leaves the governance set": onlyIn(before, after),
+    "Warning: no governance key leaves with":
+      action.kind === "expel-site" && after.keys.length === before.keys.length ? [action.site] : [],
+    "Warning: afterwards payments stop if any one of these fails": vital.map(
+      ({ name }) => name || "seats without a site",
+    ),
+    "Warning: payments stop in zones without a seat": [...zonesOf(before)].filter((zone) => !zonesOf(after).has(zone)),
+  };
+  return [
+    "",
+    ...table([{ title: "" }, { title: "now" }, { title: "after" }], rows),
+    ...Object.entries(notes).flatMap(([note, names]) => (names.length > 0 ? `${note}: ${names.join(", ")}.` : [])),
+  ];
+}
+
+/** The ID is computed from the fields that are shown. `brief`: without the fields, for a list. */
+export function describeProposal(
+  chainId: Digest,
+  proposal: Proposal,
+  governance: GovernanceStatus,
+  brief = false,
+): string {
+  const { action, expiresAt } = proposal;
+  return [
+    `${bold(`Proposal ${shortId(proposalId(chainId, proposal))}`)}: ${summarizeAction(action)}`,
+    `On chain ${shortId(chainId)}, until ${new Date(expiresAt).toISOString()}`,
+    ...(brief ? [] : [formatChange(action)]),
+    ...describeEffect(governance, action),
+  ].join("\n");
+}

@@ -1,0 +1,260 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { parse } from "yaml";
+import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { parseSubmissions } from "../../operator/api/governance-status.ts";
+import { describeGovernance } from "../../operator/reconcile/governance-status.ts";
+import { digest } from "../../protocol/consensus/types.ts";
+import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
+import {
+  type Action,
+  actionSchema,
+  parseTransaction,
+  proposalId,
+} from "../../protocol/ledger/governance-transaction.ts";
+import { testChain } from "../../protocol/ledger/testing/chain.ts";
+import { cardOf, foundConsortium } from "../../protocol/ledger/testing/consortium.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import {
+  type Cluster,
+  createCluster,
+  failure,
+  parseDocumentedOutput,
+  swarmResource,
+} from "../testing/api-server-fixture.ts";
+import { healthyStatus, quickstart } from "../testing/swarm-status-fixture.ts";
+import { readChange } from "./change-document.ts";
+
+const seeds = ["11", "22", "33"].map((byte) => byte.repeat(32));
+const keys = seeds.map((seed) => Buffer.from(ed25519Signer(Buffer.from(seed, "hex")).publicKey).toString("hex"));
+const chainId = digest("ab".repeat(32));
+const annotation = "validatorswarm.io/governance";
+const fund = "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 1000.5 }";
+
+let cluster: Cluster;
+const file = (name: string) => join(cluster.home.path, name);
+const swarm = (command: string, ...args: string[]) => cluster.run([command, "quickstart", ...args]);
+const propose = (...args: string[]) => swarm("propose", ...args);
+
+function setGovernance(threshold: number, more: object = {}): void {
+  cluster.put(swarmResource, "quickstart", {
+    ...quickstart(),
+    status: healthyStatus({ governance: { threshold, keys, ...more } }),
+  });
+}
+
+/** Answers as an operator does, once so many transactions wait; resolves with the bytes of the first. */
+function respondAsOperator(outcome: string, message: string, count = 1): Promise<Uint8Array> {
+  return new Promise((resolve) => {
+    const stop = cluster.server.objects.onEntry(({ object }) => {
+      const waiting = parseSubmissions(JSON.parse(JSON.stringify(object)).metadata.annotations?.[annotation]);
+      if (waiting.length < count) return;
+      stop();
+      resolve(waiting[0]!.bytes);
+      setImmediate(() => setGovernance(1, { transactions: waiting.map(({ id }) => ({ id, outcome, message })) }));
+    });
+  });
+}
+
+/** Returns the status of four banks, the first of which has proposed the action. */
+function proposedByBank(action: Action) {
+  const { set, governance } = foundConsortium().ledger.state;
+  const proposal = { action, expiresAt: 1_800_000_000_000, nonce: 0 };
+  const id = proposalId(chainId, proposal);
+  const proposals = [{ ...proposal, id, approvals: [{ key: governance.keys[0]!, signature: "" }] }];
+  return { id, status: describeGovernance({ set, governance: { ...governance, proposals } }) };
+}
+
+beforeEach(async () => {
+  cluster = await createCluster();
+  setGovernance(1);
+  for (const [index, seed] of seeds.entries()) writeFileSync(file(`${index}.hex`), `${seed}\n`);
+  writeFileSync(file("fund.yaml"), fund);
+});
+afterEach(() => cluster[Symbol.asyncDispose]());
+
+test("one key of one: signed, submitted, answered", async () => {
+  const submitted = respondAsOperator("Granted", "");
+  const ended = await propose("--sign", file("1.hex"), "-f", file("fund.yaml"));
+  expect(ended).toEqual({
+    code: 0,
+    out: "validatorswarm/quickstart: granted\n",
+    err: expect.stringContaining("Fund QSWADEFFXXX with 1000.50 EUR"),
+  });
+  const parsed = parseTransaction(await submitted);
+  if (parsed.kind !== "ok") throw new Error("no transaction");
+  expect(parsed.value).toMatchObject({ chainId, authority: "governance", action: { kind: "fund", amount: 100_050 } });
+  const governance = { threshold: 1, keys };
+  expect(
+    checkAuthorization({ governance, set: testChain().ledger.state.set }, chainId, parsed.value, verifyEd25519),
+  ).toBe("");
+});
+
+test("an institution rotates its signing key", async () => {
+  const [, own = "", next] = keys;
+  writeFileSync(
+    file("rotate.yaml"),
+    `{ kind: rotate-institution, bic: QSWADEFFXXX, key: ${next}, overlapSeconds: 60 }`,
+  );
+  const submitted = respondAsOperator("Granted", "");
+  expect(await swarm("order", "--sign", file("1.hex"), "-f", file("rotate.yaml"))).toMatchObject({ code: 0 });
+  const parsed = parseTransaction(await submitted);
+  if (parsed.kind !== "ok") throw new Error("no transaction");
+  const { authority, action, signedBytes } = parsed.value;
+  expect([authority, action]).toMatchObject(["institution", { currentKey: own, key: next }]);
+  expect(verifyEd25519(Buffer.from(own, "hex"), signedBytes, (await submitted).subarray(-64))).toBe(true);
+});
+
+test("an institution names a delegate with its limits, and says when it did", async () => {
+  const [, own = "", delegate = ""] = keys;
+  const limits =
+    "[{ currency: EUR, perPaymentLimit: 10000.00, perDayLimit: 250000 }, { currency: JPY, perPaymentLimit: 5 }]";
+  const change = `{ kind: delegate-institution, bic: QSWADEFFXXX, delegate: { key: ${delegate}, limits: ${limits} } }`;
+  writeFileSync(file("delegate.yaml"), change);
+  const submitted = respondAsOperator("Granted", "");
+  const { code, err } = await swarm("order", "--sign", file("1.hex"), "-f", file("delegate.yaml"));
+  expect([code, err]).toEqual([0, expect.stringContaining('perPaymentLimit: "10000.00"')]);
+  const parsed = parseTransaction(await submitted);
+  if (parsed.kind !== "ok") throw new Error("no transaction");
+  const state = { bic: "QSWADEFFXXX", key: own, certificateSubject: "", suspended: false };
+  const now = {
+    governance: { threshold: 1, keys },
+    set: testChain().ledger.state.set,
+    institutions: [state],
+  };
+  expect(checkAuthorization(now, chainId, parsed.value, verifyEd25519)).toBe("");
+  expect(parsed.value.action).toMatchObject({
+    delegate: {
+      key: delegate,
+      limits: [
+        { perPaymentLimit: 1_000_000, perDayLimit: 25_000_000 },
+        { currency: "JPY", perPaymentLimit: 5 },
+      ],
+    },
+  });
+});
+
+test("a refusal is reported, in JSON too", async () => {
+  void respondAsOperator("Refused", "QSWADEFFXXX has no account in EUR");
+  const { code, out } = await propose("--sign", file("0.hex"), "-f", file("fund.yaml"), "--output", "json");
+  const message = "QSWADEFFXXX has no account in EUR";
+  expect([code, parseDocumentedOutput(outputSchemas.propose, out)]).toMatchObject([4, { outcome: "Refused", message }]);
+});
+
+test("lists an expulsion in words, with what the rest can survive", async () => {
+  setGovernance(3, proposedByBank({ kind: "expel-site", site: "d" }).status);
+  expect((await swarm("proposals")).out).toMatchInlineSnapshot(`
+    "Proposal b5d20bb490f64297: Expel site d
+    On chain abababababababab, until 2027-01-15T08:00:00.000Z
+
+                             now     after
+    power of a               12      12
+    power of b               12      12
+    power of c               12      12
+    power of d               12      -
+    total power              48      36
+    power that may fail (F)  15      11
+    sites that may fail      1       0
+    approvals needed         3 of 4  2 of 3
+    Leaves the governance set: d.
+    Warning: afterwards payments stop if any one of these fails: a, b, c.
+    1 of 3 approvals: a
+    "
+  `);
+  const { out } = await swarm("proposals", "--json");
+  expect(parseDocumentedOutput(outputSchemas.proposals, out)).toMatchObject({
+    proposals: [{ summary: "Expel site d" }],
+  });
+});
+
+test("an admission is exported, approved offline and relayed, with the card as it was signed", async () => {
+  setGovernance(2);
+  const delegate = { key: keys[0], limits: [{ currency: "EUR", perPaymentLimit: 500 }] };
+  const card = cardOf("e", undefined, { institutions: [{ bic: "QSWECATTXXX", key: keys[0], delegate }] });
+  writeFileSync(file("e.card"), JSON.stringify(card));
+  const exported = await propose("admit", file("e.card"), "--account", "QSWECATTXXX:EUR:7.50", "--export");
+  writeFileSync(file("proposal.json"), exported.out);
+  const requests = cluster.server.requests.length;
+  const signed = await cluster.run(["approve", "-f", file("proposal.json"), "--sign", file("1.hex")]);
+  expect([signed.err, cluster.server.requests.length]).toEqual([
+    expect.stringMatching(/power of e +- +12\n.*2 of 3 +3 of 4/s),
+    requests,
+  ]);
+  writeFileSync(file("approval"), signed.out);
+  const submitted = respondAsOperator("Recorded", "1 of 2 approvals");
+  expect(await swarm("relay", file("approval"))).toMatchObject({ code: 0 });
+  expect(parseTransaction(await submitted)).toMatchObject({
+    value: { authority: "approval", action: { card, accounts: [{ openingBalance: 750 }] } },
+  });
+});
+
+test("does not approve a proposal that the status has swapped", async () => {
+  const { id } = proposedByBank({ kind: "expel-site", site: "d" });
+  const { status } = proposedByBank({ kind: "expel-site", site: "a" });
+  setGovernance(2, { proposals: [{ ...status.proposals?.[0], id }] });
+  expect(await swarm("approve", id, "--sign", file("0.hex"))).toMatchObject(failure(4, "was altered"));
+});
+
+test("two submitters at once both get their answer", async () => {
+  void respondAsOperator("Granted", "", 2);
+  const ended = await Promise.all([0, 1].map((n) => propose("--sign", file(`${n}.hex`), "-f", file("fund.yaml"))));
+  expect(ended.map(({ code }) => code)).toEqual([0, 0]);
+});
+
+test("reports a timeout", async () => {
+  const ended = await propose("--sign", file("0.hex"), "-f", file("fund.yaml"), "--timeout", "0.2");
+  expect(ended).toMatchObject(failure(5, "No answer within 0.2 s"));
+});
+
+test("reports at once that the annotation was overwritten by hand", async () => {
+  const stop = cluster.server.objects.onEntry(({ object }) => {
+    if (JSON.parse(JSON.stringify(object)).metadata.annotations?.[annotation] === undefined) return;
+    stop();
+    const annotations = { [annotation]: "QW5vdGhlcg==" };
+    setImmediate(() => cluster.put(swarmResource, "quickstart", { metadata: { annotations } }));
+  });
+  const ended = await propose("--sign", file("0.hex"), "-f", file("fund.yaml"));
+  expect(ended).toMatchObject(failure(5, "was removed from the swarm"));
+});
+
+describe("nothing is submitted", () => {
+  test.each<[string, string, string]>([
+    [
+      "an amount finer than the currency's",
+      "{ kind: fund, institution: QSWADEFFXXX, currency: EUR, amount: 1.005 }",
+      "1.005: Must be",
+    ],
+    [
+      "an amount of no currency",
+      "{ kind: fund, institution: QSWADEFFXXX, currency: XYZ, amount: 100 }",
+      "100: Must be an amount",
+    ],
+    ["an unknown kind", "{ kind: print-money }", "kind: Must be one of add-institution, "],
+    ["a missing field", "{ kind: suspend-institution }", "bic: Missing. Add text."],
+    ["no YAML", "{", "is not valid YAML"],
+  ])("%s", async (_, change, message) => {
+    writeFileSync(file("change.yaml"), change);
+    const ended = await propose("--sign", file("0.hex"), "-f", file("change.yaml"));
+    expect([ended.code, ended.out, ended.err]).toEqual([2, "", expect.stringContaining(message)]);
+  });
+
+  test("a key outside the governance set", async () => {
+    writeFileSync(file("other.hex"), "44".repeat(32));
+    const other = await propose("--sign", file("other.hex"), "-f", file("fund.yaml"));
+    expect([other.code, other.err]).toEqual([2, expect.stringContaining("not one of the 3 that govern")]);
+    expect(cluster.server.requests.some(({ verb }) => verb === "patch")).toBe(false);
+  });
+});
+
+test("docs/operations/governance.md names every kind, and its examples can be signed", () => {
+  const page = readFileSync(join(import.meta.dirname, "../../docs/operations/governance.md"), "utf8");
+  const table = page.slice(page.indexOf("| `kind`"));
+  for (const { shape } of actionSchema.options) expect(table).toContain(`\`${shape.kind.value}\``);
+  const examples = [...page.matchAll(/<<END\n(.*?)^END$/gms)].map(([, text = ""]) =>
+    text.replaceAll("$BIC", "QSWNNL2AXXX").replaceAll(/\$(KEY|DELEGATE)/g, keys[0] ?? ""),
+  );
+  expect(examples.length).toBeGreaterThan(0);
+  for (const text of examples)
+    expect(readChange(parse(text))).toMatchObject({ kind: "change", action: { kind: parse(text).kind } });
+});

@@ -1,0 +1,113 @@
+/** Hands a signed transaction to the swarm's operator, and reports the chain's answer. */
+import { randomUUID } from "node:crypto";
+import {
+  formatSubmissions,
+  maxSubmissions,
+  parseSubmissions,
+  type Submission,
+} from "../../operator/api/governance-status.ts";
+import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { governanceAnnotation } from "../../operator/objects/names.ts";
+import { type Digest, digest } from "../../protocol/consensus/types.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import { parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { bold, green, red } from "../client/terminal-formatting.ts";
+import { type Failed, failed } from "../cluster/api-error-messages.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import type { GovernResult } from "../output/schemas.ts";
+import { isFailed, sendOrder, swarmReader } from "../swarms/replace-restart-hibernate-wake.ts";
+import { waitForSwarm } from "../swarms/wait-helpers.ts";
+import { shortId } from "./describe-proposal.ts";
+
+/** A swarm's chain, as its status shows it. */
+export interface Chain {
+  readonly kind: "chain";
+  readonly chainId: Digest;
+  readonly epoch: number;
+  readonly governance: GovernanceStatus;
+}
+
+function statusOf(swarm: StoredObject | undefined) {
+  const read = readStatus(swarm?.["status"]);
+  return read.kind === "ok" ? read.status : undefined;
+}
+
+/** `fallback` is used if the operator does not know the governance set: it reaches no validator. */
+export async function readChain(
+  cluster: ClusterAccess,
+  name: string,
+  fallback?: GovernanceStatus,
+): Promise<Chain | Failed> {
+  const found = await swarmReader(cluster, name)();
+  if (isFailed(found)) return found;
+  const { chainId, epoch = 0, governance = fallback } = statusOf(found) ?? {};
+  if (chainId && governance) return { kind: "chain", chainId: digest(chainId), epoch, governance };
+  return failed(exitCodes.refused, `The operator has not found out yet which keys govern swarm ${name}.`);
+}
+
+const queueOf = (swarm: StoredObject | undefined) =>
+  parseSubmissions(swarm?.metadata.annotations?.[governanceAnnotation]);
+
+const answerTo = (id: string, swarm: StoredObject | undefined) =>
+  statusOf(swarm)?.governance?.transactions?.find((each) => each.id === id) ?? {
+    outcome: "Pending" as const,
+    message: "",
+  };
+
+/** Appends to the transactions that still wait. The patch is conditional, so it overwrites no other submitter's. */
+function enqueue(cluster: ClusterAccess, name: string, submission: Submission) {
+  return sendOrder(cluster, swarmReader(cluster, name), (swarm) => {
+    const waiting = queueOf(swarm).filter(({ id }) => answerTo(id, swarm).outcome === "Pending");
+    if (waiting.length >= maxSubmissions)
+      return failed(
+        exitCodes.refused,
+        `${maxSubmissions} transactions still wait for the chain. Try again later, or drop them: kubectl annotate vsw ${name} ${governanceAnnotation}-`,
+      );
+    const annotations = { [governanceAnnotation]: formatSubmissions([...waiting, submission]) };
+    return { kind: "order", value: { metadata: { annotations } }, subject: submission.id, sentence: "" };
+  });
+}
+
+export async function submitTransaction(
+  cluster: ClusterAccess,
+  name: string,
+  bytes: Uint8Array,
+  seconds: number,
+  output: Output,
+): Promise<ExitCode> {
+  const id = randomUUID();
+  const sent = await enqueue(cluster, name, { id, bytes });
+  if (sent.kind === "failed") return output.fail(sent.code, sent.reason);
+  const followed = await waitForSwarm(cluster, name, seconds * 1_000, output, (swarm) => {
+    const answer = answerTo(id, swarm);
+    if (answer.outcome !== "Pending") return answer;
+    const message = "The transaction was removed from the swarm before the chain answered. It may still be executed.";
+    return queueOf(swarm).some((each) => each.id === id) ? undefined : { ...answer, message };
+  });
+  const { outcome, message } = followed.kind === "timeout" ? answerTo(id, followed.last) : followed.value;
+  const parsed = parseTransaction(bytes);
+  const proposal = parsed.kind === "ok" && "id" in parsed.value ? parsed.value.id : "";
+  const isGood = outcome === "Granted" || outcome === "Recorded";
+  const transaction = Buffer.from(sha256(bytes)).toString("hex");
+  if (output.json)
+    writeJson(output, {
+      name,
+      namespace: cluster.namespace,
+      transaction,
+      proposal,
+      outcome,
+      message,
+    } satisfies GovernResult);
+  else if (outcome !== "Pending")
+    output.line(
+      `validatorswarm/${bold(name)}: ${(isGood ? green : red)(outcome.toLowerCase())}${message && `: ${message}`}`,
+    );
+  if (outcome === "Recorded")
+    output.error(`Others approve with: swarm approve THEIR-SWARM ${shortId(proposal)} --sign KEY`);
+  if (outcome !== "Pending") return isGood ? exitCodes.ok : exitCodes.refused;
+  const late = `No answer within ${seconds} s; it may still come. ${message || "Is the operator running?"}`;
+  return output.fail(exitCodes.timeout, followed.kind === "reached" ? message : late);
+}

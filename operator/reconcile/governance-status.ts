@@ -1,0 +1,67 @@
+/** Builds `status.governance`, and has users' transactions relayed. */
+import { interleaveRoundRobin } from "../../protocol/consensus/fair-interleaving.ts";
+import type { ChainState } from "../../protocol/ledger/chain-state.ts";
+import type { OpenProposal } from "../../protocol/ledger/governance-transaction.ts";
+import { summarizeAction } from "../../protocol/ledger/proposal-summary.ts";
+import { powerIn, regionsOf, type Site, seatsOfSite } from "../../protocol/ledger/site.ts";
+import { maxListedProposals, maxOutcomes, parseSubmissions } from "../api/governance-status.ts";
+import type { GovernanceStatus } from "../api/status.ts";
+import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { governanceAnnotation } from "../objects/names.ts";
+import type { Validators } from "../observe/validator-client-interface.ts";
+
+/** Room for proposals' documents, since etcd stores 1.5 MiB for the whole object. None takes more than half of what is left. */
+const maxDocumentBytes = 320 * 1024;
+
+/** `before` is the present value. */
+export async function reconcileGovernance(
+  swarm: StoredObject,
+  before: GovernanceStatus | undefined,
+  validators: Pick<Validators, "govern">,
+): Promise<GovernanceStatus | undefined> {
+  const ended = before?.transactions?.filter(({ outcome }) => outcome !== "Pending") ?? [];
+  const given = parseSubmissions(swarm.metadata.annotations?.[governanceAnnotation]);
+  const { proven, transactions } = await validators.govern(
+    keyOf(swarm),
+    given.filter(({ id }) => !ended.some((each) => each.id === id)),
+  );
+  const described = proven ? describeGovernance(proven) : before;
+  return described && { ...described, transactions: [...ended, ...transactions].slice(-maxOutcomes) };
+}
+
+export function describeGovernance({ governance, set }: Pick<ChainState, "governance" | "set">): GovernanceStatus {
+  const { threshold, keys, sites = [], proposals = [] } = governance;
+  const byHand = set.members.filter(({ id }) => !Object.hasOwn(set.siteOf, id));
+  const holders = sites.map((site) => describeHolder(site, powerIn(seatsOfSite(set, site.name))));
+  if (byHand.length > 0) holders.push(describeHolder({ name: "", regions: regionsOf(byHand) }, powerIn(byHand)));
+  return { threshold, keys: [...keys], faultModel: set.faultModel, holders, proposals: listProposals(proposals) };
+}
+
+function describeHolder(
+  { name, owner, operator, regions }: Pick<Site, "name" | "owner" | "operator" | "regions">,
+  power: number,
+) {
+  const weight = regions.reduce((sum, region) => sum + region.weight, 0);
+  const zones = [...new Set(regions.flatMap((region) => region.zones))];
+  return { name, ...(owner && { owner }), ...(operator && { operator }), power, weight, zones };
+}
+
+/** The keys that opened proposals take turns for the room. */
+function listProposals(proposals: readonly OpenProposal[]): GovernanceStatus["proposals"] {
+  let room = maxDocumentBytes;
+  const fair = interleaveRoundRobin(proposals, ({ approvals }) => approvals[0]?.key ?? "");
+  return fair.slice(0, maxListedProposals).map(({ id, approvals, ...proposal }) => {
+    const document = JSON.stringify(proposal);
+    // The API server stores these characters as six bytes each.
+    const bytes = Buffer.byteLength(JSON.stringify(document).replace(/[<>&\u2028\u2029]/g, "\\u0000"));
+    const fits = bytes <= room / 2;
+    if (fits) room -= bytes;
+    return {
+      id,
+      summary: summarizeAction(proposal.action),
+      expiresAt: new Date(proposal.expiresAt).toISOString(),
+      approvals: approvals.map(({ key }) => key),
+      ...(fits && { document }),
+    };
+  });
+}

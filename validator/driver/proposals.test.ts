@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
+import { followReport } from "../../protocol/ledger/chain-report-verification.ts";
+import { buildProposalTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
+import { chainReportMessage } from "../rpc/to-proto.ts";
+import { keyNamed, separateSites } from "./testing/named-keys.ts";
+import { signerNamed } from "./testing/payment-messages.ts";
+import { startSwarm } from "./testing/swarm.ts";
+import { allSettled, submitUntilAccepted } from "./testing/swarm-helpers.ts";
+
+test("three banks expel the fourth, each through its own validator; payments and readers of proofs go on", async () => {
+  const swarm = await startSwarm({ seed: 1, sites: separateSites, parameters: { idleInterval: 200 } });
+  const { chainId, genesis } = swarm.chain;
+  const rest = [2, 0, 1];
+  const untilEpoch = (epoch: number) =>
+    swarm.until(() => rest.every((node) => swarm.status(node).epoch === epoch), 20_000);
+  const keys = [0, 1, 2, 3].map((n) => keyNamed(`owner ${n}`));
+  await swarm
+    .driver(0)
+    .services.submitGovernance(swarm.governance(0, { kind: "set-governance", threshold: 3, keys }).bytes);
+  await untilEpoch(1);
+  swarm.crash(3);
+  const proposal = {
+    action: { kind: "expel-site", site: "site-3" },
+    expiresAt: genesis.time + 3_600_000,
+    nonce: 0,
+  } as const;
+  for (const node of rest) {
+    const { executedHeight, epoch } = swarm.status(node);
+    expect(epoch).toBe(1);
+    const { bytes } = buildProposalTransaction(chainId, "approval", proposal, [
+      { key: keys[node]!, sign: signerNamed(`owner ${node}`).sign },
+    ]);
+    expect(await swarm.driver(node).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
+    await swarm.until(() => rest.every((each) => swarm.status(each).governanceHeight > executedHeight), 20_000);
+  }
+  // The pools are lost, so the decision has to come from chain state.
+  for (const node of rest) swarm.crash(node);
+  for (const node of rest) await swarm.start(node);
+  await untilEpoch(2);
+  await submitUntilAccepted(swarm, 0, "after");
+  await swarm.until(allSettled(swarm, 10, rest), 5_000);
+  const {
+    handovers = [],
+    header,
+    finalization,
+  } = chainReportMessage(await swarm.driver(0).services.chainReport(0, []));
+  const followed = followReport(
+    genesisAnchor(genesis, chainId, signatureChecks),
+    { handovers, header: header!, finalization: finalization! },
+    signatureChecks,
+  );
+  expect(followed).toMatchObject({ kind: "reached", next: { set: { members: { length: 3 } } } });
+});

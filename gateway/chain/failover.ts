@@ -4,7 +4,7 @@
 export interface FailoverTarget {
   /** Returns true while the connection does not answer pings. */
   readonly isSilent?: () => boolean;
-  /** True if another site runs it. */
+  /** True for another site's validator and for an archive, which are asked after the own validators. */
   readonly isRemote?: boolean;
 }
 

@@ -65,7 +65,9 @@ export async function fetchMessages(
   const opened = new Map<string, MessageWithPayload>();
   const [absentAt, othersAt] = [new Set<string>(), new Set<string>()];
   const missing = new Map(outcomes.map(({ message }) => [toHex(message), message]));
-  await failOver(validators, 0, async (validator) => {
+  // What the own validators lack is usually of another zone, and each other site costs a round trip between regions.
+  const rank = ({ seat, isRemote }: Validator) => Number(isRemote === true && !recipient?.directory.zonesOf.get(seat)?.length);
+  await failOver(validators.toSorted((a, b) => rank(a) - rank(b)), 0, async (validator) => {
     const { seat, client } = validator;
     let isAbsent = false;
     try {

@@ -94,7 +94,7 @@ export function connectValidators(
       seat,
       client: createClient(SettlementService, isArchive ? forChain(transport, chain) : shareDecoding(transport)),
       isSilent: session.isSilent,
-      isRemote: site !== undefined,
+      isRemote: isArchive || site !== undefined,
     };
     return { validator, end: session.end };
   };

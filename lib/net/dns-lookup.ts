@@ -4,7 +4,8 @@
  * for the whole outage.
  */
 import dns, { type LookupAddress, type LookupOptions } from "node:dns";
-import type { LookupFunction } from "node:net";
+import { isIP, type LookupFunction } from "node:net";
+import { createMutex } from "../async/mutex.ts";
 
 const inFlight = new Map<string, Promise<LookupAddress[]>>();
 
@@ -26,10 +27,40 @@ function rotate(found: readonly LookupAddress[]): LookupAddress[] {
   return [...found.slice(first), ...found.slice(0, first)];
 }
 
-function startLookup(name: string, options: LookupOptions): Promise<LookupAddress[]> {
-  const answer = new Promise<LookupAddress[]>((resolve, reject) => {
+const askSystem = (name: string, options: LookupOptions) =>
+  new Promise<LookupAddress[]>((resolve, reject) => {
     dns.lookup(name, { ...options, all: true }, (error, found) => (error ? reject(error) : resolve(found)));
   });
+
+/** Takes no thread, but knows neither /etc/hosts nor search domains. Returns nothing on failure. */
+async function askNameServers(name: string): Promise<LookupAddress[]> {
+  const answers = await Promise.allSettled([dns.promises.resolve4(name), dns.promises.resolve6(name)]);
+  return answers.flatMap((each) => (each.status === "fulfilled" ? each.value : [])).map((address) => ({ address, family: isIP(address) }));
+}
+
+const externalLookups = createMutex();
+const maxQueuedMs = 250;
+
+/**
+ * Another site may publish names whose servers never answer. So names outside the cluster share one of Node's two
+ * threads, and one that waits for it is also resolved without a thread.
+ */
+function lookUpExternal(name: string, options: LookupOptions): Promise<LookupAddress[]> {
+  const { promise, resolve, reject } = Promise.withResolvers<LookupAddress[]>();
+  let found: LookupAddress[] = [];
+  const bypass = setTimeout(async () => {
+    found = await askNameServers(name);
+    if (found.length > 0) resolve(found);
+  }, maxQueuedMs);
+  void externalLookups(async () => {
+    clearTimeout(bypass);
+    if (found.length === 0) await askSystem(name, options).then(resolve, reject);
+  });
+  return promise;
+}
+
+function startLookup(name: string, options: LookupOptions): Promise<LookupAddress[]> {
+  const answer = name.endsWith(".svc") || name === "localhost" ? askSystem(name, options) : lookUpExternal(name, options);
   const forget = () => void inFlight.delete(name);
   answer.then(forget, forget);
   inFlight.set(name, answer);

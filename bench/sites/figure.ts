@@ -22,8 +22,8 @@ import { describeHost, loadAverage } from "../host-info.ts";
 import { describeWorkingTree } from "../peers/build/checkout.ts";
 import { spread } from "../statistics.ts";
 
-/** Documents a second, of all banks together. */
-const rate = 200;
+/** Saturation comes first, and warms the processes up. At rates in between, ever smaller blocks use up the CPU anyway. */
+const loadsOf = ({ window = 400 }: Context) => [{ window }, { rate: 20 }];
 
 const separate = [0, 1, 2, 3].map(bankManifest).map(({ spec, ...rest }) => {
   return { ...rest, spec: { ...spec, archive: { ...spec.archive, intervalSeconds: archiveIntervalSeconds } } };
@@ -78,9 +78,9 @@ async function connectSide(name: string, sites: readonly DevnetSite[], signal: A
   return { name, processes, banks: connectBanks(states, httpTransport), rounds: [] as Round[] };
 }
 
-/** Returns the rounds of one site, and those of four. */
+/** Returns the rounds of one site, and those of four, load after load. */
 async function measure(context: Context, root: string): Promise<readonly Round[][]> {
-  const { signal, progress, window, runs, warmupMs, measureMs } = context;
+  const { signal, progress, runs, warmupMs, measureMs } = context;
   await using running = new AsyncDisposableStack();
   const programs = await bundlePrograms(join(root, "programs"));
   const sites: DevnetSite[] = [];
@@ -92,8 +92,9 @@ async function measure(context: Context, root: string): Promise<readonly Round[]
   const sides = [];
   for (const [name, of] of Object.entries({ "one site": sites.slice(0, 1), "four sites": sites.slice(1) }))
     sides.push(running.adopt(await connectSide(name, of, signal), ({ banks }) => banks.close()));
-  const load = window === undefined ? { rate } : { window };
-  for (let run = 0; run < runs; run++)
+  for (const [run, load] of loadsOf(context)
+    .flatMap((each) => Array.from({ length: runs }, () => each))
+    .entries())
     for (const { name, banks, processes, rounds } of run % 2 === 0 ? sides : sides.toReversed()) {
       const round = await runRound(banks, processes, { load, rampMs: run === 0 ? warmupMs : 2_000, measureMs, signal });
       rounds.push(round);
@@ -124,7 +125,16 @@ export async function measureSites(context: Context): Promise<void> {
   const sides = await measure(context, root);
   rmSync(root, { recursive: true, force: true });
   if (json) writeFileSync(json, JSON.stringify({ caption, oneSite: sides[0], fourSites: sides[1] }, undefined, 2));
-  console.log("| | one site, four seats | four sites | ratio |\n|---|---|---|---|");
+  for (const [at, { window, rate }] of loadsOf(context).entries())
+    printTable(
+      rate ? `${rate} a second` : `${window} in flight`,
+      sides.map((rounds) => rounds.slice(at * runs, (at + 1) * runs)),
+    );
+  console.log(`\n${caption}`);
+}
+
+function printTable(load: string, sides: readonly Round[][]): void {
+  console.log(`\n| ${load} | one site, four seats | four sites | ratio |\n|---|---|---|---|`);
   for (const [name, of] of Object.entries(measures)) {
     const spreads = sides.map((rounds) => spread(rounds.map(of)));
     const cells = spreads.map(
@@ -132,5 +142,4 @@ export async function measureSites(context: Context): Promise<void> {
     );
     console.log(`| ${name} | ${cells.join(" | ")} | ${(spreads[1]!.median / spreads[0]!.median).toFixed(2)} |`);
   }
-  console.log(`\n${caption}`);
 }

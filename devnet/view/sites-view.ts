@@ -3,8 +3,11 @@ import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import type { ConsoleSites } from "../console/data-source.ts";
 
 export function describeSites(status: ValidatorSwarmStatus | undefined): ConsoleSites {
+  const { sites = [], turn, governance } = status ?? {};
   return {
-    sites: (status?.sites ?? []).map((site) => ({ ...site, hasTurn: false })),
-    proposals: [],
+    sites: sites.map((site) => ({ ...site, hasTurn: turn?.sites.includes(site.name) ?? false })),
+    proposals: (governance?.proposals ?? []).map(({ id, summary, expiresAt, approvals }) => {
+      return { id, summary, expiresAt, approvals: `${approvals.length} of ${governance?.threshold}` };
+    }),
   };
 }

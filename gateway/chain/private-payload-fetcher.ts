@@ -66,33 +66,38 @@ export async function fetchMessages(
   const [absentAt, othersAt] = [new Set<string>(), new Set<string>()];
   const missing = new Map(outcomes.map(({ message }) => [toHex(message), message]));
   // What the own validators lack is usually of another zone, and each other site costs a round trip between regions.
-  const rank = ({ seat, isRemote }: Validator) => Number(isRemote === true && !recipient?.directory.zonesOf.get(seat)?.length);
-  await failOver(validators.toSorted((a, b) => rank(a) - rank(b)), 0, async (validator) => {
-    const { seat, client } = validator;
-    let isAbsent = false;
-    try {
-      // Messages that do not fit into one answer come with the next.
-      for (let requested = Number.POSITIVE_INFINITY; missing.size > 0 && missing.size < requested; ) {
-        requested = missing.size;
-        const answer = await client.getPrivate({ ...request, messages: [...missing.values()] }, { timeoutMs });
-        for (const { length } of [...answer.signed, ...answer.contents]) bytes += length;
-        if (maxBytes > 0 && bytes > maxBytes) throw new ConnectError("too large", Code.OutOfRange);
-        for (const [at, signed] of answer.signed.entries()) {
-          const one = await runCooperatively(
-            verifyServedMessage(signed, answer.contents[at] ?? new Uint8Array(), recipient),
-          );
-          if (one !== undefined && missing.delete(one.name)) opened.set(one.name, one.opened);
+  const rank = ({ seat, isRemote }: Validator) =>
+    Number(isRemote === true && !recipient?.directory.zonesOf.get(seat)?.length);
+  await failOver(
+    validators.toSorted((a, b) => rank(a) - rank(b)),
+    0,
+    async (validator) => {
+      const { seat, client } = validator;
+      let isAbsent = false;
+      try {
+        // Messages that do not fit into one answer come with the next.
+        for (let requested = Number.POSITIVE_INFINITY; missing.size > 0 && missing.size < requested; ) {
+          requested = missing.size;
+          const answer = await client.getPrivate({ ...request, messages: [...missing.values()] }, { timeoutMs });
+          for (const { length } of [...answer.signed, ...answer.contents]) bytes += length;
+          if (maxBytes > 0 && bytes > maxBytes) throw new ConnectError("too large", Code.OutOfRange);
+          for (const [at, signed] of answer.signed.entries()) {
+            const one = await runCooperatively(
+              verifyServedMessage(signed, answer.contents[at] ?? new Uint8Array(), recipient),
+            );
+            if (one !== undefined && missing.delete(one.name)) opened.set(one.name, one.opened);
+          }
         }
+      } catch (error) {
+        const { code } = ConnectError.from(error);
+        isAbsent = code === Code.NotFound || code === Code.FailedPrecondition;
+        isTooLarge ||= maxBytes > 0 && code === Code.OutOfRange;
+        if (code === Code.DeadlineExceeded) markUnresponsive(validator);
       }
-    } catch (error) {
-      const { code } = ConnectError.from(error);
-      isAbsent = code === Code.NotFound || code === Code.FailedPrecondition;
-      isTooLarge ||= maxBytes > 0 && code === Code.OutOfRange;
-      if (code === Code.DeadlineExceeded) markUnresponsive(validator);
-    }
-    (isAbsent ? absentAt : othersAt).add(seat);
-    return missing.size === 0 || isTooLarge ? opened : undefined;
-  });
+      (isAbsent ? absentAt : othersAt).add(seat);
+      return missing.size === 0 || isTooLarge ? opened : undefined;
+    },
+  );
   return { opened, absentAt: absentAt.difference(othersAt), isTooLarge };
 }
 

@@ -30,7 +30,9 @@ test("concurrent lookups of one name share a single query", async () => {
 test("a site's names that never resolve take one thread, and block no other site's", async () => {
   using system = vi.spyOn(dns, "lookup").mockImplementation((() => {}) as never);
   using _v4 = vi.spyOn(dns.promises, "resolve4").mockRejectedValue(new Error("no data"));
-  using _v6 = vi.spyOn(dns.promises, "resolve6").mockImplementation(async (name) => (name === "honest.example" ? ["2001:db8::1"] : []));
+  using _v6 = vi
+    .spyOn(dns.promises, "resolve6")
+    .mockImplementation(async (name) => (name === "honest.example" ? ["2001:db8::1"] : []));
   for (let i = 0; i < 8; i++) lookup(`${i}.hostile.example`, {}, () => {});
   const answer = await new Promise((resolve) => lookup("honest.example", {}, (...all) => resolve(all)));
   expect(answer).toEqual([null, "2001:db8::1", 6]);

@@ -35,7 +35,9 @@ const askSystem = (name: string, options: LookupOptions) =>
 /** Takes no thread, but knows neither /etc/hosts nor search domains. Returns nothing on failure. */
 async function askNameServers(name: string): Promise<LookupAddress[]> {
   const answers = await Promise.allSettled([dns.promises.resolve4(name), dns.promises.resolve6(name)]);
-  return answers.flatMap((each) => (each.status === "fulfilled" ? each.value : [])).map((address) => ({ address, family: isIP(address) }));
+  return answers
+    .flatMap((each) => (each.status === "fulfilled" ? each.value : []))
+    .map((address) => ({ address, family: isIP(address) }));
 }
 
 const externalLookups = createMutex();
@@ -60,7 +62,8 @@ function lookUpExternal(name: string, options: LookupOptions): Promise<LookupAdd
 }
 
 function startLookup(name: string, options: LookupOptions): Promise<LookupAddress[]> {
-  const answer = name.endsWith(".svc") || name === "localhost" ? askSystem(name, options) : lookUpExternal(name, options);
+  const answer =
+    name.endsWith(".svc") || name === "localhost" ? askSystem(name, options) : lookUpExternal(name, options);
   const forget = () => void inFlight.delete(name);
   answer.then(forget, forget);
   inFlight.set(name, answer);

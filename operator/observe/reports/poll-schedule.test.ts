@@ -17,7 +17,12 @@ const statusAt = (height: number, epoch = 0): ClaimedStatus => {
   };
 };
 const proven = (height: number, epoch = 0): ReportVerification => {
-  return { kind: "proven", header: { height, epoch, rootHeight: height - 2 }, trusted: {}, shadow: { kind: "absent" } } as ReportVerification;
+  return {
+    kind: "proven",
+    header: { height, epoch, rootHeight: height - 2 },
+    trusted: {},
+    shadow: { kind: "absent" },
+  } as ReportVerification;
 };
 const refused: ReportVerification = { kind: "refused", reason: "no" };
 const resting = { learning: false, awaited: false, followings: 0 };
@@ -40,7 +45,12 @@ describe("a pod is asked for a chain report", () => {
     { name: "not while it stands still", state: known, claimed: statusAt(100), due: undefined },
     { name: "after a minute when it only moved", state: known, claimed: statusAt(101), due: 61_000 },
     { name: "at once after many blocks", state: known, claimed: statusAt(356), due: 1_000 },
-    { name: "at once after a governance transaction that its root lacked", state: known, claimed: { ...statusAt(101), governanceHeight: 99 }, due: 1_000 },
+    {
+      name: "at once after a governance transaction that its root lacked",
+      state: known,
+      claimed: { ...statusAt(101), governanceHeight: 99 },
+      due: 1_000,
+    },
     { name: "at once in another epoch", state: known, claimed: statusAt(101, 1), due: 1_000 },
   ];
   test.each(cases)("$name", ({ state, claimed, due }) => expect(dueAt(state, claimed, resting)).toBe(due));
@@ -102,7 +112,7 @@ test("any pod costs at most one report every three seconds, and a Byzantine one 
       let state = initialPollState;
       let count = 0;
       for (let now = 0; now < hour; now += roundMs) {
-        const { height, epoch, rootHeight: height - 2 } = claims.next().value;
+        const { height, epoch } = claims.next().value;
         const due = dueAt(state, statusAt(height, epoch), { learning: true, awaited: true, followings: count });
         if (due === undefined || due > now) continue;
         const examined = byzantine ? refused : answers.next().value;

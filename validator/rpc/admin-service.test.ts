@@ -108,6 +108,13 @@ describe("a chain report", () => {
     expect((await admin.getChainReport({ trustedEpoch: 7n })).handovers).toEqual([Uint8Array.of(7)]);
   });
 
+  test("leaves out the governance component that the caller has, but not its path", async () => {
+    const { admin } = await start();
+    const { governance, governancePath } = await admin.getChainReport({});
+    const again = await admin.getChainReport({ knownGovernance: sha256(governance) });
+    expect([governance.length, again.governance.length, again.governancePath]).toEqual([1, 0, governancePath]);
+  });
+
   test("takes at most sixteen transaction hashes, and a valid epoch", async () => {
     const { admin } = await start();
     const hash = new Uint8Array(32);

@@ -54,9 +54,10 @@ export interface HostileWorld {
 }
 
 /** A theft gets a fifth bank as its victim, so that the other four's accepted payments still have to settle. */
-function authoritiesOf({ owned, theft }: Scenario) {
+function authoritiesOf({ owned, theft, upgrades }: Scenario) {
   if (theft) return { sites: separateSites, institutions: 5 };
-  return owned ? { sites: separateSites } : {};
+  const profile = { protocolVersion: upgrades ? 2 : 1 };
+  return owned ? { sites: (seat: number) => ({ ...separateSites(seat), profile }) } : {};
 }
 
 /** Interval at which conditions are checked, virtual ms, because asking for a status costs more than most events. */

@@ -287,7 +287,12 @@ export function scriptedServices(): Script {
       chainReport: async (from) => ({
         final: undefined,
         handovers: [Uint8Array.of(from)],
-        components: undefined,
+        components: {
+          governance: Uint8Array.of(1),
+          governancePath: Uint8Array.of(2),
+          coverage: Uint8Array.of(3),
+          coveragePath: Uint8Array.of(4),
+        },
         outcomes: [],
         shadow: { compared: undefined, blocks: 0, payments: 0, mismatch: undefined },
         rehearsed: [],

@@ -158,7 +158,14 @@ describe("pure cores", () => {
     {
       core: ["operator/plan"],
       except: ["operator/plan/model-checker"],
-      allowed: ["operator/api", "operator/analysis", ...consensusTypes, "@noble/hashes", "croner"],
+      allowed: [
+        "operator/api",
+        "operator/analysis",
+        "lib/net/dial-failures.ts",
+        ...consensusTypes,
+        "@noble/hashes",
+        "croner",
+      ],
     },
   ])(
     "$core imports only pure modules, and takes time and randomness as arguments",

@@ -15,7 +15,7 @@ import { connectBank } from "../../devnet/sites/bank-client.ts";
 import { payInAllDirections } from "../../devnet/sites/consortium.ts";
 import { bankManifest, banks } from "../../devnet/sites/manifests.ts";
 import { type DevnetSite, startSite } from "../../devnet/sites/site.ts";
-import { validatorSwarms } from "../../operator/kube/kinds.ts";
+import { persistentVolumeClaims, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { swarmSubject } from "../../operator/objects/names.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
@@ -195,6 +195,23 @@ describe("the same sites", () => {
     process.kill(pidOf(newYork, "newyork-gateway-0")!, "SIGKILL");
     await Promise.all([payOnce(newYork, singapore), payOnce(frankfurt, newYork)]);
     expect(pidOf(newYork)).toBe(seat);
+  });
+
+  test("an archive gets the deliveries from while its site's only seat was lost", async () => {
+    const { api, namespace, status } = sites[newYork]!;
+    const { signal } = new AbortController();
+    for (const kind of [persistentVolumeClaims, pods])
+      await api.request({
+        method: "DELETE",
+        path: pathOf(kind, namespace, `${seatOf(newYork)}-g1`),
+        signal,
+        deadlineMs: 60_000,
+      });
+    await eventually(async () => expect(pidOf(newYork)).toBeUndefined());
+    await checkArchives();
+    await eventually(async () =>
+      expect((await status())?.seats).toContainEqual(expect.objectContaining({ generation: 2, voting: "yes" })),
+    );
   });
 
   test("no site's folder holds another's secret", async () => {

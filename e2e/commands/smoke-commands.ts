@@ -59,7 +59,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
   "npm run check": "tools/run-checks-and-tests.ts runs its parts",
   "npm run verify": "it runs this suite",
-  "npm start --banks --once": "e2e/banks/banks.e2e.ts",
+  "npm start --banks": "e2e/banks/banks.e2e.ts",
   "npm start --file": "e2e/console/devnet-process.ts",
   "npm start --port-base": "e2e/console/devnet-process.ts",
   "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.test.ts",

@@ -56,9 +56,11 @@ export function createRegions(swarm: ConsoleSwarm): RegionsView {
   };
 }
 
-/** Returns a seat's name without that of its swarm. */
+/** Returns a seat's name without that of its swarm, or in a consortium, without its region. */
 export const shortName = (swarm: ConsoleSwarm, seat: string): string =>
-  seat.startsWith(`${swarm.name}-`) ? seat.slice(swarm.name.length + 1) : seat;
+  seat.startsWith(`${swarm.name}-`)
+    ? seat.slice(swarm.name.length + 1)
+    : swarm.regions.reduce((rest, { name }) => rest.replace(`-${name}-`, "-"), seat);
 
 interface SeatRow {
   readonly element: HTMLLIElement;

@@ -204,14 +204,6 @@ export const hex = (bytes: number, what: string) =>
     `must be ${what}, ${2 * bytes} lower-case hexadecimal digits`,
   );
 
-/** TCP multiaddress. */
-export const multiaddress = () =>
-  text(
-    /^\/(ip4|ip6|dns|dns4|dns6)\/[A-Za-z0-9.:-]+\/tcp\/([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$/,
-    300,
-    "must be a TCP multiaddress such as /dns4/seat.example.org/tcp/7100",
-  );
-
 /** Turns "a lower-case sentence" into "A lower-case sentence." */
 export function toSentence(what: string): string {
   return `${what.charAt(0).toUpperCase()}${what.slice(1)}.`.replace(/\.\.$/, ".");

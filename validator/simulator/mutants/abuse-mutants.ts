@@ -305,7 +305,9 @@ export const abuseMutants: readonly Mutant[] = [
   {
     name: "any bank acts for another",
     breaks: "a certificate acts only for its institution",
-    edits: [{ file: "validator/rpc/authorization.ts", search: "?.certificateSubject === caller.subject", replace: "" }],
+    edits: [
+      { file: "validator/rpc/authorization.ts", search: " && certificateSubject === caller.subject", replace: "" },
+    ],
     test: { file: "validator/rpc/mtls.test.ts", title: "an institution submits only its own" },
   },
   {

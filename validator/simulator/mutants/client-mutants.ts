@@ -66,7 +66,7 @@ export const clientMutants: readonly Mutant[] = [
     edits: [
       {
         file: "lib/net/connection-limits.ts",
-        search: "join(connection, clientOf(peer))",
+        search: "join(connection, client ?? clientOf(peer))",
         replace: 'join(connection, "all")',
       },
     ],
@@ -102,7 +102,7 @@ export const clientMutants: readonly Mutant[] = [
   {
     name: "one certificate takes all watchers",
     breaks: "a certificate gets a share of the watchers",
-    edits: [{ file: "validator/rpc/stream-limits.ts", search: "own.length >= maxPerCertificate", replace: "false" }],
+    edits: [{ file: "validator/rpc/stream-limits.ts", search: "own.length >= share", replace: "false" }],
     test: { file: "validator/rpc/mtls.test.ts", title: "its quota of the watchers" },
   },
   {

@@ -147,10 +147,11 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
 
 function targetOf({ metadata: swarm }: StoredObject, pod: StoredObject): ValidatorTarget | undefined {
   const address = portAddress(pod, "rpc");
-  if (address === undefined) return undefined;
+  // Archivers have a port of that name too.
+  const seat = identityOf(pod)?.seat;
+  if (address === undefined || seat === undefined) return undefined;
   const identity = pod.metadata.name;
   const servername = `${identity}.${peersService(swarm.name)}.${swarm.namespace ?? "default"}.svc`;
-  const seat = identityOf(pod)?.seat ?? "";
   return { identity, seat, podUid: pod.metadata.uid, address, servername, metrics: portAddress(pod, "metrics") };
 }
 

@@ -50,8 +50,8 @@ const checkpoint = (name: string, completedAt: string, verified: string): Stored
   status: { completedAt, conditions: [condition("Complete", "True"), condition("Verified", verified)] },
 });
 
-function objectsWith(spec: object, checkpoints: readonly StoredObject[] = [], seats = status.seats): ObjectCache {
-  const current = { ...status, seats };
+function objectsWith(spec: object, checkpoints: readonly StoredObject[] = [], seats = status.seats, more = {}): ObjectCache {
+  const current = { ...status, seats, ...more };
   const swarm: StoredObject = { apiVersion: "v", kind: "k", metadata: metadata("one"), spec, status: current };
   const of = (kind: Kind) => (kind === validatorSwarms ? [swarm] : kind === swarmCheckpoints ? checkpoints : []);
   return { get: () => undefined, list: of, childrenOf: of, hasReached: () => true };
@@ -72,7 +72,7 @@ async function scrapeMetrics(
   updateSwarmMetrics(metrics, objectsWith({}), { forkedAt: () => 7, reports: () => [] });
   updateSwarmMetrics(metrics, objects, { forkedAt: () => forkedAt, reports: () => reports });
   const { text } = await metrics.scrape();
-  return text.split("\n").filter((line) => /^operator_(swarm_|seat_|rollout|canary|disruption|checkpoint)/.test(line));
+  return text.split("\n").filter((line) => /^operator_(swarm_|seat_|site_|open_|proposal_|rollout|canary|disruption|checkpoint)/.test(line));
 }
 
 describe("metrics of swarms", () => {
@@ -112,6 +112,22 @@ describe("metrics of swarms", () => {
     };
     expect(await spare("yes")).toEqual(['operator_swarm_spare_seats{swarm="bank/one",zone="EU"} 1']);
     expect(await spare("no")).toEqual(['operator_swarm_spare_seats{swarm="bank/one",zone="EU"} 0']);
+  });
+
+  test("report sites and open proposals, but nothing that would page a site that awaits its admission", async () => {
+    const sites = [{ name: "oslo", own: false, weight: 12, power: 12, seats: 1, voting: "no", protocolVersion: 2 }];
+    const proposals = [{ id: "ab", summary: "", expiresAt: "2026-01-01T00:00:00Z", approvals: [], document: "" }];
+    const governance = { threshold: 2, keys: [], proposals };
+    expect(await scrapeMetrics(objectsWith({}, [], [], { sites, governance }))).toEqual(
+      expect.arrayContaining([
+        'operator_site_power{swarm="bank/one",site="oslo",voting="no"} 12',
+        'operator_site_protocol_version{swarm="bank/one",site="oslo"} 2',
+        'operator_open_proposals{swarm="bank/one"} 1',
+        'operator_proposal_expiry_timestamp_seconds{swarm="bank/one"} 1767225600',
+      ]),
+    );
+    const conditions = [{ ...condition("Ready", "False"), reason: "AwaitingAdmission" }];
+    expect((await scrapeMetrics(objectsWith({}, [], [], { sites, conditions }))).join()).not.toMatch(/(swarm|site)_power/);
   });
 
   test("expect neither votes nor checkpoints from a hibernated swarm, so no alert fires", async () => {

@@ -12,6 +12,10 @@ import { byZone, powerOf } from "./plan/placement.ts";
 const swarmMetricNames = [
   "operator_swarm_power",
   "operator_seat_power",
+  "operator_site_power",
+  "operator_site_protocol_version",
+  "operator_open_proposals",
+  "operator_proposal_expiry_timestamp_seconds",
   "operator_swarm_spare_seats",
   "operator_swarm_condition",
   "operator_swarm_forked_height",
@@ -38,8 +42,11 @@ export function updateSwarmMetrics(
     const swarm = keyOf(object);
     const read = readStatus(object["status"]);
     if (read.kind === "ok" && read.status) {
-      updateStatusMetrics(metrics, swarm, read.status, isInactive(object));
-      if (!isInactive(object)) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
+      const inactive =
+        isInactive(object) || read.status.conditions.some(({ reason }) => reason === "AwaitingAdmission");
+      updateStatusMetrics(metrics, swarm, read.status, inactive);
+      if (!inactive) updateSiteMetrics(metrics, swarm, read.status);
+      if (!inactive) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
     }
     const forked = forkedAt(swarm);
     if (forked !== undefined) metrics.set("operator_swarm_forked_height", { swarm }, forked);
@@ -81,6 +88,17 @@ function updateStatusMetrics(
       { swarm, purpose: lock.purpose },
       secondsOf(lock.acquiredAt),
     );
+}
+
+function updateSiteMetrics(metrics: Metrics, swarm: ObjectKey, { sites = [], governance }: ValidatorSwarmStatus): void {
+  for (const { name: site, power, voting, protocolVersion } of sites) {
+    metrics.set("operator_site_power", { swarm, site, voting }, power);
+    metrics.set("operator_site_protocol_version", { swarm, site }, protocolVersion);
+  }
+  if (!governance) return;
+  const expiries = (governance.proposals ?? []).map(({ expiresAt }) => secondsOf(expiresAt));
+  metrics.set("operator_open_proposals", { swarm }, expiries.length);
+  if (expiries.length > 0) metrics.set("operator_proposal_expiry_timestamp_seconds", { swarm }, Math.min(...expiries));
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Runs `manifests/production.yaml` on this machine, and does what its administrator would. */
+/** Runs `manifests/production/` on this machine, and does what its administrator would. */
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -63,8 +63,6 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npm start --file": "e2e/console/devnet-process.ts",
   "npm start --port-base": "e2e/console/devnet-process.ts",
   "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.test.ts",
-  "npx node validator/checkpoint/main.ts --config --settled-height --chain-name --sign --sign":
-    "validator/checkpoint/main.test.ts",
   "npx node e2e/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",
   "npx node validator/main.ts --config": "every devnet",
   "swarm audit --auditor --genesis": "cli/audit/sign-and-verify-day.slow.test.ts",
@@ -74,6 +72,9 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm anchor --genesis --fingerprint --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
   "swarm anchor --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
   "swarm archive": "e2e/age/age.e2e.ts",
+  "swarm card -f --sign": "cli/sites/sites.slow.test.ts",
+  "swarm found --context --sign": "cli/sites/sites.slow.test.ts",
+  "swarm invite": "e2e/sites/sites.e2e.ts",
   "swarm pause": "cli/swarms/rollout.test.ts",
   "swarm promote": "cli/swarms/rollout.test.ts",
   "swarm restart": "cli/swarms/replace-restart-hibernate-wake.test.ts",

@@ -26,7 +26,7 @@ import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 const total = Number(process.env["PAYMENTS"] ?? 1_000_000);
 const round = { payments: 5_000, files: 4, singles: 1_000, connections: 200 };
 const storeBytes = 16 * 2 ** 20;
-/** The heap that Node takes under the 1 GiB of manifests/production.yaml. */
+/** The heap that Node takes under the 1 GiB of manifests/production/. */
 const heapFlags = ["--max-old-space-size=512", "--max-semi-space-size=16"];
 const debtorName = "山田 太郎 Ελένη Παπαδοπούλου";
 const [sender, , , receiver] = BANKS;

@@ -89,7 +89,7 @@ beforeAll(async () => {
   if (own) await applyDefaultDeny(suite, own.host);
   const watcher = watchSwarm(suite);
   defer(() => watcher.stop());
-  console.log(`manifests/production.yaml is applied: ${await applySwarm(suite, watcher, bank)}`);
+  console.log(`manifests/production/ is applied: ${await applySwarm(suite, watcher, bank)}`);
   const [[from, client] = []] = bank.clients;
   if (!from || !client) throw new Error("the bank has no client");
   const gateways = await gatewayAddresses(suite, cluster);

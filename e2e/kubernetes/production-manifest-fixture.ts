@@ -1,5 +1,5 @@
 /**
- * The keys, certificates and cluster objects that users of `manifests/production.yaml` provide. The private keys for
+ * The keys, certificates and cluster objects that users of `manifests/production/` provide. The private keys for
  * that manifest are not available, so the suite substitutes its own. It also lowers the resource requests to fit two
  * cores.
  */

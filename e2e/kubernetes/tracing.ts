@@ -6,7 +6,7 @@ import { pollUntil } from "../api/api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
 import type { LocalScenarioContext } from "./scenario-context.ts";
 
-/** `spec.monitoring.tracing.endpoint` of manifests/production.yaml. */
+/** `spec.monitoring.tracing.endpoint` of manifests/production/. */
 const receiver = { name: "otel-collector", namespace: "monitoring", port: 4318 };
 const component = "otlp-receiver";
 /** Spans of a payment: its file at a gateway, then its message at the validator that accepted it. */

@@ -407,3 +407,20 @@ tests:
       - alertname: OperatorNotReconciling
         eval_time: 5m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotreconciling } }]
+
+  - name: a site is absent, another is joining, and a proposal is left open
+    interval: 1m
+    input_series:
+      - { series: 'operator_site_power{swarm="b/q",site="q",voting="yes"}', values: 12x60 }
+      - { series: 'operator_site_power{swarm="b/q",site="oslo",voting="no"}', values: 12x60 }
+      - { series: 'operator_site_power{swarm="b/q",site="new",voting="no"}', values: 0x60 }
+      - { series: 'operator_proposal_expiry_timestamp_seconds{swarm="b/q"}', values: 87000x60 }
+    alert_rule_test:
+      - { alertname: SiteAbsent, eval_time: 29m }
+      - alertname: SiteAbsent
+        eval_time: 31m
+        exp_alerts: [{ exp_labels: { swarm: b/q, site: oslo, severity: warning }, exp_annotations: { summary: "Site oslo is absent, as seen from b/q", description: "Maintenance at other sites may wait until it votes again, or is expelled.", runbook_url: /d/swarm-runbooks#siteabsent } }]
+      - { alertname: ProposalExpiring, eval_time: 24m }
+      - alertname: ProposalExpiring
+        eval_time: 27m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: A proposal on the chain of b/q expires within a day, description: "It lacks approvals. `swarm proposals` shows it.", runbook_url: /d/swarm-runbooks#proposalexpiring } }]

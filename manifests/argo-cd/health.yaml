@@ -20,7 +20,7 @@ data:
     if is("Ready").status == "True" then return health("Healthy", "Ready") end
     -- Payments do not settle. Before its first block a chain has lost nothing.
     local quorum = is("QuorumAvailable").reason
-    if quorum == "QuorumLost" or quorum == "TooFewReports" or quorum == "AdmissionRequired" then
+    if quorum == "QuorumLost" or quorum == "TooFewReports" or quorum == "ChainNotSeen" or quorum == "Expelled" then
       return health("Degraded", "QuorumAvailable")
     end
     if is("Progressing").status == "True" then return health("Progressing", "Progressing") end

@@ -108,6 +108,30 @@ export const metricTable = {
     unit: "power",
     help: "Voting power of each seat, and whether a quorum of validators reports that it votes. No series while the swarm hibernates.",
   },
+  operator_site_power: {
+    type: "gauge",
+    labels: { swarm: "open", site: "open", voting: ["yes", "partly", "no", "unknown"] },
+    unit: "power",
+    help: "Voting power of each site, and whether its seats vote, as seen from this swarm.",
+  },
+  operator_site_protocol_version: {
+    type: "gauge",
+    labels: { swarm: "open", site: "open" },
+    unit: "",
+    help: "Newest protocol version that each site has published as known.",
+  },
+  operator_open_proposals: {
+    type: "gauge",
+    labels: { swarm: "open" },
+    unit: "",
+    help: "Governance proposals that wait for approvals. No series until the chain's governance is proven.",
+  },
+  operator_proposal_expiry_timestamp_seconds: {
+    type: "gauge",
+    labels: { swarm: "open" },
+    unit: "seconds",
+    help: "When the first of the open proposals expires. No series without one.",
+  },
   operator_swarm_spare_seats: {
     type: "gauge",
     labels: { swarm: "open", zone: "open" },

@@ -191,6 +191,23 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     description: "The gateways cannot use their Lease.",
   },
   {
+    alert: "SiteAbsent",
+    severity: "warning",
+    // Without a site that votes, other alerts say more.
+    expr: `max by (swarm, site) (${of("operator_site_power", { voting: ["no", "unknown"] })}) > 0 and on (swarm) ${of("operator_site_power", { voting: "yes" })}`,
+    forMinutes: 30,
+    summary: `Site {{ $labels.site }} is absent, as seen from ${swarm}`,
+    description: "Maintenance at other sites may wait until it votes again, or is expelled.",
+  },
+  {
+    alert: "ProposalExpiring",
+    severity: "warning",
+    expr: `min by (swarm) (${of("operator_proposal_expiry_timestamp_seconds")}) - time() < 86400`,
+    forMinutes: 15,
+    summary: `A proposal on the chain of ${swarm} expires within a day`,
+    description: "It lacks approvals. `swarm proposals` shows it.",
+  },
+  {
     alert: "SwarmSeatMissing",
     severity: "warning",
     expr: `${missingSeats(series)} > 0 and on (swarm) swarm:seats_to_spare > 0`,

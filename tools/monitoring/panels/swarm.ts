@@ -117,6 +117,31 @@ export const swarm: Dashboard = {
       runbook: "ResidencyZoneUnavailable",
     },
     {
+      title: "Power by site",
+      description: "Voting power of each site, and whether its seats vote, as seen from this swarm.",
+      view: "lines",
+      unit: "none",
+      queries: [
+        { expr: `max by (site, voting) (${of("operator_site_power")})`, legend: "{{site}}, voting: {{voting}}" },
+      ],
+      runbook: "SiteAbsent",
+    },
+    {
+      title: "Protocol version by site",
+      description: "Newest protocol version that each site knows. An approved version waits for all of them.",
+      view: "lines",
+      unit: "none",
+      queries: [{ expr: `max by (site) (${of("operator_site_protocol_version")})`, legend: "{{site}}" }],
+    },
+    {
+      title: "Open proposals",
+      description: "Governance proposals that wait for approvals. `swarm proposals` shows them.",
+      view: "number",
+      unit: "none",
+      queries: [{ expr: `max(${of("operator_open_proposals")})`, legend: "open" }],
+      runbook: "ProposalExpiring",
+    },
+    {
       title: "Age of the newest verified checkpoint",
       description:
         "Payments since then would be lost if every volume were lost. Verified: the checkpoint was restored, and replayed to a certified state root.",

@@ -153,6 +153,24 @@ groups:
           summary: No gateway of {{ $labels.swarm }} sends webhooks
           description: The gateways cannot use their Lease.
           runbook_url: /d/swarm-runbooks#webhooksendermissing
+      - alert: SiteAbsent
+        expr: max by (swarm, site) (operator_site_power{voting=~"no|unknown"}) > 0 and on (swarm) operator_site_power{voting="yes"}
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Site {{ $labels.site }} is absent, as seen from {{ $labels.swarm }}
+          description: Maintenance at other sites may wait until it votes again, or is expelled.
+          runbook_url: /d/swarm-runbooks#siteabsent
+      - alert: ProposalExpiring
+        expr: min by (swarm) (operator_proposal_expiry_timestamp_seconds) - time() < 86400
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A proposal on the chain of {{ $labels.swarm }} expires within a day
+          description: It lacks approvals. `swarm proposals` shows it.
+          runbook_url: /d/swarm-runbooks#proposalexpiring
       - alert: SwarmSeatMissing
         expr: sum by (swarm, seat, region) (operator_seat_power{voting=~"no|unknown"}) > 0 and on (swarm) swarm:seats_to_spare > 0
         for: 15m

@@ -50,7 +50,12 @@ const checkpoint = (name: string, completedAt: string, verified: string): Stored
   status: { completedAt, conditions: [condition("Complete", "True"), condition("Verified", verified)] },
 });
 
-function objectsWith(spec: object, checkpoints: readonly StoredObject[] = [], seats = status.seats, more = {}): ObjectCache {
+function objectsWith(
+  spec: object,
+  checkpoints: readonly StoredObject[] = [],
+  seats = status.seats,
+  more = {},
+): ObjectCache {
   const current = { ...status, seats, ...more };
   const swarm: StoredObject = { apiVersion: "v", kind: "k", metadata: metadata("one"), spec, status: current };
   const of = (kind: Kind) => (kind === validatorSwarms ? [swarm] : kind === swarmCheckpoints ? checkpoints : []);
@@ -72,7 +77,9 @@ async function scrapeMetrics(
   updateSwarmMetrics(metrics, objectsWith({}), { forkedAt: () => 7, reports: () => [] });
   updateSwarmMetrics(metrics, objects, { forkedAt: () => forkedAt, reports: () => reports });
   const { text } = await metrics.scrape();
-  return text.split("\n").filter((line) => /^operator_(swarm_|seat_|site_|open_|proposal_|rollout|canary|disruption|checkpoint)/.test(line));
+  return text
+    .split("\n")
+    .filter((line) => /^operator_(swarm_|seat_|site_|open_|proposal_|rollout|canary|disruption|checkpoint)/.test(line));
 }
 
 describe("metrics of swarms", () => {
@@ -127,7 +134,9 @@ describe("metrics of swarms", () => {
       ]),
     );
     const conditions = [{ ...condition("Ready", "False"), reason: "AwaitingAdmission" }];
-    expect((await scrapeMetrics(objectsWith({}, [], [], { sites, conditions }))).join()).not.toMatch(/(swarm|site)_power/);
+    expect((await scrapeMetrics(objectsWith({}, [], [], { sites, conditions }))).join()).not.toMatch(
+      /(swarm|site)_power/,
+    );
   });
 
   test("expect neither votes nor checkpoints from a hibernated swarm, so no alert fires", async () => {

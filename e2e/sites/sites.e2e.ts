@@ -109,7 +109,10 @@ scenario("a single cluster is restored with three commands, once the right key h
   await until(pay, "conditions", { type: "Ready", status: "True" });
 });
 
-const second = { site: { chainName: "pay" }, rollout: { strategy: "BlueGreen", shadow: { minBlocks: 3, minPayments: 0 }, rollbackWindowSeconds: 0 } };
+const second = {
+  site: { chainName: "pay" },
+  rollout: { strategy: "BlueGreen", shadow: { minBlocks: 3, minPayments: 0 }, rollbackWindowSeconds: 0 },
+};
 
 scenario("it becomes a site while it runs, and admits a second, although its genesis has no addresses", async () => {
   const pay = sites[0]!;
@@ -117,7 +120,12 @@ scenario("it becomes a site while it runs, and admits a second, although its gen
   const balancing = new AbortController();
   defer(() => balancing.abort());
   await startSeatBalancer(pay.cluster, seats, balancing.signal);
-  const announce = seats.map((seat) => ({ seat, host: "127.0.0.1", port: pay.seatPorts(seat).p2p, rpcPort: pay.seatPorts(seat).rpc }));
+  const announce = seats.map((seat) => ({
+    seat,
+    host: "127.0.0.1",
+    port: pay.seatPorts(seat).p2p,
+    rpcPort: pay.seatPorts(seat).rpc,
+  }));
   const owner = toHex(pay.owner.publicKey);
   await patch(pay, { site: { chainName: "pay", owner }, exposure: { type: "LoadBalancer", announce } });
   await until(pay, "conditions", { reason: "GovernanceRequired", message: expect.stringContaining("spec.site.owner") });
@@ -165,7 +173,8 @@ scenario("both sites are restored, each from its own checkpoint, and pay each ot
   await swarm(sites[0]!, `found terms.yaml west.card east.card --from ${checkpoint} > genesis.json`);
   await swarm(sites[0]!, "sign-recovery genesis.json --sign governor.hex > west.recovery");
   await swarm(sites[1]!, "sign-recovery genesis.json --sign 1/owner.hex > east.recovery");
-  for (const site of sites) await swarm(site, `join ${site.name} genesis.json --recovery west.recovery east.recovery --yes`);
+  for (const site of sites)
+    await swarm(site, `join ${site.name} genesis.json --recovery west.recovery east.recovery --yes`);
   for (const site of sites) await until(site, "conditions", { type: "Ready", status: "True" });
   await payInAllDirections(sites);
 });

@@ -82,7 +82,8 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   // is enough.
   const threshold = faultModel === "Crash" ? 0 : fault;
   const liveness = (member: SetMember) => livenessOf(member, reporters);
-  const isHeard = (member: SetMember) => liveness(member).by > threshold;
+  // A member that is a quorum alone has too few others to hear it.
+  const isHeard = (member: SetMember) => liveness(member).by > threshold || (member.power >= quorum && reporting >= quorum);
   const liveMembers = new Set(reporting >= quorum ? current.members.filter(isHeard).map(({ id }) => id) : []);
   const voting = new Map(
     current.members.map((member) => {

@@ -83,7 +83,8 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   const threshold = faultModel === "Crash" ? 0 : fault;
   const liveness = (member: SetMember) => livenessOf(member, reporters);
   // A member that is a quorum alone has too few others to hear it.
-  const isHeard = (member: SetMember) => liveness(member).by > threshold || (member.power >= quorum && reporting >= quorum);
+  const isHeard = (member: SetMember) =>
+    liveness(member).by > threshold || (member.power >= quorum && reporting >= quorum);
   const liveMembers = new Set(reporting >= quorum ? current.members.filter(isHeard).map(({ id }) => id) : []);
   const voting = new Map(
     current.members.map((member) => {

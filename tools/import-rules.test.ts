@@ -162,6 +162,7 @@ describe("pure cores", () => {
         "operator/api",
         "operator/analysis",
         "lib/net/dial-failures.ts",
+        "protocol/ledger",
         ...consensusTypes,
         "@noble/hashes",
         "croner",

@@ -9,13 +9,11 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, vi } from "vitest";
 import { getObject, sendRequest } from "../../cli/cluster/api-reads.ts";
-import { readSeeds } from "../../devnet/devnet.ts";
 import { payInAllDirections } from "../../devnet/sites/consortium.ts";
 import { bankManifest, termsFor } from "../../devnet/sites/manifests.ts";
 import { startSeatBalancer } from "../../devnet/sites/seat-balancer.ts";
 import { type DevnetSite, startSite } from "../../devnet/sites/site.ts";
 import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
-import { readSeed } from "../../operator/apply/read-key-secrets.ts";
 import { secrets, swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { keyOf } from "../../operator/sites/testing/cards.ts";
@@ -129,8 +127,7 @@ scenario("it becomes a site while it runs, and admits a second, although its gen
   const owner = toHex(pay.owner.publicKey);
   await patch(pay, { site: { chainName: "pay", owner }, exposure: { type: "LoadBalancer", announce } });
   await until(pay, "conditions", { reason: "GovernanceRequired", message: expect.stringContaining("spec.site.owner") });
-  const operator = readSeed((await readSeeds(pay.api, pay.namespace, "pay")).get("") ?? "")?.publicKey;
-  write("owner.yaml", { kind: "change-site", site: "pay", owner, operator });
+  write("owner.yaml", { kind: "change-site", site: "pay", owner });
   await swarm(pay, "propose pay -f owner.yaml --sign governor.hex");
 
   const asia = await start(1, "asia", second);

@@ -59,7 +59,9 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   const remote = snapshot.remote ? [{ current: snapshot.remote.set, pending: undefined }] : [];
   const views = [{ current: genesis.set, pending: undefined }, ...certified, ...remote];
   const newest = views.reduce((best, each) => (each.current.epoch > best.current.epoch ? each : best));
-  const current = { ...newest.current, sites: newest.current.sites ?? snapshot.recordedSites };
+  // An operator that has just started knows only the set of genesis, and must not plan by the grants of that day.
+  const sites = (newest !== views[0] && newest.current.sites) || snapshot.recordedSites || newest.current.sites;
+  const current = { ...newest.current, sites };
   const { faultModel = desired.faultModel } = current;
   const pendings = views.filter((each) => each.current.epoch === current.epoch).map((each) => each.pending);
   const pending = pendings.find((set) => set !== undefined);

@@ -25,6 +25,7 @@ import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 const directory = useLogDirectory("sites-");
 const defer = useCleanup();
 const patience = { timeout: 150_000, interval: 250 };
+const checkpoints = { everyBlocks: 1_000_000, destination: { pvc: {} } };
 const write = (file: string, value: object | string) =>
   writeFileSync(join(directory, file), typeof value === "string" ? value : JSON.stringify(value));
 const names = ["validator", "gateway", "checkpoint", "cli"];
@@ -91,7 +92,7 @@ scenario("a single cluster is restored with three commands, once the right key h
   const { accounts } = termsFor(["QSWBUS33XXX"]);
   const genesis = { ...banks[0]!.spec.genesis, accounts, governance: { keys: [keyOf("governor")] } };
   const single = { site: undefined, exposure: {}, genesis, consensus: { checkpointInterval: 10 } };
-  const lost = await start(0, "lost", single);
+  const lost = await start(0, "lost", { ...single, checkpoints });
   await lost.ready();
   await takeCheckpoint(lost, "first");
   await retire(lost, "pay");
@@ -109,6 +110,7 @@ scenario("a single cluster is restored with three commands, once the right key h
 
 const second = {
   site: { chainName: "pay" },
+  checkpoints,
   rollout: { strategy: "BlueGreen", shadow: { minBlocks: 3, minPayments: 0 }, rollbackWindowSeconds: 0 },
 };
 

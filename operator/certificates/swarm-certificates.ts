@@ -143,7 +143,7 @@ function desiredCertificates(name: string, namespace: string, spec: ValidatorSwa
   const names = [`*.${peersService(name)}.${namespace}.svc`, gatewayName(name), gateway, `${gateway}.svc`];
   return [
     { secret: tlsSecret(name), subject: swarmSubject(name, namespace), names },
-    ...(spec.checkpoints
+    ...(spec.checkpoints || spec.restoreFrom
       ? [{ secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] }]
       : []),
     ...archiverCertificates(name, namespace, spec),

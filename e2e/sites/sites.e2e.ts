@@ -36,6 +36,9 @@ write("governor.hex", hash("sha256", "governor"));
 /** The running swarm of each of two clusters, and the banks that they serve. */
 const sites: DevnetSite[] = [];
 const banks = [bankManifest(2), bankManifest(3)];
+// The default subject has the swarm's name, which each restore changes.
+for (const { spec, metadata } of banks)
+  Object.assign(spec.genesis.institutions[0]!, { certificateSubject: `CN=${metadata.name}` });
 defer(() => Promise.all(sites.map((site) => site.close())));
 
 /** Restarts a cluster with its operator, and applies a swarm there. */

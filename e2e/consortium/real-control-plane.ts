@@ -36,8 +36,8 @@ export async function startRealControlPlane(): Promise<ControlPlane & { readonly
       controllerFlags: ["--controllers=disruption,garbagecollector,serviceaccount,root-ca-cert-publisher"],
     },
   );
-  for (const command of ["create", "wait --for=condition=Established"]) {
-    const { code, stderr } = await plane.kubectl([...command.split(" "), "-f", join(root, "crds")]);
+  for (const command of [["create", "-f", join(root, "crds")], ["wait", "--for=condition=Established", "crd", "--all"]]) {
+    const { code, stderr } = await plane.kubectl(command);
     if (code !== 0) throw new Error(stderr);
   }
   const config = new KubeConfig();

@@ -45,6 +45,7 @@ export const allSuites: readonly Suite[] = [
   { name: "webhooks", npm: script("e2e:webhooks"), minutes: 1 },
   { name: "idempotency", npm: script("e2e:idempotency"), minutes: 6 },
   { name: "attacks", npm: script("e2e:attacks"), minutes: 9 },
+  { name: "consortium", npm: script("e2e:consortium"), minutes: 30 },
   { name: "grpc-clients", npm: script("e2e:grpc-clients"), minutes: 1 },
   { name: "stores", npm: script("e2e:stores"), minutes: 5, needsPrograms: true },
   { name: "age", npm: script("e2e:age"), minutes: 8, needsPrograms: true },

@@ -66,8 +66,8 @@ for (const [round, kinds] of rounds.entries())
       await Promise.all(sites.map((site, i) => maintain(site, kinds[i]!, round)));
       const { away, gapMs, gapEnd } = stop();
       // Each site has 12 of 48, and F is 15.
-      expect.soft(away, "sites away at once").toBe(1);
-      expect.soft(gapMs, `gap between blocks, until ${gapEnd}`).toBeLessThanOrEqual(maxGapMs);
+      expect(away, "sites away at once").toBe(1);
+      expect(gapMs, `gap between blocks, until ${gapEnd}`).toBeLessThanOrEqual(maxGapMs);
       return `${away} site away, longest gap ${gapMs} ms`;
     }),
   );

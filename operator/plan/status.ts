@@ -180,7 +180,7 @@ function computeConditions(
   const { snapshot } = facts;
   const findings: Readonly<Record<Exclude<ConditionType, "CapacitySufficient">, ConditionValue>> = {
     Ready: readyCondition(facts, decisions),
-    Progressing: progressingCondition(facts, decisions),
+    Progressing: progressingCondition(facts, decisions, rollouts),
     GenesisMatches: genesisCondition(facts),
     Degraded: degradedCondition(facts),
     PlacementSatisfied: placementCondition(facts),
@@ -217,7 +217,7 @@ function readyCondition(facts: Facts, decisions: readonly Decision[]): Condition
   return yes("AllSeatsVoting", `${chain.available} of ${chain.total} power votes in epoch ${chain.epoch}.`);
 }
 
-function progressingCondition(facts: Facts, decisions: readonly Decision[]): ConditionValue {
+function progressingCondition(facts: Facts, decisions: readonly Decision[], { rollout }: RolloutState): ConditionValue {
   const { desired, snapshot } = facts;
   if (desired.paused && !snapshot.swarm.deleting)
     return no("Paused", "The operator changes nothing, because spec.paused is true.");
@@ -242,6 +242,8 @@ function progressingCondition(facts: Facts, decisions: readonly Decision[]): Con
     "Deletion",
   );
   if (waiting) return yes(waiting.reason, waiting.message);
+  // A stage is recorded before anything is decided for it. `kubectl wait` must not take that moment for the end.
+  if (rollout && rollout.stage !== facts.memory.rollout?.stage) return yes("RolloutAdvancing", `The rollout enters the stage ${rollout.stage}.`);
   const open = [readyCondition(facts, decisions), placementCondition(facts), genesisCondition(facts)].find(
     ({ status }) => status === "False",
   );

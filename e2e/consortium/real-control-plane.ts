@@ -36,7 +36,10 @@ export async function startRealControlPlane(): Promise<ControlPlane & { readonly
       controllerFlags: ["--controllers=disruption,garbagecollector,serviceaccount,root-ca-cert-publisher"],
     },
   );
-  for (const command of [["create", "-f", join(root, "crds")], ["wait", "--for=condition=Established", "crd", "--all"]]) {
+  for (const command of [
+    ["create", "-f", join(root, "crds")],
+    ["wait", "--for=condition=Established", "crd", "--all"],
+  ]) {
     const { code, stderr } = await plane.kubectl(command);
     if (code !== 0) throw new Error(stderr);
   }

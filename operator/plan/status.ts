@@ -243,7 +243,8 @@ function progressingCondition(facts: Facts, decisions: readonly Decision[], { ro
   );
   if (waiting) return yes(waiting.reason, waiting.message);
   // A stage is recorded before anything is decided for it. `kubectl wait` must not take that moment for the end.
-  if (rollout && rollout.stage !== facts.memory.rollout?.stage) return yes("RolloutAdvancing", `The rollout enters the stage ${rollout.stage}.`);
+  if (rollout && rollout.stage !== facts.memory.rollout?.stage)
+    return yes("RolloutAdvancing", `The rollout enters the stage ${rollout.stage}.`);
   const open = [readyCondition(facts, decisions), placementCondition(facts), genesisCondition(facts)].find(
     ({ status }) => status === "False",
   );

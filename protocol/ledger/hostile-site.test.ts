@@ -103,6 +103,7 @@ test("a hostile site with all its keys gains no power, touches nothing of the ot
     expect([run(scaling), run(expulsion)]).toEqual(["", ""]);
     expect(JSON.stringify([ledger.state.set, ledger.state.governance.sites])).not.toMatch(/[" ]d["-]/);
   });
-  fc.assert(property, { numRuns: 80 });
+  // The seed is fixed, because mutants have to be caught in every run.
+  fc.assert(property, { numRuns: 80, seed: 1 });
   expect(granted.size).toBe(5);
 });

@@ -13,24 +13,28 @@ export const consortiumMutants: readonly Mutant[] = [
     breaks: "a site's power moves only towards its weight",
     edits: edit("site-limits", "to < Math.min(from, weight)"),
     test: hostile,
+    failsWith: "Property failed",
   },
   {
     name: "site acts for another",
     breaks: "a site changes only itself",
     edits: edit("site-limits", "action.site !== site.name"),
     test: hostile,
+    failsWith: "Property failed",
   },
   {
     name: "site takes another's seat",
     breaks: "seats and their names belong to one site",
     edits: edit("site-limits", "siteOfSeat(sites, set, seat) !== site"),
     test: hostile,
+    failsWith: "Property failed",
   },
   {
     name: "site enters a zone",
     breaks: "zones need governance",
     edits: edit("site-limits", "!sameZones(seat.zones, zones)"),
     test: hostile,
+    failsWith: "Property failed",
   },
   {
     name: "site regains slashed power",

@@ -2,16 +2,22 @@ import { expect, test } from "vitest";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import type { StoredObject } from "../kube/object-types-and-accessors.ts";
+import { identityLabels, swarmLabels } from "../objects/names.ts";
 import { observeSwarm } from "./build-swarm-snapshot.ts";
 
 const { apiVersion, kind, spec } = readQuickstart();
 
 const metadata = { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" };
 
-/** Observes the swarm in a cluster that has none of its other objects, except for a ConfigMap if one is given. */
-function observeOnly(object: StoredObject, configMap?: StoredObject) {
+/** Observes the swarm in a cluster that has none of its other objects, except for those given. */
+function observeOnly(object: StoredObject, configMap?: StoredObject, pods: readonly StoredObject[] = []) {
   const get: ObjectCache["get"] = (_, key) => (key === `bank/${configMap?.metadata.name}` ? configMap : undefined);
-  const objects: ObjectCache = { get, list: () => [], childrenOf: () => [], hasReached: () => true };
+  const objects: ObjectCache = {
+    get,
+    list: () => [],
+    childrenOf: (of) => pods.filter((pod) => pod.kind === of.kind),
+    hasReached: () => true,
+  };
   return observeSwarm({ object, objects, seesNodes: false, reports: [], samples: { windows: [], problem: "" } });
 }
 const seen = (chainId: string, deletion: { readonly deletionTimestamp?: string } = {}) =>
@@ -58,4 +64,18 @@ test("after a rollback an operator reads what a newer one wrote, without the fie
     kind: "damaged",
     message: expect.stringMatching(/^status\.operatorState\.epoch /),
   });
+});
+
+test("an archiver is not asked for a validator's reports", () => {
+  const seat = { seat: "quickstart-eu-west-0", generation: 1 };
+  const labelled = { validator: identityLabels("quickstart", seat), archiver: swarmLabels("quickstart", "archiver") };
+  const all = Object.entries(labelled).map(([name, labels]) => ({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { ...metadata, name, labels },
+    spec: { containers: [{ name, ports: [{ name: "rpc", containerPort: 7101 }] }] },
+    status: { podIP: "fd00::1" },
+  }));
+  const { targets } = Object(observeOnly({ apiVersion, kind, metadata, spec }, undefined, all));
+  expect(targets).toMatchObject([{ identity: "validator", address: "[fd00::1]:7101" }]);
 });

@@ -44,6 +44,10 @@ export async function maintain(site: Site, kind: Maintenance, round = 0): Promis
   const before = await listProcesses(site);
   await kinds[kind](site, round);
   await untilReconciled(site);
+  // A validator without a seat is retired later.
+  await site.until("rid of former validators", ({ seats }) =>
+    site.observer.pods().every((pod) => !/-g\d+$/.test(pod) || seats.some(({ identity }) => identity === pod)),
+  );
   expect(await listProcesses(site), `${kind} at ${site.name}`).not.toBe(before);
 }
 

@@ -41,6 +41,10 @@ for (const { spec, metadata } of banks)
   Object.assign(spec.genesis.institutions[0]!, { certificateSubject: `CN=${metadata.name}` });
 defer(() => Promise.all(sites.map((site) => site.close())));
 
+/** Ends the load balancer that the first cluster gets while it runs. */
+const balancing = new AbortController();
+defer(() => balancing.abort());
+
 /** Restarts a cluster with its operator, and applies a swarm there. */
 async function start(index: number, name: string, changes: object, whileDown = () => {}): Promise<DevnetSite> {
   const bank = banks[index]!;
@@ -120,8 +124,6 @@ const second = {
 scenario("it becomes a site while it runs, and admits a second, although its genesis has no addresses", async () => {
   const pay = sites[0]!;
   const seats = [0, 1, 2, 3].map((n) => `pay-us-east-${n}`);
-  const balancing = new AbortController();
-  defer(() => balancing.abort());
   await startSeatBalancer(pay.cluster, seats, balancing.signal);
   const announce = seats.map((seat) => ({
     seat,
@@ -165,6 +167,7 @@ scenario("both sites are restored, each from its own checkpoint, and pay each ot
     const [ours, theirs] = await Promise.all(sites.map((site) => takeCheckpoint(site, `last-${attempt}`)));
     expect(ours).toBe(theirs);
   }, patience);
+  balancing.abort();
   const checkpoint = `last-${attempt}`;
   for (const [index, name] of ["west", "east"].entries()) {
     await retire(sites[index]!, name);

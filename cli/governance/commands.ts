@@ -49,7 +49,7 @@ function addProposalCommands({ command, onCluster, inCluster, run }: CommandBuil
     );
   onCluster(command("approve", "Approve a proposal. The chain executes it once it has enough approvals."))
     .argument("[name]", "name of the swarm", parseName)
-    .argument("[id]", "ID of the proposal, at least 16 characters")
+    .argument("[id]", "ID of the proposal, at least 40 characters")
     .option("-f, --filename <file>", "exported proposal: sign it offline, and print the approval for `swarm relay`")
     .option("--sign <file...>", keysHelp)
     .addOption(timeout())

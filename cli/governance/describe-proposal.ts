@@ -9,8 +9,8 @@ import { resizeGovernance } from "../../protocol/ledger/site-changes.ts";
 import { bold, table } from "../client/terminal-formatting.ts";
 import { formatChange } from "./change-document.ts";
 
-/** 64 bits, so that no other proposal can be made to match an ID that signers have agreed on. */
-export const shortId = (id: string): string => id.slice(0, 16);
+/** 160 bits: a proposer chooses the nonces, so two proposals with one ID of n bits cost it only 2^(n/2) hashes. */
+export const shortId = (id: string): string => id.slice(0, 40);
 
 type Holder = Pick<NonNullable<GovernanceStatus["holders"]>[number], "name" | "owner" | "power" | "zones">;
 interface Standing {
@@ -64,7 +64,7 @@ function standingAfter(now: Standing, action: Action): Standing | undefined {
 }
 
 export const nameOfKey = (key: string, holders: readonly Holder[] = []): string =>
-  holders.find(({ owner }) => owner === key)?.name ?? `${shortId(key)}…`;
+  holders.find(({ owner }) => owner === key)?.name ?? `${key.slice(0, 16)}…`;
 
 function describeEffect(
   { holders = [], faultModel = "Byzantine", ...governors }: GovernanceStatus,
@@ -123,7 +123,7 @@ export function describeProposal(
   const { action, expiresAt } = proposal;
   return [
     `${bold(`Proposal ${shortId(proposalId(chainId, proposal))}`)}: ${summarizeAction(action)}`,
-    `On chain ${shortId(chainId)}, until ${new Date(expiresAt).toISOString()}`,
+    `On chain ${chainId.slice(0, 16)}, until ${new Date(expiresAt).toISOString()}`,
     ...(brief ? [] : [formatChange(action)]),
     ...describeEffect(governance, action),
   ].join("\n");

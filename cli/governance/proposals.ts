@@ -88,6 +88,7 @@ export async function approve(
 export async function approveOffline(file: string, options: ApproveOptions, output: Output): Promise<ExitCode> {
   const exported = exportSchema.safeParse(parseJson(readInput(file)?.toString("utf8"))).data;
   if (!exported) return output.fail(exitCodes.usage, `${file} cannot be read, or was not written by --export.`);
+  output.error("The present power and keys come from the file, unverified. Only the proposal's own fields are signed.");
   return signAndSend(exported, options, output, async (bytes) => {
     output.line(Buffer.from(bytes).toString("base64"));
     return exitCodes.ok;
@@ -125,8 +126,8 @@ export async function showProposals(
 
 /** The status is not trusted: the document has to have the digest that the user named. */
 function findProposal(chain: Chain, id: string): (Chain & { readonly proposal: Proposal }) | Failed {
-  if (!/^[0-9a-f]{16,64}$/.test(id))
-    return failed(exitCodes.usage, "Name the proposal by at least 16 characters of its ID.");
+  if (!/^[0-9a-f]{40,64}$/.test(id))
+    return failed(exitCodes.usage, "Name the proposal by at least 40 characters of its ID.");
   const [listed, other] = chain.governance.proposals?.filter((each) => each.id.startsWith(id)) ?? [];
   const refuse = (reason: string) => failed(exitCodes.refused, `Proposal ${shortId(id)} ${reason}.`);
   if (!listed) return refuse("is not open: it was executed, has expired, or has not reached this swarm yet");

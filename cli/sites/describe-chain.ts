@@ -5,6 +5,7 @@ import type { OfferedChain } from "../../operator/sites/join.ts";
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
 import type { Genesis } from "../../protocol/ledger/genesis.ts";
+import { defaultMaxSeats } from "../../protocol/ledger/site.ts";
 import { bold, table, yellow } from "../client/terminal-formatting.ts";
 import { money } from "../output/money.ts";
 
@@ -15,7 +16,7 @@ export function describeChain(chain: OfferedChain): string {
   const { restored } = genesis;
   return [
     `${bold(`Chain ${genesis.chainName}`)}  ${directory.chainId}`,
-    ...(fingerprint ? [`Trust anchor ${fingerprint}, epoch ${directory.epoch}`] : []),
+    ...(fingerprint ? [`Fingerprint ${fingerprint}, epoch ${directory.epoch}`] : []),
     "",
     ...powerLines(chain),
     "",
@@ -57,14 +58,20 @@ function governanceLines({ directory: { governors, sites } }: OfferedChain): rea
   ];
 }
 
-function moneyLines({ accounts }: Genesis): readonly string[] {
+function moneyLines({ accounts, institutions }: Genesis): readonly string[] {
   const rows = accounts.map(({ institution, currency, openingBalance, debitCap, perPaymentLimit, perDayLimit }) => [
     institution,
     ...[openingBalance, debitCap, perPaymentLimit, perDayLimit].map((amount) =>
       amount === undefined ? "none" : money(amount, currency),
     ),
   ]);
-  return table(columns("account at genesis", "balance", "debit cap", "payment limit", "day limit"), rows);
+  const routes = institutions.flatMap(({ bic, reachableParties = [] }) =>
+    reachableParties.length > 0 ? `${bic} receives the payments for ${reachableParties.join(" ")}.` : [],
+  );
+  return [
+    ...table(columns("account at genesis", "balance", "debit cap", "payment limit", "day limit"), rows),
+    ...routes,
+  ];
 }
 
 function ruleLines({
@@ -102,6 +109,9 @@ function warnings({ genesis, directory: { sites, members, governors }, fingerpri
   const knowsGovernors = !genesis.restored || fingerprint !== undefined;
   return [
     ...byOwner,
+    ...sites.flatMap(({ name, maxSeats = 0 }) =>
+      maxSeats > defaultMaxSeats ? `${name} may run ${maxSeats} seats.` : [],
+    ),
     ...(knowsGovernors && governors.threshold === 1 ? ["a single key governs."] : []),
     ...(genesis.faultModel === "Crash" ? ["the fault model is Crash, so one dishonest site can fork the chain."] : []),
   ];

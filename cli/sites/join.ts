@@ -35,7 +35,7 @@ export async function joinFromFile(
   if (chain.kind === "failed") return output.fail(chain.code, chain.reason);
   (output.json ? output.error : output.line)(describeChain(chain));
   const question = chain.fingerprint
-    ? "Has a second member confirmed the trust anchor and the governance keys? Join?"
+    ? "Has a second member confirmed the fingerprint? Join?"
     : "Have the other sites confirmed the chain's id? Join?";
   if (!options.yes && !(await confirm(question))) return output.fail(exitCodes.refused, notConfirmed);
   const joined = await joinChain(cluster, name, request, timeoutMs, output.error);

@@ -42,6 +42,8 @@ export interface FetchResult {
   readonly opened: ReadonlyMap<string, MessageWithPayload>;
   /** Seats of which every validator says that it has none of the missing messages. */
   readonly absentAt: ReadonlySet<string>;
+  /** Seats that say that they have not reached the block. */
+  readonly behindAt: ReadonlySet<string>;
   /** True if fetching stopped at `maxBytes`. */
   readonly isTooLarge: boolean;
 }
@@ -63,7 +65,7 @@ export async function fetchMessages(
   const request = { height, maxBytes, ...(recipient && { creditor: recipient.institution }) };
   let [bytes, isTooLarge] = [0, false];
   const opened = new Map<string, MessageWithPayload>();
-  const [absentAt, othersAt] = [new Set<string>(), new Set<string>()];
+  const [absentAt, othersAt, behindAt] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const missing = new Map(outcomes.map(({ message }) => [toHex(message), message]));
   // What the own validators lack is usually of another zone, and each other site costs a round trip between regions.
   const rank = ({ seat, isRemote }: Validator) =>
@@ -89,7 +91,8 @@ export async function fetchMessages(
           }
         }
       } catch (error) {
-        const { code } = ConnectError.from(error);
+        const { code, metadata } = ConnectError.from(error);
+        if (metadata.has("settled-height")) behindAt.add(seat);
         isAbsent = code === Code.NotFound || code === Code.FailedPrecondition;
         isTooLarge ||= maxBytes > 0 && code === Code.OutOfRange;
         if (code === Code.DeadlineExceeded) markUnresponsive(validator);
@@ -98,7 +101,7 @@ export async function fetchMessages(
       return missing.size === 0 || isTooLarge ? opened : undefined;
     },
   );
-  return { opened, absentAt: absentAt.difference(othersAt), isTooLarge };
+  return { opened, absentAt: absentAt.difference(othersAt), behindAt, isTooLarge };
 }
 
 /** Fetches one message; undefined when no validator serves it now. */

@@ -14,7 +14,7 @@ const outcome = { message: hashEntry(entry), settled: 1, rejected: 0 } as Messag
 const directory = readDirectory(testDirectory());
 
 /** Fetches the message from validators that each fail their n-th request with the given error, or else serve it. */
-async function search(answer: (seat: string, request: number) => Code | undefined) {
+async function search(answer: (seat: string, request: number) => Code | undefined, changes: object = {}) {
   const validators = ["a", "b", "c", "d"].map((seat) => {
     let request = 0;
     const getPrivate = async () => {
@@ -24,8 +24,8 @@ async function search(answer: (seat: string, request: number) => Code | undefine
     };
     return { seat, client: { getPrivate } as never };
   });
-  const { signal } = new AbortController();
-  const scope = { validators, directory, institution: 0, timeoutMs: 1_000 };
+  const signal = AbortSignal.timeout(5_000);
+  const scope = { validators, directory, institution: 0, timeoutMs: 1_000, ...changes };
   const [found] = (await fetchSettled(() => scope, [outcome], 1n, signal, { retryMs: 0 }))!.values();
   return typeof found === "object" ? "found" : found;
 }
@@ -40,4 +40,16 @@ test("seats outside a residency zone cannot deny its payments", async () => {
 
 test("a message is gone once its possible holders deny it, even if other validators are unreachable", async () => {
   expect(await search((seat) => (seat === "a" ? Code.Unavailable : Code.NotFound))).toBe("erased");
+});
+
+test("a zone's holders do not block the feed by changing their answers", async () => {
+  const answer = (seat: string, request: number) => (seat === "da"[request % 2] ? Code.Unavailable : Code.NotFound);
+  expect(await search(answer)).toBe("delayed");
+});
+
+test("nor by denying a message while they keep the archive waiting for it", async () => {
+  const getPrivate = () => Promise.reject(new ConnectError("behind", Code.Unavailable, { "settled-height": "0" }));
+  expect(await search(() => Code.NotFound, { archives: [{ seat: "archive", client: { getPrivate } }] })).toBe(
+    "delayed",
+  );
 });

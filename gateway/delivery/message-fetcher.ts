@@ -42,13 +42,13 @@ export async function fetchSettled(
   { isRecipient = false, maxBytes = 0, retryMs = 250 } = {},
 ): Promise<ReadonlyMap<string, FetchedMessage> | undefined> {
   const found = new Map<string, FetchedMessage>();
-  let [missing, denied, before] = [outcomes, 0, ""];
+  let [missing, denied, gone] = [outcomes, 0, 0];
   for (let round = 0; missing.length > 0; round++) {
     if (round > 0) await sleep(Math.min(round, MAX_BACKOFF_FACTOR) * retryMs, signal);
     if (signal.aborted) break;
     const scope = scopeOf();
     const options = { recipient: isRecipient ? scope : undefined, maxBytes };
-    const { opened, absentAt, isTooLarge } = await fetchMessages(
+    const { opened, absentAt, behindAt, isTooLarge } = await fetchMessages(
       payloadSources(scope),
       missing,
       height,
@@ -62,12 +62,14 @@ export async function fetchSettled(
     for (const [name, message] of opened) found.set(name, message);
     missing = missing.filter(({ message }) => !opened.has(toHex(message)));
     const holders = possibleHolders(scope.directory, absentAt);
-    // An archive that is unreachable or damaged denies nothing.
-    const mayBeArchived = holders === "none" && scope.archives?.some(({ seat }) => !absentAt.has(seat));
-    denied = holders === "any" || mayBeArchived ? 0 : (holders === before ? denied : 0) + 1;
-    before = holders;
-    if (denied < (scope.directory.powers.keys().every((seat) => absentAt.has(seat)) ? 1 : DENIED_ROUNDS)) continue;
-    for (const { message } of missing) found.set(toHex(message), holders === "zone" ? "delayed" : "erased");
+    const archives = scope.archives?.filter(({ seat }) => !absentAt.has(seat)) ?? [];
+    // An archive that is unreachable or damaged denies nothing. One that is behind may be waiting for this very message.
+    const mayBeArchived = holders === "none" && archives.some(({ seat }) => !behindAt.has(seat));
+    denied = holders === "any" || mayBeArchived ? 0 : denied + 1;
+    gone = holders === "none" && archives.length === 0 ? gone + 1 : 0;
+    const isErased = gone >= (scope.directory.powers.keys().every((seat) => absentAt.has(seat)) ? 1 : DENIED_ROUNDS);
+    if (!isErased && denied < DENIED_ROUNDS) continue;
+    for (const { message } of missing) found.set(toHex(message), isErased ? "erased" : "delayed");
     break;
   }
   return found;

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { startWorkerServer } from "../../lib/testing/worker-server.ts";
-import { type ApiRequest, createApiClient } from "./api-client.ts";
+import { type ApiRequest, createApiClient, encodeBody } from "./api-client.ts";
 import { sleep, systemClock } from "./clock.ts";
 import { KubeConfig } from "./kube-config.ts";
 import { listPages } from "./list-pages.ts";
@@ -119,4 +119,8 @@ test("an oversized response is not read to its end", async () => {
   const api = createApiClient({ config, clock: systemClock, userAgent: "small", maxAnswerBytes: 1_000 });
   expect(await api.request(get(fixture.stop.signal))).toMatchObject({ kind: "failed", failure: { kind: "too-large" } });
   api.close();
+});
+
+test("a body has no character that the API server's YAML parser refuses or changes", () => {
+  expect(encodeBody("\x7f\x85\uffff ü😀 \ud83d")).toBe('"\\u007f\\u0085\\uffff ü😀 \ufffd"');
 });

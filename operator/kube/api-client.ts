@@ -119,7 +119,7 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     }
     if (stop.aborted) return createFailure("aborted", "stopped");
 
-    const body = request.body === undefined ? undefined : JSON.stringify(request.body.value);
+    const body = request.body === undefined ? undefined : encodeBody(request.body.value);
     const secure = url.protocol === "https:";
     const own = secure ? https : http;
     const { promise, resolve } = Promise.withResolvers<IncomingMessage | ApiFailure>();
@@ -304,4 +304,15 @@ function retryAfterOf(response: IncomingMessage): number {
 function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.message || ("code" in error ? String(error.code) : error.name);
+}
+
+/**
+ * Returns JSON that is also YAML, as which server-side apply reads it. YAML refuses or folds some characters that JSON
+ * leaves unescaped, and refuses lone surrogates. Other sites choose parts of the text.
+ */
+export function encodeBody(value: unknown): string {
+  return JSON.stringify(value, (_, field) => (typeof field === "string" ? field.toWellFormed() : field)).replace(
+    /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g,
+    (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }

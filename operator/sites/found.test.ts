@@ -80,6 +80,10 @@ describe("joining", () => {
     expect(checkJoin(bare, card, false, now)).toEqual(refused("has no site toronto"));
     expect(checkJoin(bare, card, false, later)).toEqual(refused("trust anchor expired"));
     expect(checkJoin(invited, card, false, later + 15 * dayMs)).toEqual(refused("trust anchor expired"));
+    const sites = directory.sites.map((site) => ({ ...site, profile: { ...site.profile, authorities: ["dGhpZWY="] } }));
+    const impersonating = { ...bare, invitation: { anchor, directory: { ...directory, sites } } };
+    const [honest, forged] = [invited, impersonating].map((each) => valid(checkJoin(each, card, false, later)));
+    expect(forged?.fingerprint).not.toBe(honest?.fingerprint);
     const hiding = { anchor, directory: { ...directory, members: directory.members.slice(1) } };
     expect(checkJoin({ ...bare, invitation: hiding }, card, false, later)).toEqual(refused("do not match"));
   });

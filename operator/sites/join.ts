@@ -6,7 +6,7 @@ import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { initialChainState } from "../../protocol/ledger/chain-state.ts";
 import { canonicalJson, type Genesis, parseGenesis } from "../../protocol/ledger/genesis.ts";
 import { checkSitesDisjoint } from "../../protocol/ledger/site.ts";
-import { checkExpiry, checkHeaderTime, fingerprintOf } from "../../protocol/ledger/trust-anchor.ts";
+import { checkExpiry, checkHeaderTime } from "../../protocol/ledger/trust-anchor.ts";
 import { type Invalid, invalid } from "../genesis-document.ts";
 import { trustAnchorFile, trustGenesis } from "../settlement-proof-verification.ts";
 import type { UnsignedCard } from "./card.ts";
@@ -27,7 +27,7 @@ export interface OfferedChain {
   readonly kind: "ok";
   readonly genesis: Genesis;
   readonly directory: Directory;
-  /** Of the invitation's trust anchor; absent for a new chain. */
+  /** Of the invitation's validator set and sites, which nothing proves; absent for a new chain. */
   readonly fingerprint?: string;
 }
 
@@ -50,7 +50,7 @@ export function openChain({ genesis: text, invitation }: JoinRequest, now: numbe
   const { members, epoch } = directoryOf({ ...first, set: anchor.set });
   if (directory.chainId !== chainId || directory.epoch !== epoch || !isSame(directory.members, members))
     return invalid("The invitation's sites do not match its trust anchor. Ask a member for a new one (swarm invite).");
-  return { kind: "ok", genesis, directory, fingerprint: fingerprintOf(anchor.config) };
+  return { kind: "ok", genesis, directory, fingerprint: hash("sha256", canonicalJson([anchor.set, directory])) };
 }
 
 const isSame = (a: unknown, b: unknown) => canonicalJson(a) === canonicalJson(b);

@@ -19,7 +19,7 @@ const amount = z
   .transform(Number)
   .refine(Number.isSafeInteger, "must be at most 2^53 − 1 minor units");
 const bic = z.string().regex(/^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}[A-Z0-9]{3}$/, "must be a BIC of 11 characters");
-const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/, "must be letters, digits and hyphens, at most 63");
+const { name } = siteSchema.shape;
 
 /** Bounds of the chain's tables. */
 export const maxInstitutions = 65_535;
@@ -270,6 +270,9 @@ export type ParsedGenesis =
   /** One sentence for each fault: the field's path and what it must be. */
   | { readonly kind: "refused"; readonly reasons: readonly string[] };
 
+/** Copying an object loses this key, so it could otherwise be added unnoticed. */
+const forbiddenText = '"__proto__"';
+
 export function parseGenesis(document: unknown): ParsedGenesis {
   const parsed = genesisSchema.safeParse(document);
   if (!parsed.success) {
@@ -277,6 +280,8 @@ export function parseGenesis(document: unknown): ParsedGenesis {
     return { kind: "refused", reasons };
   }
   const genesis = parsed.data;
+  if (JSON.stringify([genesis.governance, genesis.institutions]).includes(forbiddenText))
+    return { kind: "refused", reasons: [`genesis: no snapshot or report could hold the subject ${forbiddenText}`] };
   const rotatable = isRotatable(genesis.members, genesis.faultModel);
   return { kind: "ok", genesis, chainId: chainId(genesis), rotatable };
 }
@@ -304,8 +309,7 @@ export function canonicalJson(value: unknown): string {
 export function parseCanonicalJson(bytes: Uint8Array): unknown {
   try {
     const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
-    // Copying an object loses this key, so it could otherwise be added unnoticed.
-    if (text.includes('"__proto__"')) return undefined;
+    if (text.includes(forbiddenText)) return undefined;
     const value: unknown = JSON.parse(text);
     return bytesEqual(utf8ToBytes(canonicalJson(value)), bytes) ? value : undefined;
   } catch {

@@ -11,7 +11,12 @@ export const maxUsedCards = 256;
 /** As JSON. The profiles of all sites take at most 2 MiB of a chain report. */
 const maxProfileBytes = 32 * 1024;
 
-const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/, "must be letters, digits and hyphens, at most 63");
+/** Names are keys of plain objects, which inherit these. */
+const inherited = /^(constructor|hasOwnProperty|isPrototypeOf|propertyIsEnumerable|toLocaleString|toString|valueOf)$/;
+const name = z
+  .string()
+  .regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/, "must be letters, digits and hyphens, at most 63")
+  .refine((text) => !inherited.test(text), "is reserved");
 const publicKey = z.string().regex(/^[0-9a-f]{64}$/, "must be 32 bytes as lower-case hexadecimal");
 const bic = z.string().regex(/^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{5}$/, "must be a BIC of 11 characters");
 
@@ -114,6 +119,10 @@ export function checkSeatsAsGranted(site: Site, seats: readonly Placed[]): strin
     ({ region, zones }) => !site.regions.some((each) => each.name === region && sameZones(each.zones, zones)),
   );
   if (misplaced) return `the region or the zones of ${misplaced.id} are not those of site ${site.name}`;
+  // Neither would appear in a summary of power, and both would take effect with a later request.
+  const empty = site.regions.find(({ weight }) => weight === 0);
+  if (empty) return `site ${site.name} has no seat in ${empty.name}`;
+  if (site.requiredOnceSeated) return `site ${site.name} has requiredOnceSeated, which only its admission sets`;
   const uneven = site.regions.find((region) => powerIn(seats, region.name) !== region.weight);
   return uneven
     ? `site ${site.name} has the weight ${uneven.weight} in ${uneven.name}, but its seats hold ${powerIn(seats, uneven.name)}`

@@ -30,6 +30,30 @@ describe("a site's weight", () => {
     });
   });
 
+  test.each([
+    ["requiredOnceSeated", { requiredOnceSeated: { a: 12 } }],
+    [
+      "no seat in x",
+      {
+        regions: [
+          { name: "a", weight: 12 },
+          { name: "x", weight: 0, zones: ["Z"] },
+        ],
+      },
+    ],
+    ["__proto__", { profile: { subjects: ["__proto__"] } }],
+    ["is reserved", { regions: [{ name: "constructor", weight: 12 }] }],
+  ])(
+    "comes with nothing in genesis that founders are not shown, or that breaks the chain later: %s",
+    (reason, fields) => {
+      const genesis = structuredClone(foundConsortium().chain.genesis);
+      Object.assign(genesis.governance.sites![0]!, fields);
+      expect(parseGenesis(genesis)).toMatchObject({
+        reasons: expect.arrayContaining([expect.stringContaining(reason)]),
+      });
+    },
+  );
+
   test("follows governance, in that direction only", () => {
     const { split, govern, chain } = foundConsortium();
     expect([govern(reweigh("a", 8)), split("a", 10)]).toEqual(["", ""]);

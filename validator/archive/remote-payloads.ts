@@ -2,6 +2,7 @@
  * Fetches the private payloads of this site's own banks from other sites' validators: those that only validators of
  * another residency zone hold, such as New York's deliveries from the EU, and those that the own validators missed.
  */
+import { setMaxListeners } from "node:events";
 import { type Client, Code, ConnectError } from "@connectrpc/connect";
 import { matchesAt, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
@@ -43,6 +44,13 @@ export interface MessageUse {
 
 const timeoutMs = 30_000;
 const maxMessagesPerCall = 100;
+/**
+ * Age of a block after which it is archived without what other sites withhold. Validators keep unarchived blocks for
+ * about a day before they refuse payments, so waiting for ever would let one site stop all that it pays.
+ */
+const maxWaitMs = 4 * 3_600_000;
+/** Overdue blocks get one more attempt, which takes less time than the chain needed for them. */
+const lastAttemptMs = (spanMs: number) => Math.min(timeoutMs, Math.max(2_000, Math.ceil(spanMs / 4)));
 
 const nameOf = (signed: Uint8Array) => (signed.length === entryLength ? hashEntry(signed) : messageHash(signed));
 
@@ -59,19 +67,27 @@ function servedParts(use: MessageUse) {
   });
 }
 
-/** Stores the own banks' items. Returns the number of their messages that are still missing, and the calls that failed. */
+/**
+ * Stores the own banks' items. Returns the number of their messages that are still missing, and the failed calls that
+ * are worth waiting for. `spanMs`: the block time that the range covers.
+ */
 export async function fetchFromOtherSites(
   { sources, institutions }: OtherSites,
   uses: readonly MessageUse[],
   directory: ProvenDirectory,
   writer: Pick<PrivateWriter, "add">,
+  spanMs: number,
 ): Promise<{ readonly missing: number; readonly failures: readonly string[] }> {
   const isOwnBank = (index = -1) => institutions.includes(directory.institutions[index]?.bic ?? "");
   const isOwn = ({ sender, code, record }: DecidedPayment) =>
     isOwnBank(sender) || (code === 0 && isOwnBank(directory.owners[readRecord(record, 0).creditor]));
   const wanted = new Set(uses.flatMap(servedParts).filter(({ payments }) => payments.some(isOwn)));
-  type Part = ReturnType<typeof servedParts>[number];
   let writing: Promise<void> = Promise.resolve();
+  const waitMs = maxWaitMs - wanted.values().reduce((age, { block }) => Math.max(age, Date.now() - block.time), 0);
+  const complete = new AbortController();
+  const { signal } = complete;
+  setMaxListeners(0, signal);
+  using _ = setTimeout(() => complete.abort(), Math.max(waitMs, lastAttemptMs(spanMs)));
 
   /** Returns false if the payload does not match the payments' commitments. */
   async function store(part: Part, content: Uint8Array): Promise<boolean> {
@@ -80,7 +96,9 @@ export async function fetchFromOtherSites(
     if (items.kind === "refused" || items.value.length !== payments.length) return false;
     const isForged = (payment: DecidedPayment, at: number) =>
       isOwn(payment) && !matchesAt(payment.record, recordOffset.commitment, privateLeaf(items.value[at]!, sha256), 24);
-    if (payments.some(isForged) || !wanted.delete(part)) return false;
+    if (payments.some(isForged)) return false;
+    if (!wanted.delete(part)) return true;
+    if (wanted.size === 0) complete.abort();
     // The writer takes one item at a time.
     writing = writing.then(async () => {
       for (const [at, payment] of payments.entries()) {
@@ -91,37 +109,50 @@ export async function fetchFromOtherSites(
     return writing.then(() => true);
   }
 
-  async function fetchBlock({ settlement }: RemoteSource, height: number, parts: readonly Part[]): Promise<void> {
-    const left = new Map(parts.map((part) => [toHex(nameOf(part.signed)), part]));
-    while (left.size > 0) {
-      const asked = left.keys().take(maxMessagesPerCall).toArray();
-      const request = { height: BigInt(height), messages: asked.map((name) => Buffer.from(name, "hex")) };
-      const answer = await settlement.getPrivate(request, { timeoutMs }).catch((error: unknown) => {
-        const failure = ConnectError.from(error);
-        if (failure.code !== Code.NotFound && failure.code !== Code.FailedPrecondition) throw failure;
-      });
-      const before = left.size;
-      for (const [at, signed] of answer?.signed.slice(0, asked.length).entries() ?? []) {
-        const name = toHex(nameOf(signed));
-        if (left.has(name) && (await store(left.get(name)!, answer?.contents[at] ?? new Uint8Array())))
-          left.delete(name);
-      }
-      if (left.size === before) for (const name of asked) left.delete(name);
-    }
-  }
-
   const failed = new Map<RemoteSource, string>();
   const heldBy = ({ zones }: RemoteSource) => [...wanted].filter(({ zone }) => zone === "" || zones.includes(zone));
-  for (const source of sources)
-    await mapConcurrently([...Map.groupBy(heldBy(source), ({ block }) => block.height)], async ([height, parts]) => {
+  const ask = (source: RemoteSource) =>
+    mapConcurrently([...Map.groupBy(heldBy(source), ({ block }) => block.height)], async ([height, parts]) => {
       if (failed.has(source)) return;
-      await fetchBlock(source, height, parts).catch((error: unknown) => {
+      await fetchBlock(source, height, parts, store, signal).catch((error: unknown) => {
         if (!(error instanceof ConnectError)) throw error;
         failed.set(source, `${source.name}: ${error.rawMessage}`);
       });
     });
+  if (waitMs <= 0) {
+    // All at once, so that seats that hang cannot use up the time of one that answers.
+    await mapConcurrently([...sources], ask);
+    return { missing: wanted.size, failures: [] };
+  }
+  for (const source of sources) await ask(source);
   return {
     missing: wanted.size,
     failures: [...failed].flatMap(([source, why]) => (heldBy(source).length > 0 ? why : [])),
   };
+}
+
+type Part = ReturnType<typeof servedParts>[number];
+
+async function fetchBlock(
+  { settlement }: RemoteSource,
+  height: number,
+  parts: readonly Part[],
+  store: (part: Part, content: Uint8Array) => Promise<boolean>,
+  signal: AbortSignal,
+): Promise<void> {
+  const left = new Map(parts.map((part) => [toHex(nameOf(part.signed)), part]));
+  while (left.size > 0) {
+    const asked = left.keys().take(maxMessagesPerCall).toArray();
+    const request = { height: BigInt(height), messages: asked.map((name) => Buffer.from(name, "hex")) };
+    const answer = await settlement.getPrivate(request, { timeoutMs, signal }).catch((error: unknown) => {
+      const failure = ConnectError.from(error);
+      if (failure.code !== Code.NotFound && failure.code !== Code.FailedPrecondition) throw failure;
+    });
+    const before = left.size;
+    for (const [at, signed] of answer?.signed.slice(0, asked.length).entries() ?? []) {
+      const name = toHex(nameOf(signed));
+      if (left.has(name) && (await store(left.get(name)!, answer?.contents[at] ?? new Uint8Array()))) left.delete(name);
+    }
+    if (left.size === before) for (const name of asked) left.delete(name);
+  }
 }

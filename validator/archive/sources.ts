@@ -201,7 +201,8 @@ export async function fetchPrivatePayloads(
     // The main archiver keeps what the own banks receive from zones that have no archiver at this site.
     const elsewhere = all.filter((use) => zone === "" && use.zone !== "" && !zones.includes(use.zone));
     const rest = [...wanted.values(), elsewhere].flat();
-    const { missing, failures } = await fetchFromOtherSites(otherSites, rest, directory, writer);
+    const spanMs = (range.blocks.at(-1)?.time ?? 0) - (range.blocks[0]?.time ?? 0);
+    const { missing, failures } = await fetchFromOtherSites(otherSites, rest, directory, writer, spanMs);
     if (failures.length === 0) return missing;
     reasons.push(...failures);
   }

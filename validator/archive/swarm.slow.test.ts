@@ -134,6 +134,7 @@ test("a site outside a zone archives its own banks' deliveries from that zone, a
     ...(await honest(...query)),
     content: swarm.privateOf({ id: "forged", private: "another IBAN" })!,
   }));
+  using _ = vi.spyOn(Date, "now").mockReturnValue(genesis.time);
   const remote = [urls[3]!, "http://127.0.0.1:1"];
   const settings = settingsFor(genesis, [urls[1]!], temporaryFolder());
   const { sync, client } = await runArchiver(() => {
@@ -150,4 +151,24 @@ test("a site outside a zone archives its own banks' deliveries from that zone, a
   }
   for (const id of ["zone", "to 1"]) expect(await read(id)).toEqual(await read(id, createClients(urls[0]!).settlement));
   await expect(read("to 2")).rejects.toMatchObject({ code: Code.NotFound });
+});
+
+test("a site that withholds a payload does not stop the archive for longer than four hours", async () => {
+  const { swarm, genesis } = await settleSamples();
+  const urls = await serveSwarm(swarm);
+  const hanging = vi.spyOn(swarm.driver(0).services, "privatePayload").mockReturnValue(new Promise(() => {}));
+  using _ = vi.spyOn(Date, "now").mockReturnValue(genesis.time + 4.5 * 3_600_000);
+  const validators = Array.from({ length: 16 }, (_, i) => ({
+    seat: `eu-${i}`,
+    url: urls[0]!,
+    site: "eu",
+    zones: ["EU"],
+  }));
+  const { sync, client } = await runArchiver({
+    ...settingsFor(genesis, [urls[1]!], temporaryFolder()),
+    otherSites: { institutions: [genesis.institutions[1]!.bic], validators, sites: {} },
+  });
+  await sync();
+  expect(hanging).toHaveBeenCalled();
+  expect((await client.getMessage({ institution: 0, messageKey: messageKey("zone") })).outcome?.settled).toBe(1);
 });

@@ -1,4 +1,6 @@
 import { expect, test, vi } from "vitest";
+import { foundConsortium, keyOf } from "../../protocol/ledger/testing/consortium.ts";
+import { publishedAddresses } from "./peer-addresses.ts";
 import { asOwner, separateSites } from "./testing/named-keys.ts";
 import { startSwarm } from "./testing/swarm.ts";
 
@@ -17,4 +19,15 @@ test("running validators dial the address that a site publishes, and drop the on
     );
     expect(published).toEqual([[], [], p2p]);
   }
+});
+
+test("a learner with the name of another site's seat does not hide that seat's address", () => {
+  const { run, bySite, split, ledger } = foundConsortium();
+  const admit = [{ seat: "d-0", learner: "a-1", peerKey: keyOf("squatter") }];
+  const endpoint = { seat: "a-1", p2p: ["/dns/a/tcp/1"], rpc: "https://a:2" };
+  expect(run(bySite("d", { kind: "change-learners", admit, dismiss: [] }))).toBe("");
+  run(bySite("a", { kind: "set-site-profile", site: "a", profile: { endpoints: [endpoint] } }));
+  expect(publishedAddresses(ledger.state, "a-1")).toEqual(endpoint.p2p);
+  expect(split("a", 6, 6)).toBe("");
+  expect(publishedAddresses(ledger.state, "a-1")).toEqual(endpoint.p2p);
 });

@@ -7,10 +7,11 @@ export function retryLater(
   code: typeof Code.ResourceExhausted | typeof Code.Unavailable,
   message: string,
   retryAfterMs: number,
+  metadata: Readonly<Record<string, string>> = {},
 ): ConnectError {
   const ms = Math.max(1, Math.ceil(retryAfterMs));
   const retryDelay = { seconds: BigInt(Math.floor(ms / 1000)), nanos: (ms % 1000) * 1_000_000 };
-  return new ConnectError(message, code, { "retry-after-ms": String(ms) }, [
+  return new ConnectError(message, code, { ...metadata, "retry-after-ms": String(ms) }, [
     { desc: RetryInfoSchema, value: { retryDelay } },
   ]);
 }

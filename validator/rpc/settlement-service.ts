@@ -243,7 +243,9 @@ function routePrivatePayloads(router: ConnectRouter, options: ReadOptions): void
       const of = height === 0n ? undefined : toHeight(safeNumber("height", height));
       // A caller takes NOT_FOUND for a denial, and this validator will have the block's payloads.
       if (of !== undefined && of > services().status().settledHeight)
-        throw retryLater(Code.Unavailable, `block ${of} has not settled here yet`, 1_000);
+        throw retryLater(Code.Unavailable, `block ${of} has not settled here yet`, 1_000, {
+          "settled-height": String(services().status().settledHeight),
+        });
       return collectPrivatePayloads(messages, maxBytes || Number.POSITIVE_INFINITY, context.signal, async (message) => {
         const found = await services().privatePayload(message, of);
         // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.

@@ -145,7 +145,7 @@ test("a refusal is reported, in JSON too", async () => {
 test("lists an expulsion in words, with what the rest can survive", async () => {
   setGovernance(3, proposedByBank({ kind: "expel-site", site: "d" }).status);
   expect((await swarm("proposals")).out).toMatchInlineSnapshot(`
-    "Proposal b5d20bb490f64297: Expel site d
+    "Proposal b5d20bb490f64297aef7812b2d8831bc1417b65a: Expel site d
     On chain abababababababab, until 2027-01-15T08:00:00.000Z
 
                              now     after

@@ -40,11 +40,13 @@ function failoverOrder<Target extends FailoverTarget>(targets: readonly Target[]
  * Tries one target after another until an attempt has a result; undefined if none has. An attempt that throws has none.
  * A lost machine closes no connection, so the next attempt starts as soon as a target is silent, and the earlier one
  * may still win. A target that is only slow is waited for: hedging would multiply the load of an overloaded swarm.
+ * Other sites may be slow on purpose, so all remote targets together are waited for only `remotePatienceMs`.
  */
 export async function failOver<Target extends FailoverTarget, Result>(
   targets: readonly Target[],
   first: number,
   attempt: (target: Target) => Promise<Result | undefined>,
+  remotePatienceMs = Number.POSITIVE_INFINITY,
 ): Promise<Result | undefined> {
   let result: Result | undefined;
   const found = Promise.withResolvers<void>();
@@ -53,13 +55,19 @@ export async function failOver<Target extends FailoverTarget, Result>(
     if (result !== undefined) found.resolve();
   };
   const attempts: Promise<void>[] = [];
+  let patience = remotePatienceMs;
   for (const target of failoverOrder(targets, first)) {
     const ended = attempt(target).then(keep, () => {});
     attempts.push(ended);
+    if (target.isRemote && patience <= 0) continue;
+    const start = performance.now();
+    const isLate = () => target.isRemote && performance.now() - start >= patience;
     const silent = Promise.withResolvers<void>();
-    const timer = setInterval(() => target.isSilent?.() && silent.resolve(), SILENCE_CHECK_MS);
+    const timer = setInterval(() => (target.isSilent?.() || isLate()) && silent.resolve(), SILENCE_CHECK_MS);
     await Promise.race([found.promise, ended, silent.promise]);
     clearInterval(timer);
+    if (isLate()) markUnresponsive(target);
+    if (target.isRemote) patience -= performance.now() - start;
     if (result !== undefined) return result;
   }
   await Promise.race([found.promise, Promise.all(attempts)]);

@@ -37,6 +37,9 @@ export interface MessageWithPayload {
 /** Maximum messages per request. */
 export const MAX_FETCH_MESSAGES = 100;
 
+/** After this time the remaining seats of other sites are asked at once. */
+const REMOTE_PATIENCE_MS = 1_000;
+
 export interface FetchResult {
   /** Messages by their name in settlements, hexadecimal. */
   readonly opened: ReadonlyMap<string, MessageWithPayload>;
@@ -76,9 +79,12 @@ export async function fetchMessages(
     async (validator) => {
       const { seat, client } = validator;
       let isAbsent = false;
+      const start = performance.now();
       try {
         // Messages that do not fit into one answer come with the next.
         for (let requested = Number.POSITIVE_INFINITY; missing.size > 0 && missing.size < requested; ) {
+          // Another site could otherwise take the whole timeout for each message.
+          if (validator.isRemote && performance.now() - start > timeoutMs) break;
           requested = missing.size;
           const answer = await client.getPrivate({ ...request, messages: [...missing.values()] }, { timeoutMs });
           for (const { length } of [...answer.signed, ...answer.contents]) bytes += length;
@@ -100,6 +106,7 @@ export async function fetchMessages(
       (isAbsent ? absentAt : othersAt).add(seat);
       return missing.size === 0 || isTooLarge ? opened : undefined;
     },
+    REMOTE_PATIENCE_MS,
   );
   return { opened, absentAt: absentAt.difference(othersAt), behindAt, isTooLarge };
 }

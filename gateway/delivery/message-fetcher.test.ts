@@ -53,3 +53,16 @@ test("nor by denying a message while they keep the archive waiting for it", asyn
     "delayed",
   );
 });
+
+test("another site's slow seats delay a payload that a third site serves by a second, however many they are", async () => {
+  const remote = (seat: string, getPrivate: () => Promise<unknown>) => ({
+    seat,
+    isRemote: true,
+    client: { getPrivate },
+  });
+  const validators = [
+    ...Array.from({ length: 16 }, () => remote("a", () => new Promise(() => {}))),
+    remote("b", async () => ({ signed: [entry], contents: [new Uint8Array()] })),
+  ];
+  expect(await search(() => undefined, { validators })).toBe("found");
+});

@@ -42,7 +42,8 @@ function renderPage(program: Command): string {
 | \`card\`, \`invite\` | \`get\` on \`validatorswarms\` and \`configmaps\`; with \`-f\` those of \`apply\` |
 | \`join\` | \`get\` on \`validatorswarms\`; \`get\`, \`create\`, \`patch\` on \`configmaps\` |
 | \`found\` | none for cards; for manifests those of \`card\` and \`join\`; \`--from\`: \`get\` on \`swarmcheckpoints\` |
-| \`govern\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
+| \`proposals\` | \`get\` on \`validatorswarms\` |
+| \`propose\`, \`approve\`, \`relay\`, \`order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
 | \`submit\`, \`check\`, \`balance\`, \`proof\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`; the first three in a cluster \`get\` on \`secrets\`, \`get\` and \`create\` on \`pods/portforward\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
 | \`verify-proof\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--anchor\` or \`--genesis\`, which work offline |
 | \`refresh-proof\`, \`anchor\` | those of \`proof\` and \`verify-proof\` |

@@ -1,5 +1,6 @@
 # Policies for a namespace of swarms: pods get only the connections that they need. The operator itself creates the policies
 # for access to validators and to itself; docs/operations/operator.md lists every connection. Add `from` and `to` to restrict further.
+# At one of several sites, apply network-policies-sites.yaml with it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -39,7 +40,7 @@ spec:
   podSelector: &validators { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } }
   policyTypes: [Egress]
   egress:
-    # Port of `exposure.port`. Add an `ipBlock` for each other site, here and for port 7101 below.
+    # Port of `exposure.port`.
     - ports: [{ port: 7100, protocol: TCP }]
       to: [{ podSelector: *validators }]
     # Port and namespace of `monitoring.tracing.endpoint`.

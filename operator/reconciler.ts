@@ -2,7 +2,7 @@
  * Reconciles one swarm: observe, plan, update the status, perform the actions. The operator is level-triggered: every
  * reconcile starts from the current state.
  */
-import { closeTurn } from "./apply/close-turn.ts";
+import { closeTurn, createTurnWatchdog } from "./apply/close-turn.ts";
 import { createExpectations } from "./apply/pending-write-expectations.ts";
 import { createRefusals } from "./apply/rejected-request-tracker.ts";
 import { createStatusWriter } from "./apply/status-writer.ts";
@@ -30,6 +30,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
   let writer: Run["writer"] | undefined;
   const refusals = createRefusals();
   const keys = createOperatorKeys(options.keys);
+  const watchTurn = createTurnWatchdog(clock);
 
   async function reconcile(run: Run): Promise<RunResult> {
     const { key, objects } = run;
@@ -50,7 +51,11 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     if (prepared.kind !== "prepared") return giveUp(prepared);
     const updated = await updateStatus(context, observed);
     if (updated.kind !== "updated") return giveUp(updated);
-    return executePlan(context, observed, prepared, updated);
+    const { turn } = observed.planned.status;
+    void watchTurn(run, turn);
+    const result = await executePlan(context, observed, prepared, updated);
+    // A backoff must not skip the site's turns, or an action that keeps failing would block its drains.
+    return turn && result.kind === "retry" ? { ...result, atMostMs: turn.recheckMs } : result;
   }
 
   function forget(key: ObjectKey): RunResult {

@@ -91,6 +91,25 @@ test("one key of one: signed, submitted, answered", async () => {
   ).toBe("");
 });
 
+test("a site that has left does not wait for a proof from the chain", async () => {
+  const conditions = [
+    {
+      type: "Ready",
+      status: "False",
+      reason: "Expelled",
+      message: "",
+      lastTransitionTime: "2030-01-01T00:00:00Z",
+      observedGeneration: 1,
+    },
+  ];
+  const status = { ...healthyStatus({ governance: { threshold: 1, keys } }), conditions };
+  cluster.put(swarmResource, "quickstart", { ...quickstart(), status });
+  const left = await propose("expel", "quickstart", "--sign", file("1.hex"));
+  expect(left).toMatchObject({ code: 0, out: expect.stringContaining("granted: Site quickstart has left") });
+  const other = await propose("--sign", file("1.hex"), "-f", file("fund.yaml"));
+  expect(other).toMatchObject({ out: "", err: expect.stringContaining("Ask a member") });
+});
+
 test("an institution rotates its signing key", async () => {
   const [, own = "", next] = keys;
   writeFileSync(

@@ -7,7 +7,7 @@ import {
   type Submission,
 } from "../../operator/api/governance-status.ts";
 import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts";
-import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
@@ -57,6 +57,16 @@ const answerTo = (id: string, swarm: StoredObject | undefined) =>
     message: "",
   };
 
+/** An expelled site gets no further proof from the chain, not even of the approval that expelled it. */
+function answerIfExpelled(name: string, bytes: Uint8Array, swarm: StoredObject | undefined) {
+  if (!arrayAt(swarm?.["status"], "conditions").some((each) => textAt(each, "reason") === "Expelled")) return undefined;
+  const parsed = parseTransaction(bytes);
+  const message = `Site ${name} has left the chain.`;
+  return parsed.kind === "ok" && parsed.value.action.kind === "expel-site" && parsed.value.action.site === name
+    ? { outcome: "Granted" as const, message }
+    : { outcome: "Pending" as const, message: `${message} Ask a member for the outcome.` };
+}
+
 /** Appends to the transactions that still wait. The patch is conditional, so it overwrites no other submitter's. */
 function enqueue(cluster: ClusterAccess, name: string, submission: Submission) {
   return sendOrder(cluster, swarmReader(cluster, name), (swarm) => {
@@ -85,7 +95,9 @@ export async function submitTransaction(
     const answer = answerTo(id, swarm);
     if (answer.outcome !== "Pending") return answer;
     const message = "The transaction was removed from the swarm before the chain answered. It may still be executed.";
-    return queueOf(swarm).some((each) => each.id === id) ? undefined : { ...answer, message };
+    return queueOf(swarm).some((each) => each.id === id)
+      ? answerIfExpelled(name, bytes, swarm)
+      : { ...answer, message };
   });
   const { outcome, message } = followed.kind === "timeout" ? answerTo(id, followed.last) : followed.value;
   const parsed = parseTransaction(bytes);

@@ -11,7 +11,9 @@ import { readManifests } from "./read-manifest-files.ts";
 const directory = join(import.meta.dirname, "../../manifests");
 const files = readdirSync(directory).filter((name) => name.endsWith(".yaml"));
 const scalers = "autoscaling.yaml";
-const swarms = files.filter((name) => ![scalers, "network-policies.yaml", "webhooks.yaml"].includes(name));
+const swarms = files.filter(
+  (name) => ![scalers, "webhooks.yaml"].includes(name) && !name.startsWith("network-policies"),
+);
 
 const read = (sample: string) => cardInputOf(readSample(sample.replace(".yaml", "")));
 

@@ -1,6 +1,6 @@
 /** Tests the CRDs on a real API server: which objects it admits or rejects, and with which messages. */
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { globSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import type { InvalidSpec } from "../../operator/api/testing/invalid-spec-types.ts";
@@ -47,6 +47,9 @@ async function testCrdInstall(suite: Suite): Promise<string> {
 async function testIdempotentApply(suite: Suite): Promise<string> {
   const manifests = join(root, "manifests");
   const files = readdirSync(manifests).filter((name) => name.endsWith(".yaml"));
+  // A dry run, because the two samples have sites of the same name.
+  const sites = globSync(join(manifests, "{consortium,production}/!(terms).yaml"));
+  await suite.kubectl(["apply", "-n", namespace, "--dry-run=server", ...sites.flatMap((file) => ["-f", file])]);
   const all = files.flatMap((name) => ["-f", join(manifests, name)]);
   await suite.kubectl(["apply", "-n", namespace, ...all]);
   const again = (await suite.kubectl(["apply", "-n", namespace, ...all])).trim().split("\n");

@@ -96,6 +96,13 @@ test("the server's Retry-After is the minimum delay", async () => {
   await until(() => clock.waiting().includes(7_000));
 });
 
+test.each([0, 7_000])("a run can limit its backoff, but not below a Retry-After of %i ms", async (atLeastMs) => {
+  const { queue, clock, end } = startQueue(1, { initialMs: 60_000 });
+  queue.add("a");
+  await end(0, { kind: "retry", atLeastMs, atMostMs: 3_000 });
+  expect(clock.waiting()).toEqual([atLeastMs || 3_000]);
+});
+
 test("all retries together share one rate", async () => {
   const { queue, clock, end, runs } = startQueue(10, { initialMs: 1, retries: { perSecond: 2, burst: 2 } });
   for (let i = 0; i < 6; i++) queue.add(`key-${i}`);

@@ -12,8 +12,8 @@ export type RunResult =
   | { readonly kind: "done" }
   /** Succeeded; run again after this time at the latest. Resets the key's failures. */
   | { readonly kind: "again"; readonly afterMs: number }
-  /** Failed; try again after a wait that grows each time and is at least `atLeastMs`. */
-  | { readonly kind: "retry"; readonly atLeastMs?: number };
+  /** Failed; try again after a wait that grows each time up to `atMostMs`, but is at least `atLeastMs`. */
+  | { readonly kind: "retry"; readonly atLeastMs?: number; readonly atMostMs?: number };
 
 export interface WorkQueueOptions {
   readonly clock: Clock;
@@ -152,8 +152,9 @@ export function createWorkQueue(options: WorkQueueOptions): WorkQueue {
         const count = (failures.get(key) ?? 0) + 1;
         failures.set(key, count);
         const own = Math.min(limits.maxMs, limits.initialMs * 2 ** Math.min(30, count - 1));
-        const { atLeastMs = 0 } = outcome;
+        const { atLeastMs = 0, atMostMs } = outcome;
         if (timers.left(key) < atLeastMs) timers.set(key, atLeastMs);
+        if (atMostMs !== undefined) addAfter(key, Math.max(atLeastMs, atMostMs));
         if (reserved.has(key)) return;
         reserved.add(key);
         return addAfter(key, Math.max(own, bucket.reserve(), atLeastMs));

@@ -6,7 +6,7 @@ import { nextTrial } from "./canary.ts";
 import { deriveFacts } from "./derived-facts.ts";
 import type { Desired, DesiredCanary } from "./desired-state.ts";
 import { planFor } from "./model-checker/operator.ts";
-import { specOf } from "./model-checker/scenarios.ts";
+import { banksOf, specOf } from "./model-checker/scenarios.ts";
 import { copyWorld, editRegion, now, type World } from "./model-checker/world.ts";
 import { observe } from "./model-checker/world-to-snapshot.ts";
 import type { CanaryTrial, Snapshot } from "./observed-state-types.ts";
@@ -91,6 +91,13 @@ describe("seat selection", () => {
     expect(waits(planned)[0]?.message).toContain(
       "1 of 2 canary seats can be chosen. Together they may hold at most F = 2 power",
     );
+  });
+
+  test("never all seats of a site, which would leave none to compare with", () => {
+    const site = specOf([2], 1, { members: banksOf(3) });
+    const planned = chosen({ ...site, canary }, site);
+    expect(trialIn(planned)).toBeUndefined();
+    expect(waits(planned)[0]?.message).toContain("Raise replicas");
   });
 
   test("never a required region's only seat, unless settlement may pause", () => {

@@ -170,6 +170,9 @@ function beginTrial(facts: Facts, chain: Chain, canary: DesiredCanary): CanaryTr
  * else under way.
  */
 function findStartBlocker({ seats, desired, snapshot, memory, now }: Facts, chain: Chain): string | undefined {
+  // Other sites' seats are not measured, so such a trial could only end inconclusive.
+  if (desired.canary && desired.canary.seats >= desired.replicas)
+    return "The canary needs a seat in this cluster to compare with. Raise replicas above canary.seats.";
   if (memory.rollout) return "The canary begins when the rollout has ended.";
   if (snapshot.lock || chain.pending) return "The canary begins when the current disruption has ended.";
   const window = describeWindowWait(desired, now);

@@ -96,7 +96,7 @@ function selectPlanners(facts: Facts): readonly SubPlanner[] {
   // Other sites rely on this one's budget to close.
   if (desired.paused) return turnOf(facts) ? [planBudgets] : [];
   if (desired.hibernate) return [planFinalizer, planHibernation];
-  return standing === "expelled" ? [planFinalizer, planStanding, planPods] : activePlanners;
+  return standing === "expelled" ? [planFinalizer, planStanding, planBudgets, planPods] : activePlanners;
 }
 
 function planPlacement({ layout }: Facts): readonly Decision[] {

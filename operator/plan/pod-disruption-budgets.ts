@@ -139,6 +139,8 @@ function describeObstacle(
 export function planBudgets(facts: Facts): readonly Decision[] {
   const { chain, desired, snapshot } = facts;
   if (!chain) return [];
+  // Its pods never get ready again, so any budget would block their nodes' drains for good.
+  if (facts.standing === "expelled") return deleteBudgets(snapshot.budgets, "The site has no seat any more.");
   const { maxUnavailable, held, obstacle: why } = evictionsOf(facts, chain);
   const seats = managed(chain).map(({ id }) => id);
   const fixed = seats.filter((id) => held.has(id)).sort();
@@ -170,17 +172,14 @@ export function planBudgets(facts: Facts): readonly Decision[] {
         message,
       }),
     ),
-    ...gone.map(({ budget, version }) =>
-      act("Eviction", {
-        kind: "delete-budget",
-        budget,
-        version,
-        reason: "BudgetUnneeded",
-        message: `The PodDisruptionBudget ${openBudget(desired.name)} limits evictions.`,
-      }),
-    ),
+    ...deleteBudgets(gone, `The PodDisruptionBudget ${open} limits evictions.`),
   ];
 }
+
+const deleteBudgets = (budgets: readonly Budget[], message: string) =>
+  budgets.map(({ budget, version }) =>
+    act("Eviction", { kind: "delete-budget", budget, version, reason: "BudgetUnneeded", message }),
+  );
 
 const isSame = (known: Budget | undefined, { held, minAvailable }: Omit<Budget, "version">) =>
   known !== undefined && known.minAvailable === minAvailable && known.held.join() === held.join();

@@ -173,6 +173,6 @@ test.each<[string, Snapshot]>([
   ],
 ])("an expelled site says so, requests nothing and keeps its volumes when %s", (_, seen) => {
   const planned = plan({ ...spec, replicas: 2 }, seen, now);
-  expect(planned.actions).toEqual([]);
+  expect(planned.actions).toMatchObject([{ kind: "delete-budget" }]);
   expect(conditionIn(planned, "Ready")).toMatchObject({ status: "False", reason: "Expelled" });
 });

@@ -35,6 +35,10 @@ test("the budget is open only at the beginning of the site's turn, and the opera
   expect(conditionIn(planAt(turnAt), "Progressing")?.status).toBe("False");
 });
 
+test("only the plans of an open turn have a deadline", () => {
+  expect([turnAt - 1, turnAt].map((time) => planAt(time).status.turn?.deadline)).toEqual([undefined, turnAt + 14_000]);
+});
+
 test("a restart waits for the turn", () => {
   const locksAt = (time: number) => planAt(time, { spec: { podRevision: "b" } }).locks;
   expect([turnAt - 1, turnAt].map(locksAt)).toEqual([false, true]);

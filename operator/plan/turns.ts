@@ -19,6 +19,8 @@ const livenessViews = 8;
 const marginMs = 11_000;
 /** A turn is used only if it was scheduled this long before. Otherwise a change of sites could give it to two. */
 const noticeMs = 5_000;
+/** The part of the margin in which a reconcile that began in the open part may still act. */
+const graceMs = 3_000;
 const maxClockErrorMs = 2_000;
 
 export interface Turn {
@@ -30,6 +32,8 @@ export interface Turn {
   readonly obstacle: Obstacle | undefined;
   /** Time until the answer may change without any event, ms. */
   readonly recheckMs: number;
+  /** Only in an open turn: when its plans are void and the budget must be closed, ms since the Unix epoch. */
+  readonly deadline?: number;
 }
 
 interface Obstacle {
@@ -71,7 +75,8 @@ export function turnOf(facts: Facts): Turn | undefined {
     return { sites, nextAt, obstacle: { reason: "AwaitingTurn", message }, recheckMs: turnMs - (now % turnMs) };
   }
   const obstacle = checkClock(facts, idleMs) ?? checkSitesAhead(chain, sites.slice(0, sites.indexOf(desired.name)));
-  return { sites, nextAt, obstacle, recheckMs: Math.min(nextAt + openMs - now, obstacle ? 1_000 : openMs) };
+  const recheckMs = Math.min(nextAt + openMs - now, obstacle ? 1_000 : openMs);
+  return { sites, nextAt, obstacle, recheckMs, deadline: nextAt + openMs + graceMs };
 }
 
 const weightOf = (regions: readonly { readonly weight: number }[]) =>

@@ -83,8 +83,11 @@ async function performAll(
   refused: RefusalCollector,
 ): Promise<RunResult | undefined> {
   const { run, options } = context;
+  const { deadline = Number.POSITIVE_INFINITY } = observed.planned.status.turn ?? {};
   for (const action of observed.planned.actions) {
     if (run.signal.aborted) return { kind: "retry" };
+    // The next site would not notice so late a disruption before it begins its own.
+    if (options.clock.wall() >= deadline) return { kind: "again", afterMs: 0 };
     const result = await performAction(action, performContext);
     options.onAction?.(run.key, action, result);
     if (result.kind === "done") {

@@ -53,6 +53,15 @@ test("a turn that a change of sites brought forward is not used", () => {
   expect(planAt(turnAt + 1_000, { world }).minAvailable).toBe(1);
 });
 
+test("a turn is skipped if it would rely on a seat that returned less than ten seconds before", () => {
+  const budgetAfterReturn = (at: number) => {
+    const absent = planAt(at, { world: { ...running, silent: ["bank-2"] } });
+    const back = planAt(at + 1, { world: { ...running, memory: absent.status.memory } });
+    return planAt(turnAt, { world: { ...running, memory: back.status.memory } }).minAvailable;
+  };
+  expect([turnAt - 11_000, turnAt - 5_000].map(budgetAfterReturn)).toEqual([0, 1]);
+});
+
 test("an absent site is named as the obstacle, in the turn and outside it", () => {
   for (const time of [now, turnAt]) {
     const planned = planAt(time, { world: { ...running, silent: ["bank-2"] } });

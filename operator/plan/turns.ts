@@ -17,8 +17,11 @@ const openMs = 11_000;
 const livenessViews = 8;
 /** The rest of the closed part: for clock errors, a pod's shutdown and a reconcile on each side. */
 const marginMs = 11_000;
-/** A turn is used only if it was scheduled this long before. Otherwise a change of sites could give it to two. */
-const noticeMs = 5_000;
+/**
+ * A turn is used only if it was scheduled this long before, with room to spare a seat. Otherwise a change of sites could
+ * give it to two, or it would rely on a seat that has cast its first vote and is still reconnecting and catching up.
+ */
+const noticeMs = 10_000;
 /** The part of the margin in which a reconcile that began in the open part may still act. */
 const graceMs = 3_000;
 const maxClockErrorMs = 2_000;
@@ -65,18 +68,28 @@ export function turnOf(facts: Facts): Turn | undefined {
   const idleMs = Number(chain.current.parameters["idleInterval"] ?? defaultParameters.idleInterval);
   const turnMs = openMs + livenessViews * Math.ceil(idleMs / 1_000) * 1_000 + marginMs;
   const sitesOf = scheduleOf(weights, chain.fault);
-  const isUsable = (at: number) => (at === memory.turnAt ? now < at + openMs : now <= at - noticeMs);
+  const isKept = (at: number) => at === memory.turnAt && (now >= at || !isBudgetSpentElsewhere(chain));
+  const isUsable = (at: number) => (isKept(at) ? now < at + openMs : now <= at - noticeMs);
   const current = Math.floor(now / turnMs);
   let next = current;
   while (!sitesOf(next).includes(desired.name) || !isUsable(next * turnMs)) next += 1;
   const [sites, nextAt] = [sitesOf(current), next * turnMs];
   if (next > current) {
     const message = `Sites take turns to disrupt validators. This site's next turn begins at ${formatTime(nextAt)}.`;
-    return { sites, nextAt, obstacle: { reason: "AwaitingTurn", message }, recheckMs: turnMs - (now % turnMs) };
+    const untilNotice = nextAt - noticeMs + 1 - now;
+    const recheckMs = Math.min(turnMs - (now % turnMs), untilNotice > 0 ? untilNotice : turnMs);
+    return { sites, nextAt, obstacle: { reason: "AwaitingTurn", message }, recheckMs };
   }
   const obstacle = checkClock(facts, idleMs) ?? checkSitesAhead(chain, sites.slice(0, sites.indexOf(desired.name)));
   const recheckMs = Math.min(nextAt + openMs - now, obstacle ? 1_000 : openMs);
   return { sites, nextAt, obstacle, recheckMs, deadline: nextAt + openMs + graceMs };
+}
+
+/** Whether other sites' silent seats leave no room for any seat of this site. */
+function isBudgetSpentElsewhere({ current, voting, fault, trusted }: Chain): boolean {
+  const silent = powerOf(current.members.filter(({ id, managed }) => !managed && voting.get(id) !== "yes"));
+  const own = current.members.filter(({ managed }) => managed);
+  return trusted && silent > 0 && own.length > 0 && own.every(({ power }) => silent + power > fault);
 }
 
 const weightOf = (regions: readonly { readonly weight: number }[]) =>

@@ -178,7 +178,7 @@ test("a checkpoint can be restored after another run for its height replaced the
   const { height, stateRoot } = manifest;
   const store = openDirectoryStore(directory);
   await store.put(key, encodeManifest({ ...manifest, time: manifest.time + 1 }));
-  const asked = { manifest: key, manifestDigest: digest, restore: { height, stateRoot } };
+  const asked = { manifest: key, manifestDigest: digest, restore: { height, stateRoot, recovery: "{}" } };
   expect(await restoreChain(await runOptions(store, asked))).toMatchObject({ written: { height, stateRoot } });
 });
 
@@ -215,7 +215,13 @@ test("a killed run leaves its partial outcome, so that a good checkpoint counts"
 async function prepareRestore() {
   const { result, directory } = await writeRecorded();
   const written = { height: result.manifest.height, stateRoot: result.manifest.stateRoot };
-  return { written, run: await runOptions(openDirectoryStore(directory), { manifest: result.key, restore: written }) };
+  return {
+    written,
+    run: await runOptions(openDirectoryStore(directory), {
+      manifest: result.key,
+      restore: { ...written, recovery: "{}" },
+    }),
+  };
 }
 
 test("a member that restarts while it gets a restored state gets it from the beginning", async () => {

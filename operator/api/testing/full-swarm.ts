@@ -64,7 +64,7 @@ const written = withEdits(quickstart, {
   "spec.disruption": { maintenanceWindows: [{ schedule: "0 22 * * 6", durationSeconds: 3_600 }] },
   "spec.imagePullSecrets": [{ name: "pull" }],
   "spec.exposure": {
-    type: "NodePort",
+    type: "LoadBalancer",
     annotations: { a: "b" },
     announce: [{ seat: "quickstart-eu-west-0", host: "seat.example.org", port: 7_100, rpcPort: 7_101 }],
   },

@@ -122,7 +122,10 @@ test("four seats become five, and a change above F is refused with the chain's s
       requiredRegions: before.requiredRegions,
     });
   expect(await governor.submit(joins(undefined))).toMatchObject({ kind: "not-possible" });
-  expect(await governor.submit(joins(keys.proofOfPossession))).toMatchObject({ kind: "submitted" });
+  // Validators take it only while they see all four vote, so it is resubmitted as the planner would.
+  await expect
+    .poll(() => governor.submit(joins(keys.proofOfPossession)), { interval: 1_000, timeout: 15_000 })
+    .toMatchObject({ kind: "submitted" });
   const five = await epochOf(4, [...voters, fifth]);
   expect(five.members.map(({ power }) => power)).toEqual([12, 12, 12, 12, 12]);
   await swarm.until(() => swarm.report(second).liveMembers.includes(seat) || undefined);

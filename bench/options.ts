@@ -70,7 +70,7 @@ npm run bench -- --figure documents [options]
 npm run bench -- --figure sites [options]
 
   Four sites against one site with four seats, with 400 documents in flight (--window N) and at 20 a second
-  (defaults: 3 runs of 6 s for each, after 20 s).`;
+  (defaults: 3 runs of 20 s for each, after 40 s).`;
 
 /** Settings that apply unless options change them. */
 interface Defaults {
@@ -87,7 +87,7 @@ const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, 
 
 const withDocuments: Defaults = { figures: ["documents"], runs: 3, seconds: 5, warmup: 20 };
 const withSweep: Defaults = { ...withDocuments, seconds: 3 };
-const withSites: Defaults = { ...withDocuments, figures: ["sites"], seconds: 6 };
+const withSites: Defaults = { ...withDocuments, figures: ["sites"], seconds: 20, warmup: 40 };
 const withAge: Defaults = { figures: [], runs: 3, seconds: 5, warmup: 2 };
 const unitSeconds: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400 };
 

@@ -1,7 +1,6 @@
 /** The figure `sites`: four sites with one seat each against one site with four seats, under the same load. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
 import type { V1Pod } from "@kubernetes/client-node";
 import { bundlePrograms } from "../../devnet/devnet.ts";
@@ -15,7 +14,6 @@ import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { connectBanks } from "../documents/banks.ts";
 import type { Pod } from "../documents/cluster-process.ts";
 import { httpTransport } from "../documents/http-transport.ts";
-import { archiveIntervalSeconds } from "../documents/manifests.ts";
 import type { Context } from "../documents/measure.ts";
 import { type Round, runRound, sum } from "../documents/round.ts";
 import { describeHost, loadAverage } from "../host-info.ts";
@@ -25,9 +23,8 @@ import { spread } from "../statistics.ts";
 /** Saturation comes first, and warms the processes up. At rates in between, ever smaller blocks use up the CPU anyway. */
 const loadsOf = ({ window = 400 }: Context) => [{ window }, { rate: 20 }];
 
-const separate = [0, 1, 2, 3].map(bankManifest).map(({ spec, ...rest }) => {
-  return { ...rest, spec: { ...spec, archive: { ...spec.archive, intervalSeconds: archiveIntervalSeconds } } };
-});
+/** As in `npm start -- --banks 4`. A round should last a multiple of their archive interval, 10 s. */
+const separate = [0, 1, 2, 3].map(bankManifest);
 
 /** The same regions, zones and banks in one cluster, with a gateway replica for each bank. */
 function joinManifests(): SiteOptions["manifest"] {
@@ -99,8 +96,6 @@ async function measure(context: Context, root: string): Promise<readonly Round[]
       const round = await runRound(banks, processes, { load, rampMs: run === 0 ? warmupMs : 2_000, measureMs, signal });
       rounds.push(round);
       progress(`${name}, run ${run + 1}: p50 ${round.p50.toFixed(0)} ms at ${round.rate.toFixed(0)} documents/s`);
-      // Its archivers finish before the other side's round.
-      await delay(1_000 * archiveIntervalSeconds, undefined, { signal });
     }
   return sides.map(({ rounds }) => rounds);
 }

@@ -12,7 +12,7 @@ import type { DevnetSite } from "./site.ts";
 
 export interface BankClient {
   readonly bic: string;
-  /** Pays 1 EUR, and resends until the gateway accepts it. Returns the UETR; rejects with a refusal. */
+  /** Pays 1.00, and resends until the gateway accepts it. Returns the UETR; rejects with a refusal. */
   readonly pay: (creditor: string) => Promise<string>;
   /** Resolves with the final status of a payment that this bank sent: `ACSC` or `RJCT`. */
   readonly report: (uetr: string) => Promise<string>;
@@ -24,7 +24,7 @@ export interface BankClient {
 const retryMs = 200;
 const template = readFileSync(join(import.meta.dirname, "../../manifests/samples/first-payment.xml"), "utf8");
 
-function documentOf(debtor: string, creditor: string, uetr: string): string {
+function documentOf(debtor: string, creditor: string, uetr: string, currency: string): string {
   const now = new Date().toISOString();
   return template
     .replaceAll("FIRST-PAYMENT", uetr.slice(4))
@@ -32,12 +32,13 @@ function documentOf(debtor: string, creditor: string, uetr: string): string {
     .replace(/(?<=<CreDtTm>)[^<]*/, now)
     .replace(/(?<=<IntrBkSttlmDt>)[^<]*/, now.slice(0, 10))
     .replace(/(?<="EUR">)[^<]*/, "1.00")
+    .replace('"EUR"', `"${currency}"`)
     .replace(/(?<=<DbtrAgt>.*<BICFI>)[^<]*/, debtor)
     .replace(/(?<=<CdtrAgt>.*<BICFI>)[^<]*/, creditor);
 }
 
 /** Connects as the site's first bank. It remembers every payment, so it suits demonstrations and tests only. */
-export function connectBank(site: Pick<DevnetSite, "gateway">): BankClient {
+export function connectBank(site: Pick<DevnetSite, "gateway">, currency = "EUR"): BankClient {
   const { bic, url, tls } = site.gateway();
   const closing = new AbortController();
   const { signal } = closing;
@@ -73,7 +74,7 @@ export function connectBank(site: Pick<DevnetSite, "gateway">): BankClient {
     bic,
     async pay(creditor) {
       const uetr = randomUUID();
-      for (const document = documentOf(bic, creditor, uetr); ; await sleep(retryMs, signal)) {
+      for (const document = documentOf(bic, creditor, uetr, currency); ; await sleep(retryMs, signal)) {
         signal.throwIfAborted();
         const response = await send("/iso20022", document).catch(() => undefined);
         const [status, body] = [response?.statusCode ?? 503, response && (await text(response).catch(() => ""))];

@@ -41,6 +41,7 @@ export const allSuites: readonly Suite[] = [
   { name: "gateways", npm: script("e2e:gateways"), minutes: 0.6 },
   { name: "gateway-soak", npm: script("e2e:gateway-soak"), minutes: 8 },
   { name: "bundles", npm: script("e2e:bundles"), minutes: 2 },
+  { name: "samples", npm: script("e2e:samples"), minutes: 2 },
   { name: "sites", npm: script("e2e:sites"), minutes: 5 },
   { name: "webhooks", npm: script("e2e:webhooks"), minutes: 1 },
   { name: "idempotency", npm: script("e2e:idempotency"), minutes: 6 },

@@ -245,5 +245,5 @@ export const windowEnd = ({ desired }: Facts, { since }: GreenRollout): number =
 
 /** Status message while the rollback window is open. */
 export function describeRollbackWindow(facts: Facts, rollout: GreenRollout): string {
-  return `The former fleet keeps running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollback takes effect at once.`;
+  return `The former fleet keeps running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollback takes effect ${facts.memory.turnAt === undefined ? "at once" : "in this site's next turn"}.`;
 }

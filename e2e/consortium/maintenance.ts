@@ -48,7 +48,10 @@ export async function maintain(site: Site, kind: Maintenance, round = 0): Promis
   await site.until("rid of former validators", ({ seats }) =>
     site.observer.pods().every((pod) => !/-g\d+$/.test(pod) || seats.some(({ identity }) => identity === pod)),
   );
-  expect(await listProcesses(site), `${kind} at ${site.name}`).not.toBe(before);
+  // Unlike the observer, kubectl lists a pod until it has terminated.
+  await expect
+    .poll(() => listProcesses(site), { interval: 1_000, timeout: 60_000, message: `${kind} at ${site.name}` })
+    .not.toBe(before);
 }
 
 /** Follows the validators' own status streams. A site is away while none of its validators answers that it votes. */

@@ -1,10 +1,11 @@
 /** Shows a proposal to those who sign it: every field, and its effect on voting power and on the governance set. */
+
 import type { GovernanceStatus } from "../../operator/api/status.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { computeThresholds, countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
 import { type Action, type Proposal, proposalId } from "../../protocol/ledger/governance-transaction.ts";
 import { summarizeAction } from "../../protocol/ledger/proposal-summary.ts";
-import { hasPrefixOf, regionsOf, type Site } from "../../protocol/ledger/site.ts";
+import { hasPrefixOf, regionsOf, type Site, weightOf } from "../../protocol/ledger/site.ts";
 import { resizeGovernance } from "../../protocol/ledger/site-changes.ts";
 import { bold, table } from "../client/terminal-formatting.ts";
 import { formatChange } from "./change-document.ts";
@@ -20,7 +21,7 @@ interface Standing {
 }
 
 const grantOf = (regions: Site["regions"]) => ({
-  power: regions.reduce((sum, { weight }) => sum + weight, 0),
+  power: weightOf(regions),
   zones: [...new Set(regions.flatMap(({ zones }) => zones))],
 });
 

@@ -20,7 +20,11 @@ const directory = useLogDirectory("consortium-");
 const defer = useCleanup();
 const load = createLoad();
 let context: SiteContext;
-let [frankfurt, stockholm, newYork, singapore, toronto] = [] as unknown as [Site, Site, Site, Site, Site];
+let frankfurt: Site;
+let stockholm: Site;
+let newYork: Site;
+let singapore: Site;
+let toronto: Site;
 let sites: readonly Site[];
 
 const save = (file: string, text: string) => writeFileSync(join(directory, file), text);

@@ -1,5 +1,5 @@
 /** One site among several: whether the chain has admitted it, what it grants, and what only governance can change. */
-import { defaultMaxSeats, type Site } from "../../protocol/ledger/site.ts";
+import { defaultMaxSeats, type Site, weightOf } from "../../protocol/ledger/site.ts";
 import { type Chain, freshReports, provesKey } from "./chain-state.ts";
 import type { Desired, DesiredRegion } from "./desired-state.ts";
 import type { Snapshot } from "./observed-state-types.ts";
@@ -115,7 +115,7 @@ export function describeSites({ name: own }: Desired, chain: Chain | undefined) 
     return {
       name,
       own: name === own,
-      weight: regions.reduce((sum, { weight }) => sum + weight, 0),
+      weight: weightOf(regions),
       power: powerOf(members),
       seats: members.length,
       voting: summarizeVotes(votes),

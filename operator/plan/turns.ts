@@ -3,8 +3,10 @@
  * but notices them seconds late. So disruptions begin only in the open part of a site's turn, and the closed part lets
  * the other sites notice. The schedule follows from chain state and the clock: no site can hold or skip a turn.
  */
-import { defaultParameters } from "../../protocol/consensus/parameters.ts";
+
+import { defaultParameters, livenessWindowViews } from "../../protocol/consensus/parameters.ts";
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
+import { weightOf } from "../../protocol/ledger/site.ts";
 import { type Chain, freshReports } from "./chain-state.ts";
 import type { Facts } from "./derived-facts.ts";
 import type { SetMember } from "./observed-state-types.ts";
@@ -13,9 +15,7 @@ import { formatTime } from "./time.ts";
 
 /** Longer than the ten seconds between two attempts of Cluster Autoscaler; `kubectl drain` retries every five. */
 const openMs = 11_000;
-/** A validator reports a member as silent after this many views, each of up to `idleInterval`. */
-const livenessViews = 8;
-/** The rest of the closed part: for clock errors, a pod's shutdown and a reconcile on each side. */
+/** The closed part beyond the idle views of the liveness window: for clock errors, a pod's shutdown and two reconciles. */
 const marginMs = 11_000;
 /**
  * A turn is used only if it was scheduled this long before, with room to spare a seat. Otherwise a change of sites could
@@ -66,7 +66,7 @@ export function turnOf(facts: Facts): Turn | undefined {
   const weights = new Map(chain.current.sites?.map(({ name, regions }) => [name, weightOf(regions)]));
   if (weights.size < 2 || !weights.has(desired.name)) return undefined;
   const idleMs = Number(chain.current.parameters["idleInterval"] ?? defaultParameters.idleInterval);
-  const turnMs = openMs + livenessViews * Math.ceil(idleMs / 1_000) * 1_000 + marginMs;
+  const turnMs = openMs + livenessWindowViews * Math.ceil(idleMs / 1_000) * 1_000 + marginMs;
   const sitesOf = scheduleOf(weights, chain.fault);
   const isKept = (at: number) => at === memory.turnAt && (now >= at || !isBudgetSpentElsewhere(chain));
   const isUsable = (at: number) => (isKept(at) ? now < at + openMs : now <= at - noticeMs);
@@ -91,9 +91,6 @@ function isBudgetSpentElsewhere({ current, voting, fault, trusted }: Chain): boo
   const own = current.members.filter(({ managed }) => managed);
   return trusted && silent > 0 && own.length > 0 && own.every(({ power }) => silent + power > fault);
 }
-
-const weightOf = (regions: readonly { readonly weight: number }[]) =>
-  regions.reduce((sum, { weight }) => sum + weight, 0);
 
 /** Block time is the clock that all sites share. A recent block also shows that reports of live members are current. */
 function checkClock({ snapshot, now }: Facts, idleMs: number): Obstacle | undefined {

@@ -1,9 +1,10 @@
 /** Builds `status.governance`, and has users' transactions relayed. */
+
 import { interleaveRoundRobin } from "../../protocol/consensus/fair-interleaving.ts";
 import type { ChainState } from "../../protocol/ledger/chain-state.ts";
 import type { OpenProposal } from "../../protocol/ledger/governance-transaction.ts";
 import { summarizeAction } from "../../protocol/ledger/proposal-summary.ts";
-import { powerIn, regionsOf, type Site, seatsOfSite } from "../../protocol/ledger/site.ts";
+import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/site.ts";
 import { maxListedProposals, maxOutcomes, parseSubmissions } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -41,7 +42,7 @@ function describeHolder(
   { name, owner, operator, regions }: Pick<Site, "name" | "owner" | "operator" | "regions">,
   power: number,
 ) {
-  const weight = regions.reduce((sum, region) => sum + region.weight, 0);
+  const weight = weightOf(regions);
   const zones = [...new Set(regions.flatMap((region) => region.zones))];
   return { name, ...(owner && { owner }), ...(operator && { operator }), power, weight, zones };
 }

@@ -171,3 +171,6 @@ export const defaultParameters: Parameters = {
  * late.
  */
 export const lateViews = 64;
+
+/** A member counts as live for this many views after its last vote. */
+export const livenessWindowViews = 8;

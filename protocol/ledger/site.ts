@@ -101,6 +101,10 @@ export function soleSite([site, ...others]: readonly Site[] = [], set: Seats<Pla
 export const powerIn = (seats: readonly Placed[], region?: string): number =>
   seats.reduce((sum, seat) => (seat.region === (region ?? seat.region) ? sum + seat.power : sum), 0);
 
+/** Returns the voting power that these regions grant together. */
+export const weightOf = (regions: readonly { readonly weight: number }[]): number =>
+  regions.reduce((sum, { weight }) => sum + weight, 0);
+
 /** Returns the regions that grant exactly what these seats hold. */
 export function regionsOf(seats: readonly Placed[]): Site["regions"] {
   return [...Map.groupBy(seats, ({ region }) => region)].map(([region, own]) => ({

@@ -1,11 +1,9 @@
 /** Tracks which members' votes arrived lately, as this validator's view of who is alive. */
 
+import { livenessWindowViews } from "../../../protocol/consensus/parameters.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { SeatIndex } from "../../../protocol/consensus/types.ts";
 import type { Round } from "../../../protocol/consensus/view-state.ts";
-
-/** A member counts as live for this many views after its last vote. */
-const livenessWindowViews = 8;
 
 export interface LivenessTracker {
   /** Returns the ids of members whose votes arrived in the last views, this one's included, ascending. */

@@ -1,6 +1,6 @@
 import { defaultExclude, defineConfig } from "vitest/config";
 
-const folders = "{lib,protocol,validator,gateway,operator,cli,tools,devnet,chaos,bench,e2e}";
+const folders = "{lib,protocol,validator,gateway,exporter,netting,operator,cli,examples,tools,devnet,chaos,bench,e2e}";
 const slowTests = `${folders}/**/*.slow.test.ts`;
 
 export default defineConfig({
@@ -11,7 +11,7 @@ export default defineConfig({
     ],
     coverage: {
       provider: "v8",
-      include: ["{lib,protocol,validator,gateway,operator,cli}/**/*.ts"],
+      include: ["{lib,protocol,validator,gateway,exporter,netting,operator,cli}/**/*.ts"],
       exclude: ["**/testing/**", "**/*.{test,bench,d}.ts"],
       reporter: ["text-summary", "lcov"],
       reportsDirectory: ".cache/coverage",

@@ -3,10 +3,15 @@ import { globSync } from "node:fs";
 import { basename } from "node:path";
 import { defineConfig } from "vitest/config";
 
+const files = globSync("e2e/*/*.e2e.ts", { cwd: import.meta.dirname });
+/** Each file is a suite, except in these folders, which have one file for each topic. */
+const grouped = ["schemes", "exports", "scale", "post-quantum", "netting"];
+const suiteOf = (file: string) => grouped.find((name) => file.startsWith(`e2e/${name}/`)) ?? basename(file, ".e2e.ts");
+
 export default defineConfig({
   test: {
-    projects: globSync("e2e/*/*.e2e.ts", { cwd: import.meta.dirname }).map((file) => ({
-      test: { name: basename(file, ".e2e.ts"), include: [file] },
+    projects: Object.entries(Object.groupBy(files, suiteOf)).map(([name, include = []]) => ({
+      test: { name, include },
     })),
     setupFiles: ["./e2e/setup.ts"],
     // Suites measure latency and use fixed ports.

@@ -1,6 +1,6 @@
 /**
  * The content of a key file: an ed25519 seed, or a reference to a key in a device, as a PKCS #11 URI (RFC 7512) or an
- * AWS KMS ARN. A reference is not secret.
+ * AWS KMS ARN. A reference is not secret. A further line `ml-dsa-65:SEED` adds a second key.
  */
 
 /** A PKCS #11 token, and the PIN to use it. */
@@ -24,10 +24,13 @@ export interface ObjectReference {
   readonly id?: string;
 }
 
-export type KeyReference =
+type FirstKey =
   /** 32 bytes. */
   | { readonly kind: "seed"; readonly seed: Uint8Array }
   | { readonly kind: "device"; readonly device: DeviceReference; readonly key: ObjectReference };
+
+/** `secondSeed`: 32 bytes, of an ML-DSA-65 key. */
+export type KeyReference = FirstKey & { readonly secondSeed?: Uint8Array };
 
 export type ReferenceResult =
   | { readonly kind: "ok"; readonly reference: KeyReference }
@@ -44,7 +47,16 @@ export const isDeviceReference = (text: string): boolean => isDevice.test(text);
 
 /** Reads the content of a key file. */
 export function parseReference(content: string): ReferenceResult {
-  const text = content.trim();
+  const [first = "", second, ...rest] = content.trim().split(/\s*\n\s*/);
+  const read = parseFirstKey(first);
+  if (read.kind === "invalid" || second === undefined) return read;
+  const [, seed] = /^ml-dsa-65:([0-9a-fA-F]{64})$/.exec(second) ?? [];
+  if (seed === undefined || rest.length > 0)
+    return invalid("only one line may follow the first key: ml-dsa-65: and a seed of 64 hexadecimal digits");
+  return ok({ ...read.reference, secondSeed: Buffer.from(seed, "hex") });
+}
+
+function parseFirstKey(text: string): ReferenceResult {
   if (/^[0-9a-fA-F]{64}$/.test(text)) return ok({ kind: "seed", seed: Buffer.from(text, "hex") });
   if (text.startsWith("pkcs11:")) return parseUri(text.slice("pkcs11:".length));
   if (text.startsWith("arn:")) return parseArn(text);

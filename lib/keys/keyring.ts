@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { createDevice, type Device } from "./device-process-client.ts";
 import { type DeviceReference, isDeviceReference, type KeyReference, parseReference } from "./key-reference-parser.ts";
-import { checkedSigner, type OpenedKey, seedSigner } from "./signer.ts";
+import { checkedSigner, type OpenedKey, seedSigner, withSecondKey } from "./signer.ts";
 
 export interface Keyring {
   readonly open: (reference: KeyReference) => Promise<OpenedKey>;
@@ -22,6 +22,12 @@ export function createKeyring(): Keyring {
   };
 
   async function open(reference: KeyReference): Promise<OpenedKey> {
+    const first = await openFirst(reference);
+    if (first.kind === "failed" || !reference.secondSeed) return first;
+    return { kind: "opened", signer: withSecondKey(first.signer, reference.secondSeed) };
+  }
+
+  async function openFirst(reference: KeyReference): Promise<OpenedKey> {
     if (reference.kind === "seed") return { kind: "opened", signer: seedSigner(reference.seed) };
     const { key } = reference;
     const device = deviceOf(reference.device);

@@ -1,15 +1,17 @@
 /** The interface for signing with an ed25519 key, wherever the key is. */
-import { ed25519Signer, verifyEd25519 } from "./ed25519.ts";
 
-/** A signature of 64 bytes, or why the key cannot be used now. The reason contains no secret. */
+import { ed25519Signer, verifyEd25519 } from "./ed25519.ts";
+import { pairKeys } from "./hybrid.ts";
+
+/** A signature, or why the key cannot be used now. The reason contains no secret. */
 export type SignResult =
   | { readonly kind: "signed"; readonly signature: Uint8Array }
   | { readonly kind: "failed"; readonly reason: string };
 
 export interface Signer {
-  /** ed25519 public key, 32 bytes. */
+  /** ed25519 or hybrid public key, 32 bytes. */
   readonly publicKey: Uint8Array;
-  /** Signs at most 4,096 bytes, the limit of AWS KMS. The same bytes get the same signature (RFC 8032). */
+  /** Signs at most 4,096 bytes, the limit of AWS KMS. The same bytes get the same first 64 bytes (RFC 8032). */
   readonly sign: (bytes: Uint8Array) => Promise<SignResult>;
 }
 
@@ -22,6 +24,19 @@ export type OpenedKey =
 export function seedSigner(seed: Uint8Array): Signer {
   const { publicKey, sign } = ed25519Signer(seed);
   return { publicKey, sign: async (bytes) => ({ kind: "signed", signature: sign(bytes) }) };
+}
+
+/** Adds the ML-DSA-65 key of a 32-byte seed to an ed25519 signer. */
+export function withSecondKey(first: Signer, secondSeed: Uint8Array): Signer {
+  const { publicKey, prepare, complete } = pairKeys(first.publicKey, secondSeed);
+  return {
+    publicKey,
+    async sign(bytes) {
+      const prepared = prepare(bytes);
+      const signed = await first.sign(prepared);
+      return signed.kind === "failed" ? signed : { kind: "signed", signature: complete(prepared, signed.signature) };
+    },
+  };
 }
 
 /** Wraps a device's signer and verifies each signature, because the device's key may have been replaced. */

@@ -12,3 +12,12 @@ test("an authority's list revokes its own certificates, and none of another's wi
     );
   expect([await revokes(own), await revokes(other)]).toEqual([true, false]);
 });
+
+test("a CA file that is being rewritten is refused", async () => {
+  const authority = await makeAuthority();
+  const [cert, crl] = [authority.cert.trim(), await createCrl(authority, await issueCertificate(authority, "CN=a"))];
+  for (let length = 0; length < cert.length; length++)
+    expect(() => parseTrustStore(cert.slice(0, length))).toThrow("no certificate");
+  for (let length = "-----BEGIN".length; length < crl.trim().length; length++)
+    expect(() => parseTrustStore(`${cert}\n${crl.slice(0, length)}`)).toThrow("truncated");
+});

@@ -11,8 +11,14 @@ export interface TrustStore {
   readonly crl?: string[];
 }
 
-/** Separates authorities and revocation lists, which may be in one PEM text, for the options of `node:tls`. */
+/**
+ * Separates authorities and revocation lists, which may be in one PEM text, for the options of `node:tls`. Throws if
+ * the text has no authority or ends inside a block, as a file does while it is being rewritten.
+ */
 export function parseTrustStore(pem: string): TrustStore {
+  if (!/-----END [A-Z0-9 ]*CERTIFICATE-----/.test(pem)) throw new Error("the CA file has no certificate");
+  if (!/-----END [A-Z0-9 ]+-----/.test(pem.slice(pem.lastIndexOf("-----BEGIN"))))
+    throw new Error("the CA file is truncated");
   // Node reads only the first list of a text.
   const crl = pem.match(crlPattern);
   return { ca: pem.replace(crlPattern, ""), ...(crl && { crl: [...crl] }) };

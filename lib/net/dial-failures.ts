@@ -7,6 +7,7 @@ export const dialFailures = {
   Silent: "there is no answer; check firewalls and NetworkPolicies",
   Closed: "the connection is closed without an answer, as by a load balancer without a backend",
   WrongKey: "a validator with another key answers",
+  NoHybridKeyExchange: "the peer has no hybrid key exchange; validators need X25519MLKEM768",
   Rejected: "the validator answers but does not accept this one, perhaps because it is behind",
   ProxyHeader: "a load balancer sends a PROXY header; turn the PROXY protocol off",
   TlsRouter: "a proxy terminates TLS or routes by server name (SNI); forward plain TCP",

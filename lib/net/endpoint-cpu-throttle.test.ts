@@ -16,6 +16,17 @@ test("continuous metrics scraping takes at most a fiftieth of the time", async (
   expect(scrapes).toBeGreaterThan(90);
 });
 
+test("a scrape that was paused for a minute is repeated a second later", async () => {
+  let now = 0;
+  const scrape = cacheScrape(
+    async () => (now += 60_000),
+    () => now,
+  );
+  const first = await scrape();
+  now += 1_000;
+  expect(await scrape()).toBeGreaterThan(first);
+});
+
 test("continuous requests for final blocks take at most a tenth of the time, and a short burst is not delayed", async () => {
   let now = 0;
   let worked = 0;

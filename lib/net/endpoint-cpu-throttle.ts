@@ -3,6 +3,8 @@ import { setTimeout as delay } from "node:timers/promises";
 
 /** Fraction of time that scrapes may take. One takes about a millisecond, so its result is at most 50 ms old. */
 const scrapeTimeShare = 1 / 50;
+/** A process that was paused during a scrape must not serve that result for fifty times as long. */
+const maxScrapeAgeMs = 1_000;
 
 /** Wraps a scrape to return its cached result until the time budget allows another. `now` in ms. */
 export function cacheScrape<Result>(
@@ -17,7 +19,7 @@ export function cacheScrape<Result>(
     until = Number.POSITIVE_INFINITY;
     last = scrape();
     const done = () => {
-      until = now() + (now() - began) / scrapeTimeShare;
+      until = now() + Math.min(maxScrapeAgeMs, (now() - began) / scrapeTimeShare);
     };
     last.then(done, done);
     return last;

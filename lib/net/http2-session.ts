@@ -10,6 +10,7 @@ import {
   type SecureClientSessionOptions,
 } from "node:http2";
 import { lookup } from "./dns-lookup.ts";
+import { hybridOnly } from "./key-exchange.ts";
 
 /** The interface of Connect's session manager. */
 export interface Session {
@@ -24,6 +25,8 @@ export interface Session {
   readonly notifyResponseByteRead: () => void;
   /** Returns true while a ping or the handshake is overdue. Each call may send a ping, so repeated calls notice a loss. */
   readonly isSilent: () => boolean;
+  /** Returns the shortest round trip of the connection's pings, ms; infinite before the first. */
+  readonly roundTripMs: () => number;
   /** Ends the connection and its requests. */
   readonly end: () => void;
 }
@@ -54,6 +57,7 @@ export function createSession(url: string, tls: () => SecureClientSessionOptions
     },
     notifyResponseByteRead: () => {},
     isSilent: () => connection?.isSilent() ?? false,
+    roundTripMs: () => connection?.roundTripMs() ?? Number.POSITIVE_INFINITY,
     end: () => connection?.session.destroy(),
   };
 }
@@ -61,15 +65,20 @@ export function createSession(url: string, tls: () => SecureClientSessionOptions
 const isEnded = ({ closed, destroyed }: ClientHttp2Session) => closed || destroyed;
 
 function open(url: string, tls: SecureClientSessionOptions) {
-  const session = connect(url, { lookup, ...tls, settings: { initialWindowSize: streamWindowBytes } });
+  const session = connect(url, { lookup, ...tls, ...hybridOnly, settings: { initialWindowSize: streamWindowBytes } });
   /** The newest ping, at first the handshake. Intervals are counted, so a stall of this process drops no connection. */
   let probe = { sentAt: performance.now(), isAnswered: false, intervals: 0 };
   const markAnswered = () => {
     probe.isAnswered = true;
   };
+  let shortestMs = Number.POSITIVE_INFINITY;
+  const onPong = (error: Error | null, durationMs: number) => {
+    if (!error) shortestMs = Math.min(shortestMs, durationMs);
+    markAnswered();
+  };
   const ping = (intervals: number) => {
     probe = { sentAt: performance.now(), isAnswered: false, intervals };
-    if (!session.destroyed) session.ping(markAnswered);
+    if (!session.destroyed) session.ping(onPong);
   };
   const timer = setInterval(() => {
     if (probe.isAnswered) ping(1);
@@ -90,5 +99,5 @@ function open(url: string, tls: SecureClientSessionOptions) {
     if (ageMs > probeEveryMs) ping(0);
     return false;
   }
-  return { session, isSilent };
+  return { session, isSilent, roundTripMs: () => shortestMs };
 }

@@ -46,7 +46,7 @@ test("the HTML document has every total and escapes names", () => {
   expect(page).not.toContain("<eve>");
 });
 
-test("a day lists accounts that used nine tenths of a limit", () => {
+test("a day lists accounts that used nine tenths of a limit, also after its business day has closed", () => {
   const time = Date.UTC(2026, 11, 24, 12);
   const day = time / 86_400_000 - 0.5;
   const account = (fields: object) => ({
@@ -61,7 +61,8 @@ test("a day lists accounts that used nine tenths of a limit", () => {
   ]);
   const set = { epoch: 0, members: [], offenders: [] };
   const institutions = [{ bic: "QSWADEFFXXX", suspended: false }];
-  const state = { chainId: "", institutions, settledPayments: 0, set, coverage: { degraded: [] } };
+  const calendars = { EUR: [{ date: 2026_12_24, closesAt: time - 1, height: 1 }] };
+  const state = { chainId: "", institutions, settledPayments: 0, calendars, set, coverage: { degraded: [] } };
   const head = { height: 1, time, stateRoot: "" };
   const finality = { headers: [], finalization: "", handovers: [] };
   const { limits } = buildDailySnapshot({ state: state as unknown as ChainState, accounts }, head, finality);

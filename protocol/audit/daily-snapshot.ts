@@ -6,8 +6,8 @@ import { decodeHeader } from "../codec/block.ts";
 import type { SettlementLedger } from "../ledger/block-execution.ts";
 import { currencyByNumber } from "../ledger/currencies.ts";
 import { type FinalityDocument, verifyFinality } from "../ledger/finality-proof.ts";
+import { dayOf } from "../ledger/open-days.ts";
 import type { TrustAnchor } from "../ledger/settlement-proof.ts";
-import { dayOf } from "../ledger/transfers.ts";
 import { type DailySnapshot, dailySnapshotSchema } from "./daily-snapshot-schema.ts";
 
 export type { DailySnapshot };
@@ -23,7 +23,6 @@ export function buildDailySnapshot(
   { height, time, stateRoot }: Pick<DailySnapshot, "height" | "time" | "stateRoot">,
   finality: FinalityDocument,
 ): DailySnapshot {
-  const date = dayOf(time);
   const all = new Map<string, DayTotal>();
   const institutions = state.institutions.map(({ bic, suspended }) => ({
     bic,
@@ -34,7 +33,8 @@ export function buildDailySnapshot(
   for (let i = 0; i < accounts.count; i++) {
     const { institution, currency: number, balance, day, dayTotal, perDayLimit, debitCap } = accounts.fields(i);
     const currency = currencyByNumber(number)?.code ?? String(number);
-    const paid = day === date ? dayTotal : 0;
+    // The business day of this date may have closed hours ago.
+    const paid = day === dayOf(time) || day === dayOf(time, state.calendars[currency]) ? dayTotal : 0;
     const bic = institutions[institution]?.bic ?? "";
     for (const [of, limit, used] of [
       ["day", perDayLimit, paid],

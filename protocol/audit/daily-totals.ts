@@ -2,7 +2,7 @@
 
 import { authorityOf, isEvidence } from "../consensus/governance-transaction-header.ts";
 import type { RangeBlock } from "../ledger/block-range-codec.ts";
-import { settledRecords } from "../ledger/bookings.ts";
+import { settledPayments } from "../ledger/bookings.ts";
 import { currencyByNumber } from "../ledger/currencies.ts";
 import { canonicalJson } from "../ledger/genesis.ts";
 import { parseTransaction } from "../ledger/governance-transaction.ts";
@@ -32,16 +32,15 @@ export function createDailyTotals(
   }
 
   return {
-    addBlock({ height, time, messages, governance: transactions }) {
-      for (const message of messages) {
-        const { zone } = message.signed.header;
-        for (const { debtor, creditor, currency, amount } of settledRecords(message)) {
-          const payer = accountAt(debtor, currency);
-          payer.payments += 1;
-          payer.paid += BigInt(amount);
-          accountAt(creditor, currency).received += BigInt(amount);
-          zones.set(zone, (zones.get(zone) ?? 0) + 1);
-        }
+    addBlock(block) {
+      const { height, time, governance: transactions } = block;
+      for (const { record, zone } of settledPayments(block)) {
+        const { debtor, creditor, currency, amount } = record;
+        const payer = accountAt(debtor, currency);
+        payer.payments += 1;
+        payer.paid += BigInt(amount);
+        accountAt(creditor, currency).received += BigInt(amount);
+        zones.set(zone, (zones.get(zone) ?? 0) + 1);
       }
       for (const { transaction, granted } of transactions)
         if (granted && authorityOf(transaction) !== "approval")

@@ -1,4 +1,5 @@
 /** Two of four members lose power while a payment is under way, and return; the others' trails show it. */
+
 import { beforeAll, expect, test } from "vitest";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { allSettled, submitUntilAccepted } from "../../validator/driver/testing/swarm-helpers.ts";
@@ -6,6 +7,7 @@ import { anchorOf } from "../../validator/driver/testing/trust-anchor.ts";
 import { digestOf, testBlock } from "../../validator/storage/testing.ts";
 import { readTrailFiles } from "../../validator/testing/recorded-trails.ts";
 import { encodeGossip } from "../codec/gossip.ts";
+import { self, vote } from "../consensus/testing/single-member-harness.ts";
 import { createChainReader } from "./final-blocks-from-trails.ts";
 import { createIncidentAnalyzer, type IncidentOptions } from "./incident-analyzer.ts";
 import { renderIncidentDraft } from "./incident-html.ts";
@@ -127,4 +129,18 @@ test("a period without delayed payments is not an incident", () => {
   const { from } = report()!;
   expect(report({ until: from - 1 })).toBeUndefined();
   expect(report({ late: 10 * outageMs })).toBeUndefined();
+});
+
+test("in a large swarm, a member is not silent while its votes go to other aggregators", () => {
+  const incidents = createIncidentAnalyzer({ from: 0, until: Number.MAX_SAFE_INTEGER, late: 5_000 });
+  const content = encodeGossip({ kind: "vote", vote: vote("notarize", 1, self, testBlock(1, [], 0)) });
+  incidents.addRecord("seat-0", batchRecord(1_000, digestOf("batch"), "01".repeat(16)));
+  for (let second = 1; second < 100; second++) {
+    const record = { kind: "message", time: 1_000 * second, content } as const;
+    incidents.addRecord("seat-0", { ...record, direction: "sent", party: "" });
+    // This validator aggregates every ten seconds. Seat 1 votes only the first time.
+    for (let seat = second === 1 ? 1 : 2; seat < 20 && second % 10 === 1; seat++)
+      incidents.addRecord("seat-0", { ...record, direction: "received", party: `seat-${seat}` });
+  }
+  expect(incidents.report()?.silent.map(({ seat }) => seat)).toEqual(["seat-1"]);
 });

@@ -2,8 +2,10 @@
  * The part of an incident report that the chain can prove: payments that became final late, members that were silent,
  * regions that settlement did not wait for, and what validators and people did in that time.
  */
+
 import { createCache } from "../../lib/cache.ts";
 import { decodeGossip, type Gossip } from "../codec/gossip.ts";
+import { maxAllToAllMembers } from "../consensus/aggregators.ts";
 import type { Block } from "../consensus/types.ts";
 import { type FinalBlock, maxHeaders } from "./final-blocks-from-trails.ts";
 import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
@@ -94,7 +96,8 @@ export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyz
         if (!bodies.peek(hash)) bodies.set(hash, body);
       }
       if (message.kind !== "vote" && message.kind !== "region-vote") return;
-      silences.recordVote(direction === "sent" ? seat : party, Math.floor(time / 1_000));
+      const isStalled = direction === "sent" && message.vote.kind === "nullify";
+      silences.recordVote(direction === "sent" ? seat : party, Math.floor(time / 1_000), isStalled);
     },
     addFinalBlocks(blocks) {
       const [since, last] = reached;
@@ -163,12 +166,14 @@ function createFinalityTracker() {
 
 function applyCoverageChange(
   degraded: Incident["degraded"][number][],
-  { kind, region }: Block["body"]["coverage"][number],
+  { kind, regions }: Block["body"]["coverage"][number],
   time: number,
 ): void {
-  const open = degraded.findIndex((span) => span.region === region && span.until === 0);
-  if (kind === "degrade-region") degraded.push({ region, from: time, until: 0 });
-  else if (open >= 0) degraded[open] = { ...degraded[open]!, until: time };
+  for (const region of regions) {
+    const open = degraded.findIndex((span) => span.region === region && span.until === 0);
+    if (kind === "degrade-region") degraded.push({ region, from: time, until: 0 });
+    else if (open >= 0) degraded[open] = { ...degraded[open]!, until: time };
+  }
 }
 
 /** A batch that validators accepted. */
@@ -284,16 +289,23 @@ function groupByBatch(payments: LatePayments["waited"]): Incident["batches"] {
   return new Map([...groups].map(([batch, group]) => [batch, group.map(({ uetr }) => uetr)]));
 }
 
-/** Finds the periods in which a member was silent while others voted. */
+/**
+ * Finds the periods in which a member was silent while others voted. In a large swarm a trail has the others' votes only
+ * while its validator is an aggregator or gives up on a view (`isStalled`), so other seconds show nothing.
+ */
 function createSilenceTracker() {
-  /** Per member: the second of its last vote, and the number of seconds with any vote until then. */
+  /** Per member: the second of its last vote, and the number of seconds with votes until then. */
   const lastSeen = new Map<string, { readonly second: number; readonly count: number }>();
   const pauses: Incident["silent"][number][] = [];
-  let [now, count] = [0, 0];
+  let [now, counted, count] = [0, 0, 0];
+  let voters = new Set<string>();
 
   return {
-    recordVote(seat: string, second: number): void {
-      if (second > now) [now, count] = [second, count + 1];
+    recordVote(seat: string, second: number, isStalled: boolean): void {
+      if (second > now) [now, voters] = [second, new Set()];
+      voters.add(seat);
+      const showsAll = isStalled || lastSeen.size <= maxAllToAllMembers || 3 * voters.size > lastSeen.size;
+      if (showsAll && now > counted) [counted, count] = [now, count + 1];
       const last = lastSeen.get(seat);
       if (last && second <= last.second) return;
       if (last && second - last.second > maxSilenceSeconds && count - last.count > maxSilenceSeconds)

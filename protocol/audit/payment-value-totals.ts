@@ -2,9 +2,22 @@
  * Computes the value of payments from the batches that ordered them. A batch is content-addressed, so its bytes prove
  * its amounts wherever they were found.
  */
+
 import { batchHeaderLength, checkBatch, maxBatchBytes } from "../codec/batch.ts";
 import { toHex, viewOf } from "../codec/binary-reader-writer.ts";
-import { messageHeaderLength, type PaymentMessage, recordOffset, strideOf } from "../codec/payment-message.ts";
+import {
+  amountOf,
+  creditBundle,
+  entryHashesOf,
+  messageHash,
+  messageHeaderLength,
+  messageLengthAt,
+  type PaymentMessage,
+  recordOffset,
+  strideOf,
+} from "../codec/payment-message.ts";
+import { pendingId } from "../codec/pending-payment.ts";
+import { isVerdict, recordFlag, recordTypes } from "../codec/record-types.ts";
 
 /** Payments in one currency. */
 export interface CurrencyTotal {
@@ -31,14 +44,28 @@ export function createValuation(payments: ReadonlyMap<string, readonly string[]>
   const wanted = new Map([...payments].map(([batch, uetrs]) => [batch, new Set(uetrs)]));
   const totals = new Map<number, CurrencyTotal>();
 
-  function add({ header, records }: PaymentMessage, uetrs: Set<string>): void {
+  /** By pending id and currency, so that a payment and the decisions about it count once, in any order. */
+  const counted = new Map<string, number>();
+
+  function add(message: PaymentMessage, uetrs: Set<string>): void {
+    const { header, records } = message;
     const view = viewOf(records);
-    for (let at = 0; at < records.length; at += strideOf(header.kind)) {
-      if (!uetrs.delete(toHex(records.subarray(at, at + 16)))) continue;
+    const hashes = header.kind === creditBundle ? entryHashesOf(message) : messageHash(message.bytes);
+    for (let i = 0; i < header.count; i++) {
+      const at = i * strideOf(header.kind);
+      const uetr = toHex(records.subarray(at, at + 16));
+      if (!uetrs.delete(uetr)) continue;
       const currency = view.getUint16(at + recordOffset.currency, true);
+      const type = recordTypes[view.getUint8(at + recordOffset.flags) & recordFlag.type];
+      const id = header.kind === creditBundle ? pendingId(hashes.subarray(32 * i), 0) : pendingId(hashes, i);
+      const key = `${isVerdict(type) ? uetr : toHex(id)} ${currency}`;
+      // An accept has a value, because it moves the money of a hold from an earlier block.
+      const value = type === "notice" || type === "reject" || type === "cancel" ? 0 : amountOf(view, at);
+      const before = counted.get(key) ?? 0;
       const { payments: count, amount } = totals.get(currency) ?? { payments: 0, amount: 0n };
-      const paid = view.getBigUint64(at + recordOffset.amount, true);
-      totals.set(currency, { currency, payments: count + 1, amount: amount + paid });
+      const added = BigInt(Math.max(0, value - before));
+      totals.set(currency, { currency, payments: counted.has(key) ? count : count + 1, amount: amount + added });
+      counted.set(key, Math.max(value, before));
     }
   }
 
@@ -65,6 +92,6 @@ function endOf(bytes: Buffer, start: number): number {
   const last = Math.min(bytes.length - messageHeaderLength, start + maxBatchBytes);
   let at = start + batchHeaderLength;
   for (let left = at <= last ? bytes.readUInt32LE(start + 8) : 0; left > 0 && at <= last; left -= 1)
-    at += messageHeaderLength + bytes.readUInt32LE(at + 88) * strideOf(bytes.readUInt16LE(at + 6));
+    at += messageLengthAt(viewOf(bytes), at);
   return at;
 }

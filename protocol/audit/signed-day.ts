@@ -21,6 +21,8 @@ export const daySchema = z.strictObject({
   governance: z.array(z.strictObject({ height: count, time: count, action: z.string() })),
   /** The state at the day's last checkpoint; absent if the auditor had none. */
   snapshot: dailySnapshotSchema.optional(),
+  /** The archive's newest post-quantum seal at signing, base64; absent if none followed from the auditor's anchor. */
+  seal: z.base64().optional(),
 });
 export type Day = z.infer<typeof daySchema>;
 

@@ -48,6 +48,8 @@ const manifestSchema = z.object({
   genesis: chunk,
   /** Handovers from genesis to the validator set of the header's epoch. */
   handovers: chunks(10_000),
+  /** The source's newest post-quantum seal. It certifies the history up to its own header, not this state. */
+  seal: chunk.optional(),
   state: chunks(10_000),
   keys: chunks(200_000),
   /** Later final blocks, with their batches up to `to`; the last one's header names the root at that height. */
@@ -106,7 +108,7 @@ export const verificationKey = (chainId: string, manifestDigest: string) =>
   `verified/${chainId}/${manifestDigest}.json`;
 
 /** Returns every chunk, with repetitions. */
-export function chunksOf({ body, genesis, handovers, state, keys, replay }: Manifest): readonly Chunk[] {
+export function chunksOf({ body, genesis, handovers, seal, state, keys, replay }: Manifest): readonly Chunk[] {
   const blocks = replay.blocks.flatMap((block) => [block.body, ...block.batches]);
-  return [genesis, body, ...handovers, ...blocks, ...state, ...keys];
+  return [genesis, body, ...handovers, ...(seal ? [seal] : []), ...blocks, ...state, ...keys];
 }

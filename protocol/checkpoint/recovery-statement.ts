@@ -1,7 +1,9 @@
 /** The file with a recovery statement, by which a chain's governance set allows one genesis to continue the chain. */
+
 import { z } from "zod";
 import { parseUnambiguousJson } from "../../lib/json.ts";
 import { toHex } from "../codec/binary-reader-writer.ts";
+import { signatureSchema } from "../codec/signature.ts";
 import { type Recovery, recoveryBytes } from "../ledger/disaster-recovery.ts";
 import { maxSites } from "../ledger/site.ts";
 
@@ -9,12 +11,12 @@ const hex = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * byte
 
 const recoverySchema = z.strictObject({
   genesis: hex(32),
-  signatures: z.array(z.strictObject({ key: hex(32), signature: hex(64) })).max(maxSites),
+  signatures: z.array(z.strictObject({ key: hex(32), signature: signatureSchema })).max(maxSites),
 });
 
 export interface RecoverySigner {
   readonly publicKey: Uint8Array;
-  /** Returns an ed25519 signature. Rejects when the key cannot be used. */
+  /** Returns a signature. Rejects when the key cannot be used. */
   readonly sign: (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
 }
 

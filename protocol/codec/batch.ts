@@ -1,20 +1,23 @@
 /** Batches of payment messages, addressed by content (docs/reference/formats.md). */
+
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { type Digest, digest } from "../consensus/types.ts";
 import { asUint8Array, bytesEqual, concat, toHex, viewOf } from "./binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
+import { flatHash } from "./flat-hash.ts";
 import { merkleRoot } from "./merkle.ts";
 import {
   checkMessage,
   maxMessagePayments,
   messageHash,
   messageHeaderLength,
+  messageLengthAt,
   type PaymentMessage,
   parseMessage,
   pureSha256,
   type Sha256,
-  strideOf,
+  secondPartOf,
 } from "./payment-message.ts";
 
 export const batchHeaderLength = 16;
@@ -55,7 +58,15 @@ export function buildBatch(
   view.setUint32(8, messages.length, true);
   view.setUint32(12, privateBytes, true);
   const bytes = concat(header, ...messages.map((message) => message.bytes));
-  return { digest: digestOf(header, hashes, pureSha256), bytes, zone, payments, privateBytes, messages, hashes };
+  return {
+    digest: digestOf(header, messages, hashes, pureSha256),
+    bytes,
+    zone,
+    payments,
+    privateBytes,
+    messages,
+    hashes,
+  };
 }
 
 /** Checks a batch from a peer: every layout, root and count, but no signatures. */
@@ -98,7 +109,7 @@ function* readBatch(
   while (at < bytes.length) {
     if (messages.length === count || bytes.length - at < messageHeaderLength)
       return refused("batch: more than its messages");
-    const size = messageHeaderLength + view.getUint32(at + 88, true) * strideOf(view.getUint16(at + 6, true));
+    const size = messageLengthAt(view, at);
     const message = read(bytes.subarray(at, at + size));
     if (message.kind === "refused") return message;
     if (message.value.header.zone !== zone) return refused("batch: a message of another zone");
@@ -111,7 +122,7 @@ function* readBatch(
   if (count === 0 || messages.length !== count || payments > maxBatchPayments)
     return refused("batch: counts do not add up");
   return decoded({
-    digest: digestOf(bytes.subarray(0, batchHeaderLength), hashes, hash),
+    digest: digestOf(bytes.subarray(0, batchHeaderLength), messages, hashes, hash),
     bytes,
     zone,
     payments,
@@ -121,6 +132,13 @@ function* readBatch(
   });
 }
 
-function digestOf(header: Uint8Array, hashes: readonly Uint8Array[], hash: Sha256): Digest {
-  return digest(toHex(hash(header, merkleRoot(concat(...hashes)))));
+/** Covers second signatures, which are no part of a message's hash, so that one digest means the same bytes. */
+function digestOf(
+  header: Uint8Array,
+  messages: readonly PaymentMessage[],
+  hashes: readonly Uint8Array[],
+  hash: Sha256,
+): Digest {
+  const secondParts = messages.map(secondPartOf).filter((part) => part !== undefined);
+  return digest(toHex(hash(header, merkleRoot(concat(...hashes)), ...secondParts.map(flatHash))));
 }

@@ -26,16 +26,17 @@ import { type Decoded, decoded, refused } from "./decode-result.ts";
 export const headerLength = 392;
 const revealLength = 96;
 /** Maximum body size in bytes, which keeps a block far below the gossip message limit. */
-export const maxBodyLength = 192 * 1024;
+export const maxBodyLength = 288 * 1024;
 const version = 1;
 const headerMagic = utf8ToBytes("VSH1");
 const bodyMagic = utf8ToBytes("VSD1");
 const utf8 = new TextDecoder();
 const maxBatches = 1_024;
 const maxGovernance = 64;
-/** Maximum size of one governance transaction. */
-export const maxGovernanceBytes = 64 * 1024;
+/** Maximum size of one governance transaction: the largest action with hybrid signatures of all governance keys. */
+export const maxGovernanceBytes = 224 * 1024;
 const maxCoverage = 16;
+const maxRegions = 256;
 /** Maximum length of a zone or region name. */
 export const maxNameBytes = 64;
 
@@ -60,7 +61,8 @@ export function encodeHeader(header: Header): Uint8Array {
   out.u64(header.trail?.size ?? 0);
   out.digest(header.trail?.root ?? zeroDigest);
   out.u32(header.protocol ?? 0);
-  out.zeros(headerLength - 340);
+  out.u32(header.turnDelay ?? 0);
+  out.zeros(headerLength - 344);
   return out.finish();
 }
 
@@ -85,7 +87,8 @@ export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
   const reveal = input.bytes(revealLength);
   const trail = { trail: input.u64(), size: input.u64(), root: input.digest() };
   const protocol = input.u32();
-  input.zeros(headerLength - 340);
+  const turnDelay = input.u32();
+  input.zeros(headerLength - 344);
   if (input.failed || input.remaining > 0) return refused("header: invalid layout");
   const [hasReveal, hasTrail] = [(flags & 2) !== 0, (flags & 4) !== 0];
   const isTrailZero = trail.trail === 0 && trail.size === 0 && trail.root === zeroDigest;
@@ -97,6 +100,7 @@ export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
     reveal: hasReveal ? reveal.slice() : undefined,
     ...(hasTrail ? { trail } : {}),
     ...(protocol > 0 && { protocol }),
+    ...(turnDelay > 0 && { turnDelay }),
   });
 }
 
@@ -122,7 +126,8 @@ export function encodeBody(body: Body): Uint8Array {
   }
   for (const change of body.coverage) {
     out.u8(change.kind === "degrade-region" ? 1 : 2);
-    writeName(out, change.region);
+    out.u16(change.regions.length);
+    for (const region of change.regions) writeName(out, region);
     writeCertificate(out, change.certificate);
   }
   return out.finish();
@@ -173,9 +178,9 @@ function readGovernance(input: Reader): GovernanceTransaction | undefined {
 
 function readCoverage(input: Reader): CoverageChange | undefined {
   const kind = input.u8() === 1 ? "degrade-region" : "restore-region";
-  const region = readName(input);
+  const regions = readList(Math.min(input.u16(), maxRegions), () => readName(input));
   const certificate = readRegionCertificate(input);
-  return certificate && { kind, region, certificate };
+  return certificate && { kind, regions, certificate };
 }
 
 function writeName(out: Writer, name: string): void {

@@ -96,7 +96,7 @@ describe("bodies", () => {
   });
 
   test("a transaction larger than any block carries", () => {
-    const governance = [{ bytes: new Uint8Array(64 * 1024 + 1), closesEpoch: false }];
+    const governance = [{ bytes: new Uint8Array(224 * 1024 + 1), closesEpoch: false }];
     expect(decodeBody(encodeBody({ batches: [], governance, coverage: [] })).kind).toBe("refused");
   });
 
@@ -299,7 +299,7 @@ describe("gossip", () => {
   });
 
   test("a transaction that no block could carry, a message beyond the bound, nothing at all", () => {
-    const transaction = new Uint8Array(64 * 1024 + 1);
+    const transaction = new Uint8Array(224 * 1024 + 1);
     expect(reasonOf(decodeGossip(encodeGossip({ kind: "governance", transaction })))).toBe(
       "too-large: governance: too large",
     );

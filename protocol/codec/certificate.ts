@@ -68,13 +68,13 @@ export function hasValidSignatureLength(
   return length === signatureLength && kind !== "proposal";
 }
 
-/** Returns a region's ballot in the layout of a view's: `view` is the modeSeq, and `block` the region. */
-export function toViewLayout({ epoch, modeSeq, region }: RegionBallot): Pick<Ballot, "epoch" | "view" | "block"> {
-  return { epoch, view: view(modeSeq), block: region };
+/** Returns a region's ballot in the layout of a view's: `view` is the modeSeq, and `block` the regions. */
+export function toViewLayout({ epoch, modeSeq, regions }: RegionBallot): Pick<Ballot, "epoch" | "view" | "block"> {
+  return { epoch, view: view(modeSeq), block: regions };
 }
 
 export function fromViewLayout({ epoch, view, block }: Pick<Ballot, "epoch" | "view" | "block">) {
-  return { epoch, modeSeq: view as number, region: block };
+  return { epoch, modeSeq: view as number, regions: block };
 }
 
 /** Returns the code of a signed statement: 0 for a proposal, else the vote's. */
@@ -108,7 +108,7 @@ export function signedBytes(
 
 /** Returns the 32 bytes that a member signs for a vote of a view or on a region. */
 export function ballotBytes(chainId: Digest, ballot: Ballot | RegionBallot): Uint8Array {
-  return signedBytes(ballot.kind, chainId, "region" in ballot ? toViewLayout(ballot) : ballot);
+  return signedBytes(ballot.kind, chainId, "regions" in ballot ? toViewLayout(ballot) : ballot);
 }
 
 /** Returns the bytes that a leader signs as the reveal of its view. */
@@ -123,7 +123,7 @@ export function encodeCertificate(certificate: Certificate): Uint8Array {
 }
 
 export function writeCertificate(out: Writer, certificate: Certificate | RegionCertificate): void {
-  const { epoch, view, block } = "region" in certificate ? toViewLayout(certificate) : certificate;
+  const { epoch, view, block } = "regions" in certificate ? toViewLayout(certificate) : certificate;
   out.u8(
     signedCode(certificate.kind, certificate.signature.length === certificate.signers.length * peerSignatureLength),
   );
@@ -202,8 +202,7 @@ function toBitmap(signers: readonly SeatIndex[]): Uint8Array {
 
 function fromBitmap(bitmap: Uint8Array): readonly SeatIndex[] {
   const signers: SeatIndex[] = [];
-  for (const [i, byte] of bitmap.entries()) {
-    for (let bit = 0; bit < 8; bit++) if (byte & (1 << bit)) signers.push(seatIndex(8 * i + bit));
-  }
+  for (let seat = 0; seat < 8 * bitmap.length; seat++)
+    if ((bitmap[seat >> 3] ?? 0) & (1 << (seat & 7))) signers.push(seatIndex(seat));
   return signers;
 }

@@ -144,7 +144,7 @@ test("hashes and signed bytes match docs/reference/formats.md, computed with an 
     expect(ballotBytes(sampleChain, sampleBallot(kind)), kind).toEqual(expected);
   }
   for (const kind of regionKinds) {
-    const region = Buffer.from(sampleRegionBallot(kind).region, "hex");
+    const region = Buffer.from(sampleRegionBallot(kind).regions, "hex");
     const expected = sha256(ascii(`validator-swarm/v1/${kind}`), chain, numbers, region);
     expect(ballotBytes(sampleChain, sampleRegionBallot(kind)), kind).toEqual(expected);
   }

@@ -82,7 +82,7 @@ export type Gossip =
   | { readonly kind: "relayed"; readonly statement: Statement };
 
 /** Maximum size of one gossip message before sealing, in bytes. */
-export const maxGossipLength = 256 * 1024;
+export const maxGossipLength = 352 * 1024;
 /** Maximum number of attestations in one message. */
 export const maxAttestations = 32;
 const maxHolders = 1_024;

@@ -66,7 +66,8 @@ test("block header", () => {
     entries: u64(trail.size),
     treeRoot: trail.root,
     protocol: "02000000",
-    zero: "00".repeat(52),
+    turnDelay: "00000000",
+    zero: "00".repeat(48),
   };
   expect(rows.map(({ field }) => field)).toEqual(Object.keys(fields));
   const bytes = Buffer.from(encodeHeader(header));

@@ -2,21 +2,32 @@
  * Payment messages: a signed header and fixed-width records, which are read in place (docs/reference/formats.md). Nothing here
  * allocates memory for each payment.
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Digest } from "../consensus/types.ts";
 import { asUint8Array, bytesEqual, concat, copyWords, readU64, viewOf, writeU64 } from "./binary-reader-writer.ts";
 import { domain } from "./certificate.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
+import { flatHash } from "./flat-hash.ts";
 import { chunksRoot, hashChunks, hashEntries, merkleRoot } from "./merkle.ts";
+import { accountMask, type RecordTerms, readTerms, termsOffset, writeTerms } from "./record-types.ts";
+import { secondPartLength } from "./signature.ts";
 
 export const messageHeaderLength = 224;
 export const recordLength = 80;
 export const maxMessagePayments = 8_000;
-/** Customer credit transfers (pacs.008) of one institution, which signed them. */
+/** Bytes of a private payload's leaf that its record holds. */
+export const commitmentLength = 24;
+/** Records of one institution, which signed them. */
 export const creditTransfer = 1;
 /** Messages with one payment each, of many institutions, signed by their common delegate (`payment-bundle.ts`). */
 export const creditBundle = 2;
+/** Kinds of the messages that the ledger makes for a block's receipts (`ledger/chain-receipts.ts`). No batch has them. */
+export const resolutionsKind = 3;
+export const closingsKind = 4;
+/** Length of a pending payment or its resolution in bytes (`pending-payment.ts`). */
+export const resolutionLength = 192;
 /** Length of a bundle entry in bytes: the payment's record and the other fields of its message. */
 export const entryLength = 128;
 /** Maximum entries of a bundle, which then takes half a megabyte. */
@@ -26,6 +37,8 @@ export const multipleInstitutions = 0xffff_ffff;
 /** Flag for executing all payments of the message or none. */
 const atomicFlag = 1;
 const signedLength = 160;
+/** Offset of the number of bytes that follow the records: the rest of a hybrid signature. */
+const secondLengthOffset = 92;
 const magic = utf8ToBytes("VSM1");
 const signedDomain = domain("payment-message");
 
@@ -67,11 +80,18 @@ export const messageIdOf = ({ kind, messageKey }: MessageHeader, hash: Uint8Arra
   kind === creditBundle ? hash : messageKey;
 
 /** Returns the number of bytes for one payment in `records`. */
-export const strideOf = (kind: number): number => (kind === creditBundle ? entryLength : recordLength);
+export function strideOf(kind: number): number {
+  if (kind === resolutionsKind) return resolutionLength;
+  return kind === creditBundle ? entryLength : recordLength;
+}
 
-/** Returns a leaf for each payment: the hash of its record or bundle entry. */
+/** Returns a leaf for each payment: the hash of its record, bundle entry or resolution. */
 export function recordLeaves(kind: number, records: Uint8Array): Uint8Array {
-  return kind === creditBundle ? hashEntries(records) : hashChunks(recordChunks(records));
+  if (kind !== resolutionsKind) return kind === creditBundle ? hashEntries(records) : hashChunks(recordChunks(records));
+  const leaves = new Uint8Array((32 * records.length) / resolutionLength);
+  for (let i = 0; 32 * i < leaves.length; i++)
+    leaves.set(flatHash(records.subarray(resolutionLength * i, resolutionLength * (i + 1))), 32 * i);
+  return leaves;
 }
 
 /** Memory for `recordChunks`: a chunk and a hash for each payment of the longest message. */
@@ -101,7 +121,7 @@ export const entryHashesOf = ({ entryHashes, records }: Pick<PaymentMessage, "en
   entryHashes ?? recordLeaves(creditBundle, records);
 
 /** One payment as a value, for gateways, tools and tests. Execution reads the bytes in place. */
-export interface PaymentRecord {
+export interface PaymentRecord extends RecordTerms {
   /** 16 bytes. */
   readonly uetr: Uint8Array;
   readonly debtor: number;
@@ -110,23 +130,22 @@ export interface PaymentRecord {
   readonly amount: number;
   /** ISO 4217 numeric code. */
   readonly currency: number;
-  readonly purpose: number;
   /** Settlement date as yyyymmdd. */
   readonly valueDate: number;
-  /** 24 bytes. */
+  /** `commitmentLength` bytes. */
   readonly commitment: Uint8Array;
   /** The scheme's second reference, 16 bytes, which makes a duplicate as the UETR does. Absent, or zeros: none. */
   readonly reference?: Uint8Array | undefined;
 }
 
-/** Offsets inside a record. */
+/** Offsets inside a record. Accounts and amount share their words with the times (`termsOffset`). */
 export const recordOffset = {
   uetr: 0,
   debtor: 16,
   creditor: 20,
   amount: 24,
   currency: 32,
-  purpose: 34,
+  flags: termsOffset.flags,
   valueDate: 36,
   commitment: 40,
   reference: 64,
@@ -138,34 +157,46 @@ export function hasReference(records: DataView, start: number): boolean {
   return (records.getInt32(at) | records.getInt32(at + 4) | records.getInt32(at + 8) | records.getInt32(at + 12)) !== 0;
 }
 
+/** Returns the credited account of the record that begins at byte `start`. */
+export const creditorOf = (records: DataView, start: number): number =>
+  records.getUint32(start + recordOffset.creditor, true) & accountMask;
+
+/** Returns its amount in minor units; 0 if that is no safe integer. */
+export function amountOf(records: DataView, start: number): number {
+  const high = records.getUint32(start + recordOffset.amount + 4, true) & 0xff_ffff;
+  return high > 0x1f_ffff ? 0 : high * 2 ** 32 + records.getUint32(start + recordOffset.amount, true);
+}
+
 const noReference = new Uint8Array(16);
 
+/** Throws `RangeError` for a time outside `recordTimeRange`. */
 export function writeRecord(target: Uint8Array, index: number, record: PaymentRecord): void {
   const start = index * recordLength;
   const view = viewOf(target);
   target.set(record.uetr, start + recordOffset.uetr);
-  view.setUint32(start + recordOffset.debtor, record.debtor, true);
-  view.setUint32(start + recordOffset.creditor, record.creditor, true);
+  view.setUint32(start + recordOffset.debtor, Math.min(record.debtor, accountMask), true);
+  view.setUint32(start + recordOffset.creditor, Math.min(record.creditor, accountMask), true);
   writeU64(view, start + recordOffset.amount, record.amount);
   view.setUint16(start + recordOffset.currency, record.currency, true);
-  view.setUint16(start + recordOffset.purpose, record.purpose, true);
+  writeTerms(view, start, record.valueDate, record);
   view.setUint32(start + recordOffset.valueDate, record.valueDate, true);
-  target.set(record.commitment.subarray(0, 24), start + recordOffset.commitment);
+  target.set(record.commitment.subarray(0, commitmentLength), start + recordOffset.commitment);
   target.set(record.reference ?? noReference, start + recordOffset.reference);
 }
 
 export function readRecord(records: Uint8Array, index: number): PaymentRecord {
   const start = index * recordLength;
   const view = viewOf(records);
+  const valueDate = view.getUint32(start + recordOffset.valueDate, true);
   return {
     uetr: records.slice(start, start + 16),
-    debtor: view.getUint32(start + recordOffset.debtor, true),
-    creditor: view.getUint32(start + recordOffset.creditor, true),
-    amount: readU64(view, start + recordOffset.amount) ?? 0,
+    debtor: view.getUint32(start + recordOffset.debtor, true) & accountMask,
+    creditor: creditorOf(view, start),
+    amount: amountOf(view, start),
     currency: view.getUint16(start + recordOffset.currency, true),
-    purpose: view.getUint16(start + recordOffset.purpose, true),
-    valueDate: view.getUint32(start + recordOffset.valueDate, true),
-    commitment: records.slice(start + recordOffset.commitment, start + recordOffset.reference),
+    valueDate,
+    commitment: records.slice(start + recordOffset.commitment, start + recordOffset.commitment + commitmentLength),
+    ...readTerms(view, start, valueDate),
     ...(hasReference(view, start) && {
       reference: records.slice(start + recordOffset.reference, start + recordLength),
     }),
@@ -192,8 +223,7 @@ export function buildMessage(
   sign: (bytes: Uint8Array) => Uint8Array,
 ): Uint8Array {
   const bytes = buildUnsigned(fields, records);
-  setSignature(bytes, sign(messageSignedBytes(bytes)));
-  return bytes;
+  return withSignature(bytes, sign(messageSignedBytes(bytes)));
 }
 
 /** Builds the message with zeros in place of its signature. */
@@ -216,14 +246,35 @@ export function buildUnsigned(fields: MessageFields, records: Uint8Array): Uint8
   return bytes;
 }
 
-/** Writes the institution's signature over `messageSignedBytes`, 64 bytes, into the message. */
-export function setSignature(message: Uint8Array, signature: Uint8Array): void {
-  message.set(signature, signedLength);
+/** Adds the signature over `messageSignedBytes` to an unsigned message: in place, unless it is a hybrid one. */
+export function withSignature(message: Uint8Array, signature: Uint8Array): Uint8Array {
+  const signed = signature.length > 64 ? concat(message, signature.subarray(64)) : message;
+  signed.set(signature.subarray(0, 64), signedLength);
+  viewOf(signed).setUint32(secondLengthOffset, signed.length - message.length, true);
+  return signed;
 }
 
-/** Returns the 32 bytes that the institution signs. */
+/** Returns what a hybrid signature has after its first 64 bytes; undefined for any other signature. */
+export function secondPartOf({ bytes, records }: PaymentMessage): Uint8Array | undefined {
+  const end = messageHeaderLength + records.length;
+  return bytes.length > end ? bytes.subarray(end) : undefined;
+}
+
+/** Returns the length in bytes that the message header at `at` states. */
+export function messageLengthAt(view: DataView, at: number): number {
+  const records = view.getUint32(at + 88, true) * strideOf(view.getUint16(at + 6, true));
+  return messageHeaderLength + records + view.getUint32(at + secondLengthOffset, true);
+}
+
+/** Returns the records or entries of a message whose layout was checked, as a view. */
+export const recordsOfMessage = (message: Uint8Array): Uint8Array =>
+  message.subarray(messageHeaderLength, message.length - viewOf(message).getUint32(secondLengthOffset, true));
+
+/** Returns the 32 bytes that the institution signs. The signature's own length counts as zero. */
 export function messageSignedBytes(message: Uint8Array, hash: Sha256 = pureSha256): Uint8Array {
-  return hash(signedDomain, message.subarray(0, signedLength));
+  const signed = message.subarray(0, signedLength);
+  if (viewOf(signed).getUint32(secondLengthOffset, true) === 0) return hash(signedDomain, signed);
+  return hash(signedDomain, new Uint8Array(signed).fill(0, secondLengthOffset, secondLengthOffset + 4));
 }
 
 /**
@@ -265,7 +316,7 @@ export function parseMessage(source: Uint8Array): Decoded<PaymentMessage> {
   const bytes = asUint8Array(source);
   const header = parseHeader(bytes, bytes.length);
   if (header.kind === "refused") return header;
-  return decoded({ bytes, header: header.value, records: bytes.subarray(messageHeaderLength) });
+  return decoded({ bytes, header: header.value, records: recordsOfMessage(bytes) });
 }
 
 /** Reads the header from the first bytes of a message of `length` bytes, with the checks of `parseMessage`. */
@@ -280,11 +331,15 @@ export function parseHeader(bytes: Uint8Array, length: number): Decoded<MessageH
   const count = view.getUint32(88, true);
   if (count === 0 || count > (kind === creditBundle ? maxBundleEntries : maxMessagePayments))
     return refused("message: count of payments out of bounds", "too-large");
-  if (length !== messageHeaderLength + count * strideOf(kind))
-    return refused("message: length does not match the count");
   const flags = view.getUint16(14, true);
-  if (flags & ~atomicFlag || view.getUint32(92, true) !== 0)
+  const secondLength = view.getUint32(secondLengthOffset, true);
+  if (flags & ~atomicFlag || (secondLength !== 0 && secondLength !== secondPartLength))
     return refused("message: reserved bits set", "not-canonical");
+  const missing = messageLengthAt(view, 0) - length;
+  if (missing !== 0)
+    return refused(
+      `message: ${missing === secondLength ? "its second signature is missing" : "length does not match the count"}`,
+    );
   const expiry = readU64(view, 80);
   if (expiry === undefined) return refused("message: expiry out of bounds");
   // Each entry of a bundle names its own institution.

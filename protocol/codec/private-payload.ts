@@ -1,8 +1,9 @@
 /** Private payloads, which never enter a block. Messages commit to them by salted hashes (docs/reference/formats.md). */
-import { bytesEqual, concat, createReader, createWriter, viewOf } from "./binary-reader-writer.ts";
+import { bytesEqual, concat, createReader, createWriter, matchesAt, viewOf } from "./binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { merkleRoot } from "./merkle.ts";
 import {
+  commitmentLength,
   maxMessagePayments,
   type PaymentMessage,
   pureSha256,
@@ -36,7 +37,7 @@ export function privateLeaf({ salt, content }: PrivateItem, hash: Sha256 = pureS
 
 /** Returns the record's commitment: the first 24 bytes of the leaf. */
 export function commitment(item: PrivateItem): Uint8Array {
-  return privateLeaf(item).subarray(0, 24);
+  return privateLeaf(item).subarray(0, commitmentLength);
 }
 
 export function privateRoot(items: readonly PrivateItem[]): Uint8Array {
@@ -92,7 +93,7 @@ export function* matchesMessage(
   for (const [i, item] of items.entries()) {
     const leaf = privateLeaf(item, hash);
     const start = i * strideOf(message.header.kind) + recordOffset.commitment;
-    if (!bytesEqual(leaf.subarray(0, 24), message.records.subarray(start, start + 24))) return false;
+    if (!matchesAt(message.records, start, leaf, commitmentLength)) return false;
     leaves.set(leaf, 32 * i);
     hashed += item.content.length;
     if (hashed < stepBytes) continue;

@@ -138,6 +138,7 @@ function onBatchHinted(draft: Draft, digest: Digest, seats: readonly SeatIndex[]
   const { state, time } = draft;
   const known = state.payload.get(digest);
   if (!known) return ignoreInput(draft, "hint-of-unknown-batch");
+  if (known.dueAt <= time.monotonic) return;
   const holders = new Set([...known.holders, ...seats.filter((seat) => seat < state.config.members.length)]);
   if (holders.size === known.holders.size) return;
   setEntry(draft, withReadiness(state, { ...known, holders }, time.monotonic));

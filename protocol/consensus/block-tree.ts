@@ -139,7 +139,7 @@ export const countPayments = (batches: readonly BatchReference[]): number =>
  */
 export function validateProposal(state: State, proposal: Proposal): Validity {
   const { header, body } = proposal.block;
-  const { parameters, anchor, chainId, epoch } = state.config;
+  const { parameters, chainId, epoch } = state.config;
   if (header.chainId !== chainId || header.epoch !== epoch) return invalid("another chain or epoch");
   if (!isParentCertified(state, header)) return { kind: "wait", for: "certificate" };
   const parent = parentByHash(state, header.parent);
@@ -157,9 +157,10 @@ export function validateProposal(state: State, proposal: Proposal): Validity {
       return invalid("only empty carriers follow a closing block");
   } else {
     if (header.height !== parent.height + 1) return invalid("its height does not follow its parent's");
-    const closes =
-      body.governance.some((t) => t.closesEpoch) || header.height === anchor.height + parameters.epochBlocks;
-    if (header.closing !== closes) return invalid("its closing flag is wrong");
+    // A root that is not executed here yet may close the epoch. The block waits for it below.
+    const isKnown = header.rootHeight <= parent.rootHeight || executedAt(state, header.rootHeight) !== undefined;
+    if (isKnown && header.closing !== mustClose(state, parent, header.rootHeight, body))
+      return invalid("its closing flag is wrong");
     if (withinOrderQuota(state, header.parent, body.governance).length < body.governance.length)
       return invalid("its leader has carried too many orders");
   }
@@ -193,6 +194,17 @@ export function validateProposal(state: State, proposal: Proposal): Validity {
   return { kind: "valid", parent };
 }
 
+/**
+ * Returns whether the parent's child closes the epoch. Only a root that it is the first to name counts: every member
+ * has executed that one when it votes.
+ */
+export function mustClose(state: State, parent: Parent, rootHeight: Height, { governance }: Block["body"]): boolean {
+  const { anchor, parameters } = state.config;
+  if (governance.some((t) => t.closesEpoch) || parent.height + 1 === anchor.height + parameters.epochBlocks)
+    return true;
+  return rootHeight > parent.rootHeight && executedAt(state, rootHeight)?.closesEpoch === true;
+}
+
 function sameReference(a: BatchReference, b: BatchReference): boolean {
   return a.digest === b.digest && a.payments === b.payments && a.bytes === b.bytes && a.zone === b.zone;
 }
@@ -208,7 +220,11 @@ export function batchesOf(blocks: readonly Block[]): Set<Digest> {
 }
 
 /** A leader that has not executed a change yet may repeat it. The ledger ignores that, so it must not cost a view. */
-function degradesPresentRegion(state: State, { kind, region, certificate }: CoverageChange): boolean {
+function degradesPresentRegion(state: State, { kind, regions, certificate }: CoverageChange): boolean {
   const isRepeated = certificate.modeSeq < (newestExecuted(state)?.coverage.modeSeq ?? 0);
-  return kind === "degrade-region" && !isRepeated && isRegionPresent(state.coverage, state.config, region);
+  return (
+    kind === "degrade-region" &&
+    !isRepeated &&
+    regions.some((region) => isRegionPresent(state.coverage, state.config, region))
+  );
 }

@@ -3,6 +3,7 @@
  * own state is wrong.
  */
 
+import { aggregatorsOf, isAggregator, usesAggregators } from "./aggregators.ts";
 import {
   dropFinalBatches,
   fetchMissingBatches,
@@ -13,6 +14,7 @@ import {
 import { ancestry, isCarrier, parentByHash } from "./block-tree.ts";
 import { scheduleRelay } from "./certificate-relay.ts";
 import { clockOffsetMs, trackStall } from "./clock-skew.ts";
+import { gatherFinalizeVotes, improvesOn } from "./finalize-aggregation.ts";
 import { dropGovernance } from "./governance-transaction-selection.ts";
 import { recordSigners } from "./member-activity.ts";
 import { observeView } from "./pacemaker.ts";
@@ -36,6 +38,7 @@ import {
   type State,
   updateRound,
 } from "./state.ts";
+import { measureTurn } from "./turn-timing.ts";
 import type {
   Ballot,
   Block,
@@ -64,10 +67,9 @@ export function isNewCertificate(state: State, certificate: Certificate): boolea
       return certificate.view > finalized.view && round.nullification === undefined;
     case "finalize":
       if (round.finalization === undefined) return certificate.view > finalized.view;
-      return (
-        certificate.view > finalized.view - lateViews &&
-        certificate.signers.some((seat) => addsCoverage(state.config, round.finalization?.signers ?? [], seat))
-      );
+      if (certificate.view <= finalized.view - lateViews) return false;
+      if (usesAggregators(state.config)) return improvesOn(state, round.finalization, certificate);
+      return certificate.signers.some((seat) => addsCoverage(state.config, round.finalization?.signers ?? [], seat));
   }
 }
 
@@ -86,7 +88,8 @@ export class SafetyViolationError extends Error {
 /** Applies a certificate. `assembledHere`: this member collected it itself, so others may lack it. */
 export function applyCertificate(draft: Draft, certificate: Verified<Certificate>, assembledHere: boolean): void {
   const { state, effects } = draft;
-  if (!isNewCertificate(state, certificate)) return ignoreInput(draft, "certificate-known");
+  const isOwnExtension = assembledHere && hasLateVotes(state, certificate);
+  if (!isOwnExtension && !isNewCertificate(state, certificate)) return ignoreInput(draft, "certificate-known");
   const { view, block } = certificate;
   const round = roundOf(state, view);
   effects.push({ kind: "keep-certificate", certificate });
@@ -119,7 +122,7 @@ export function applyCertificate(draft: Draft, certificate: Verified<Certificate
         updateRound(draft, view, { finalization: certificate });
         // A faulty member may show its signature to some members only. Members that miss a region exchange their
         // finalizations, so that they suspect the same region.
-        if (isSuspecting(state.coverage))
+        if (isSuspecting(state.coverage) && !usesAggregators(state.config))
           effects.push({ kind: "broadcast", message: { kind: "certificate", certificate } });
       }
       if (view > state.finalized.view) {
@@ -132,10 +135,29 @@ export function applyCertificate(draft: Draft, certificate: Verified<Certificate
       extendWithHeldVotes(draft, certificate);
       break;
   }
-  if (assembledHere && certificate.kind === "nullify")
-    effects.push({ kind: "broadcast", message: { kind: "certificate", certificate } });
-  else if (assembledHere) scheduleRelay(draft);
+  shareCertificate(draft, certificate, assembledHere);
   if (view >= state.view) enterView(draft, view + 1);
+}
+
+/** Returns whether an aggregator's finalization has grown. Only the other members know whether they need it. */
+function hasLateVotes(state: State, { kind, epoch, view, signers }: Certificate): boolean {
+  if (kind !== "finalize" || epoch !== state.config.epoch || !isAggregator(state, view)) return false;
+  return signers.length > (roundOf(state, view).finalization?.signers.length ?? signers.length);
+}
+
+function shareCertificate(draft: Draft, certificate: Certificate, assembledHere: boolean): void {
+  const { state, effects } = draft;
+  const { kind, view } = certificate;
+  const message = { kind: "certificate", certificate } as const;
+  if (usesAggregators(state.config)) {
+    // An aggregator also publishes what it did not assemble: a faulty one may have sent that to no other member.
+    if (isAggregator(state, view) && certificateOf(roundOf(state, view), kind) === certificate)
+      effects.push({ kind: "broadcast", message, to: "gossip" });
+    // Members that miss a region exchange their finalizations through the aggregators.
+    else if (isSuspecting(state.coverage) && roundOf(state, view).finalization === certificate)
+      effects.push({ kind: "broadcast", message, to: aggregatorsOf(state.config, view) });
+  } else if (assembledHere && kind === "nullify") effects.push({ kind: "broadcast", message });
+  else if (assembledHere) scheduleRelay(draft);
 }
 
 function isBetter(state: State, { signers }: Certificate, known: Certificate): boolean {
@@ -148,7 +170,10 @@ function isBetter(state: State, { signers }: Certificate, known: Certificate): b
  * the others could leave a region out of every finalization although its votes came in time. This applies to each
  * finalization of a block that comes: a faulty member may show its own signature only in one without another region.
  */
-export function extendWithHeldVotes({ state, effects }: Draft, finalization: Verified<Certificate>): void {
+export function extendWithHeldVotes(draft: Draft, finalization: Verified<Certificate>): void {
+  const { state, effects } = draft;
+  if (usesAggregators(state.config) && roundOf(state, finalization.view).finalization === finalization)
+    return gatherFinalizeVotes(draft, finalization);
   const more = [...roundOf(state, finalization.view).votes.finalize.values()].filter(
     (vote) => vote.block === finalization.block && addsCoverage(state.config, finalization.signers, vote.signer),
   );
@@ -178,6 +203,7 @@ function measureView(draft: Draft, { view }: Certificate): void {
 export function enterView(draft: Draft, next: number): void {
   const { state, time } = draft;
   pruneUnneededBatches(draft);
+  measureTurn(draft, next);
   // Views that this member missed say nothing about its timeout. After many of them the timeout begins anew, as it does
   // on members that see this one return.
   const missed = next - state.view - 1;
@@ -198,7 +224,8 @@ export function enterView(draft: Draft, next: number): void {
   const { leader } = roundOf(state, state.view);
   const clockOffset = clockOffsetMs(state, time);
   const event = { kind: "entered-view", view: state.view, leader, blocks: state.blocks.size, clockOffset } as const;
-  draft.effects.push({ kind: "clear-timer", timer: "idle" }, { kind: "observe", event });
+  const role = usesAggregators(state.config) && { aggregates: isAggregator(state, state.view) };
+  draft.effects.push({ kind: "clear-timer", timer: "idle" }, { kind: "observe", event: { ...event, ...role } });
 }
 
 /**
@@ -371,6 +398,7 @@ export function checkCertifiedRoot(draft: Draft, hash: Digest): void {
 export function assembleIfQuorum(draft: Draft, ballot: Pick<Ballot, "kind" | "view" | "block">): void {
   const { state } = draft;
   const { kind, view, block } = ballot;
+  if (kind === "finalize" && usesAggregators(state.config)) return gatherFinalizeVotes(draft, ballot);
   const round = roundOf(state, view);
   if (round.assembling[kind] || certificateOf(round, kind)) return;
   const votes = [...round.votes[kind].values()].filter((vote) => vote.block === block);

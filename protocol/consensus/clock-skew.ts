@@ -166,7 +166,7 @@ export function trackStall({ state }: Draft, { leader, proposal }: Round, isCert
   if (!proposal || !hasDeadlines(proposal.block)) return;
   const { doublings } = state.stall;
   const leaders = new Set(state.stall.leaders).add(leader);
-  const counted = leaders.union(new Set(state.config.convicted));
+  const counted = leaders.union(new Set(state.config.convicted)).union(new Set(state.config.demoted));
   if (isCertified) state.stall = noStall;
   else if (powerOf(state.config, counted) < state.totals.quorum) state.stall = { leaders, doublings };
   else state.stall = { ...noStall, doublings: doublings + 1 };

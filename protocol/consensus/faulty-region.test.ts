@@ -1,6 +1,6 @@
 /** One faulty member, alone in its region, decides each time who sees its signature. */
 import { expect, test } from "vitest";
-import { regionDigest } from "./region-coverage.ts";
+import { regionBitmap } from "./region-bitmap.ts";
 import { type Cluster, createCluster } from "./testing/cluster.ts";
 import { type Broadcast, type Certificate, seatIndex, type Vote } from "./types.ts";
 
@@ -57,7 +57,7 @@ test("a region that signs only while it is not required holds up settlement ever
 
 test("a region that accuses itself and signs for one member only does not delay the others' blocks", () => {
   const { cluster, kept } = withByzantineMember(() => false);
-  const region = regionDigest(`region-${byzantine}`);
+  const regions = regionBitmap(cluster.config, [`region-${byzantine}`]);
   let [newest, seen, longest] = [0, 0, 0];
   for (let step = 0; step < 2_000; step++) {
     if (step % 5 === 0) cluster.batch(step % 3);
@@ -65,7 +65,7 @@ test("a region that accuses itself and signs for one member only does not delay 
     // So often that this member never misses the region.
     if (step % 50 === 0 && kept.vote) cluster.input(a, { kind: "vote", from: byzantine, vote: kept.vote });
     const { epoch } = cluster.config;
-    const ballot = { kind: "suspect", epoch, modeSeq: 0, region } as const;
+    const ballot = { kind: "suspect", epoch, modeSeq: 0, regions } as const;
     const suspicion = { ...ballot, signer: byzantine, signature: new Uint8Array(0) };
     for (const seat of [b, c]) cluster.input(seat, { kind: "region-vote", from: byzantine, vote: suspicion });
     if (cluster.height(a) > newest) [newest, seen] = [cluster.height(a), cluster.now()];

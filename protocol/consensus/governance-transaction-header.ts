@@ -8,17 +8,18 @@ export const governanceMagic = Uint8Array.of(0x56, 0x53, 0x47, 0x31);
 /** "VSE1" */
 export const evidenceMagic = Uint8Array.of(0x56, 0x53, 0x45, 0x31);
 /**
- * The authority that a transaction claims, by its code: the governance set, a site, the institution that it names, or
- * single keys of the governance set that approve a proposal.
+ * The authority that a transaction claims, by its code: the governance set, a site, the institution that it names,
+ * single keys of the governance set that approve a proposal, or the agent of a netting group.
  */
-export const authorities = ["governance", "site", "institution", "approval"] as const;
+export const authorities = ["governance", "site", "institution", "approval", "agent"] as const;
 
 export function authorityOf(transaction: Uint8Array): (typeof authorities)[number] | undefined {
   return sameBytes(transaction.subarray(0, 4), governanceMagic) ? authorities[transaction[6] ?? -1] : undefined;
 }
 
-/** Returns whether these bytes claim to be an order that an institution signed itself. */
-export const isOrder = (transaction: Uint8Array): boolean => authorityOf(transaction) === "institution";
+/** Returns whether these bytes claim to be an order that an institution signed itself, or a netting cycle. */
+export const isOrder = (transaction: Uint8Array): boolean =>
+  authorityOf(transaction) === "institution" || authorityOf(transaction) === "agent";
 
 /** Returns whether these bytes have the format of evidence, which takes the place of a transaction. */
 export function isEvidence(transaction: Uint8Array): boolean {
@@ -26,5 +27,7 @@ export function isEvidence(transaction: Uint8Array): boolean {
 }
 
 export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
+  return true;
 }

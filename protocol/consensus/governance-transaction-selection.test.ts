@@ -82,7 +82,7 @@ describe("a pool that one bank's requests have filled", () => {
 test("a transaction that does not fit into a block holds up none behind it", () => {
   const one = startMember(config, leaderOfFirst);
   one.feed({ kind: "disk", healthy: false });
-  const [small, large] = [request(1), request(2, 200_000)];
+  const [small, large] = [request(1), request(2, 300_000)];
   for (const transaction of [large, small]) one.feed({ kind: "governance", transaction, chargedTo: "A" });
   expect(proposals(one.feed({ kind: "disk", healthy: true }))).toEqual([[small]]);
 });

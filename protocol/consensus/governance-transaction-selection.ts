@@ -64,7 +64,7 @@ export function withinOrderQuota(
  * size.
  */
 const maxGovernance = 8;
-const maxGovernanceBytes = 128 * 1024;
+const maxGovernanceBytes = 224 * 1024;
 
 /**
  * Returns the pooled transactions that a leader puts into a block on this chain, as many as fit. Evidence comes first,

@@ -56,7 +56,7 @@ const proposals = (effects: readonly Effect[]) => effects.filter((effect) => eff
 describe("a leader's block", () => {
   test("includes as many governance transactions as fit, and leaves the rest for the next", () => {
     const one = startMember(config, leaderOfFirst);
-    const large = (n: number) => ({ bytes: new Uint8Array(60_000).fill(n), closesEpoch: false });
+    const large = (n: number) => ({ bytes: new Uint8Array(100_000).fill(n), closesEpoch: false });
     const proposals = [1, 2, 3].flatMap((n) => one.feed({ kind: "governance", transaction: large(n), chargedTo: "" }));
     expect(proposals.filter((effect) => effect.kind === "propose")).toHaveLength(1);
     const alone = createMember(leaderOfFirst);

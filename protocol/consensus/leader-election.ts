@@ -24,7 +24,7 @@ function drawLeader(config: EpochConfig, view: View): SeatIndex {
   seed.set(hexToBytes(config.beacon), 0);
   new DataView(seed.buffer).setBigUint64(32, BigInt((config.drawn ?? 0) + view), true);
   const drawn = new DataView(sha256(seed).buffer);
-  // 48 bits over a total power far below 2^24: the bias of the remainder is under one in sixteen million.
+  // 48 bits over a total weight below 2^33: the bias of the remainder is under one in 30,000.
   const point = drawn.getUint32(0, true) * 0x10000 + drawn.getUint16(4, true);
   const weights = leaderWeights(config);
   let rest = point % weights.reduce((sum, weight) => sum + weight, 0);
@@ -35,8 +35,12 @@ function drawLeader(config: EpochConfig, view: View): SeatIndex {
   throw new Error("the draw fell outside the power line");
 }
 
+/** A demoted seat is drawn this many times less often. Its remaining turns show when it has recovered. */
+const demotionFactor = 32;
+
 /** Returns each seat's share of the views. Convicted seats have none, unless no other is left to order their repair. */
-function leaderWeights({ members, convicted }: EpochConfig): readonly number[] {
-  const weights = members.map(({ power }, seat) => (convicted?.includes(seatIndex(seat)) ? 0 : power));
+function leaderWeights({ members, convicted, demoted }: EpochConfig): readonly number[] {
+  const factor = (seat: number) => (!demoted || demoted.includes(seatIndex(seat)) ? 1 : demotionFactor);
+  const weights = members.map(({ power }, seat) => (convicted?.includes(seatIndex(seat)) ? 0 : power) * factor(seat));
   return weights.some((weight) => weight > 0) ? weights : members.map(({ power }) => power);
 }

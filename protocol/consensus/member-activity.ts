@@ -1,7 +1,10 @@
 /**
  * Signs of life (internals/consensus.md, Signs of life). Most votes are never verified on their own, and those beyond
  * the quorum not at all. So a vote counts only while another signature of its member was verified a moment ago.
+ * With aggregators a member receives few votes, and the signers of finalizations count instead.
  */
+import { usesAggregators } from "./aggregators.ts";
+import { livenessWindowViews } from "./parameters.ts";
 import { type Draft, roundOf, type State } from "./state.ts";
 import type { Certificate, SeatIndex, Verified, View, Vote } from "./types.ts";
 import { view as toView } from "./types.ts";
@@ -9,15 +12,36 @@ import { view as toView } from "./types.ts";
 /** How long a verified signature vouches for its member's votes. Verifying each would cost a millisecond per vote. */
 const vouchMs = 2_000;
 
+/** Views without its signature in a certificate after which a member sends a vote to all, so that it stays live. */
+export const maxUnseenViews = livenessWindowViews - 2;
+
 /** Returns whether the member's unverified votes count as signs of life. `now`: monotonic ms. */
-export function isVouchedFor({ self, verifiedAt }: State, seat: SeatIndex, now: number): boolean {
-  return seat === self || now - (verifiedAt.get(seat) ?? Number.NEGATIVE_INFINITY) < vouchMs;
+export function isVouchedFor({ config, self, verifiedAt }: State, seat: SeatIndex, now: number): boolean {
+  const validMs = vouchMs + (usesAggregators(config) ? config.parameters.idleInterval : 0);
+  return seat === self || now - (verifiedAt.get(seat) ?? Number.NEGATIVE_INFINITY) < validMs;
+}
+
+/** Returns whether the member's signature of this view is news: every other view suffices while views are short. */
+export function needsSignOfLife(state: State, seat: SeatIndex, view: View): boolean {
+  const seen = seat === state.self ? state.seenIn : (state.activity.get(seat)?.view ?? 0);
+  const isOld = state.enteredAt - (state.verifiedAt.get(seat) ?? Number.NEGATIVE_INFINITY) >= vouchMs / 2;
+  return isCurrentView(state, view) && (view - seen >= 2 || isOld);
+}
+
+/** Returns whether the member was seen so recently that the aggregators' next finalization will show it in time. */
+function isSeenByAggregators({ state, time }: Draft, seat: SeatIndex, view: View): boolean {
+  const last = state.activity.get(seat);
+  if (!last || !usesAggregators(state.config)) return false;
+  return (
+    view - last.view < maxUnseenViews - 1 && time.monotonic - last.at < vouchMs + state.config.parameters.idleInterval
+  );
 }
 
 /** Counts an unverified vote as a sign of life, or has it verified first. Repeating an old vote proves nothing. */
 export function recordVoteActivity(draft: Draft, vote: Vote): void {
   const { state, time, effects } = draft;
   if (isVouchedFor(state, vote.signer, time.monotonic)) return recordActivity(draft, vote.signer, vote.view);
+  if (isSeenByAggregators(draft, vote.signer, vote.view)) return;
   if (isCurrentView(state, vote.view) || vote.view > (state.activity.get(vote.signer)?.view ?? 0))
     effects.push({ kind: "verify-activity", vote });
 }
@@ -30,7 +54,17 @@ export function onActivityVerified(draft: Draft, { epoch, signer, view }: Verifi
 
 /** Lets a current finalization vouch for its signers, so that most members need no verification of their own. */
 export function recordSigners(draft: Draft, { kind, view, signers }: Verified<Certificate>): void {
-  if (kind === "finalize" && isCurrentView(draft.state, view)) vouchFor(draft, signers);
+  const { state, time } = draft;
+  const isAggregated = usesAggregators(state.config);
+  // With aggregators BLS keys sign nullifications too, which show who is alive while nothing becomes final.
+  if (!(kind === "finalize" || (kind === "nullify" && isAggregated)) || !isCurrentView(state, view)) return;
+  vouchFor(draft, signers);
+  if (!isAggregated) return;
+  const activity = new Map(state.activity);
+  const seen = { at: time.monotonic, view, currentAt: time.monotonic };
+  for (const seat of signers) if ((activity.get(seat)?.view ?? 0) <= view) activity.set(seat, seen);
+  state.activity = activity;
+  if (view > state.seenIn && signers.some((seat) => seat === state.self)) state.seenIn = view;
 }
 
 function vouchFor({ state, time }: Draft, seats: readonly SeatIndex[]): void {
@@ -40,14 +74,19 @@ function vouchFor({ state, time }: Draft, seats: readonly SeatIndex[]): void {
 }
 
 /** A member that receives nothing, or whose messages arrive only through a faulty member, votes in views long past. */
-const isCurrentView = (state: State, view: View): boolean => view + state.config.parameters.silentViews >= state.view;
+const isCurrentView = (state: State, view: View): boolean => view + silentViewsOf(state) >= state.view;
+
+/** Signs of life that come through aggregators are some views old. */
+const silentViewsOf = ({ config }: State): number =>
+  config.parameters.silentViews + (usesAggregators(config) ? maxUnseenViews : 0);
 
 /** Records that the member signed something now, and the newest view that it signed for. */
 export function recordActivity(draft: Draft, from: SeatIndex, view: View): void {
   const { state, time } = draft;
   const last = state.activity.get(from);
   const isCurrent = isCurrentView(state, view);
-  if (isCurrent && last && from !== state.self) resetTimeoutOnRejoin(draft, last.currentAt);
+  if (isCurrent && last && from !== state.self && !isSeenByAggregators(draft, from, view))
+    resetTimeoutOnRejoin(draft, last.currentAt);
   // One vote for a view far ahead must not keep its member alive until then.
   const newest = toView(Math.max(last?.view ?? 0, Math.min(view, state.view + 1)));
   const currentAt = isCurrent || !last ? time.monotonic : last.currentAt;
@@ -77,7 +116,7 @@ export function isLeaderSilent(state: State, now: number, timeout: number): bool
   const { leader } = roundOf(state, state.view);
   const last = state.activity.get(leader);
   if (leader === state.self || last === undefined || now - last.at <= timeout) return false;
-  if (state.view - last.view > state.config.parameters.silentViews) return true;
+  if (state.view - last.view > silentViewsOf(state)) return true;
   for (let view = last.view + 1; view < state.view; view++)
     if (roundOf(state, toView(view)).leader === leader) return true;
   return false;

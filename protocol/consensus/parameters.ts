@@ -14,7 +14,7 @@ export interface ParameterRow {
   readonly name: keyof Parameters;
   /** Inclusive bounds of a number, or the allowed words. */
   readonly range: readonly [number, number] | readonly string[];
-  readonly unit: "ms" | "blocks" | "views" | "batches" | "reveals" | "";
+  readonly unit: "ms" | "blocks" | "views" | "batches" | "reveals" | "members" | "";
   readonly scope: ParameterScope;
   readonly help: string;
 }
@@ -85,6 +85,13 @@ export const parameterTable: readonly ParameterRow[] = [
     help: "Members skip a leader at once if it has signed nothing for one timeout, and for more than this many views or in its own last turn.",
   },
   {
+    name: "aggregators",
+    range: [0, 8],
+    unit: "members",
+    scope: "governed",
+    help: "Number of members that collect each view's votes in a swarm of more than 16. With 0, every vote goes to every member.",
+  },
+  {
     name: "suspectBlocks",
     range: [1, 10_000],
     unit: "blocks",
@@ -97,6 +104,13 @@ export const parameterTable: readonly ParameterRow[] = [
     unit: "ms",
     scope: "governed",
     help: "Shortest time without a region's signature after which it is suspected.",
+  },
+  {
+    name: "reputationMargin",
+    range: [0, 60_000],
+    unit: "ms",
+    scope: "governed",
+    help: "With 0, leader reputation is off. Otherwise a leader loses points when its view exceeds the usual duration by half, and by more than this.",
   },
   {
     name: "epochBlocks",
@@ -138,8 +152,10 @@ export const operatorRanges: { readonly [Name in keyof Parameters]?: readonly [n
   maxClockDrift: [500, 1_000],
   maxBlockBatches: [16, 320],
   maxExecutionLag: [16, 1_000],
+  aggregators: [2, 8],
   suspectBlocks: [4, 16],
   suspectAfter: [500, 5_000],
+  reputationMargin: [0, 1_000],
   epochBlocks: [1_000, 1_000_000],
   checkpointInterval: [100, 100_000],
   revealInterval: [4, 256],
@@ -158,8 +174,10 @@ export const defaultParameters: Parameters = {
   hintTimeout: 50,
   maxExecutionLag: 64,
   silentViews: 3,
+  aggregators: 4,
   suspectBlocks: 4,
   suspectAfter: 1_000,
+  reputationMargin: 100,
   epochBlocks: 100_000,
   checkpointInterval: 1_000,
   revealInterval: 32,

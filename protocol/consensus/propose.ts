@@ -1,12 +1,14 @@
 /** The leader's turn (rule 0): what to propose on which parent, and how long to wait for something to propose. */
 
 import { selectBatches, unorderedBatches } from "./batch-index.ts";
-import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
+import { ancestry, justifiedParent, mustClose, type Parent } from "./block-tree.ts";
 import { fetchBlock, fetchViews } from "./certificate-handling.ts";
 import { isOrder } from "./governance-transaction-header.ts";
 import { selectGovernance } from "./governance-transaction-selection.ts";
-import { isRegionPresent, requiredRegion } from "./region-coverage.ts";
+import { regionsIn } from "./region-bitmap.ts";
+import { isRegionPresent } from "./region-coverage.ts";
 import { type Draft, maySign, newestExecuted, roundOf, type State, updateRound } from "./state.ts";
+import { reportTurn } from "./turn-timing.ts";
 import type { Block, Body, CoverageChange, Header } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";
 import { currentTimeout, isOverdue } from "./view-timers.ts";
@@ -46,10 +48,7 @@ export function proposeCurrent(draft: Draft): void {
 
   const { config } = state;
   const height = parent.closing ? parent.height : toHeight(parent.height + 1);
-  const closing =
-    parent.closing ||
-    body.governance.some((t) => t.closesEpoch) ||
-    height === config.anchor.height + config.parameters.epochBlocks;
+  const closing = parent.closing || mustClose(state, parent, pair.rootHeight, body);
   const header: Omit<Header, "bodyHash" | "reveal"> = {
     chainId: config.chainId,
     epoch: config.epoch,
@@ -61,6 +60,7 @@ export function proposeCurrent(draft: Draft): void {
     proposer: round.leader,
     closing,
     ...pair,
+    ...reportTurn(state),
   };
   updateRound(draft, state.view, { own: { ...round.own, proposed: true } });
   state.idleDeadline = undefined;
@@ -107,6 +107,9 @@ function selectStateRoot(state: State, parent: Parent): Pick<Header, "rootHeight
   return next ? { rootHeight: next.height, root: next.root } : { rootHeight: parent.rootHeight, root: parent.root };
 }
 
+/** More names of regions may not fit into a body that is full of batches and governance. */
+const maxRegionsBesideGovernance = 64;
+
 function fillBody(state: State, parent: Parent, chain: readonly Block[], lagging: boolean, now: number): Body {
   const { parameters } = state.config;
   const batches = lagging
@@ -115,25 +118,29 @@ function fillBody(state: State, parent: Parent, chain: readonly Block[], lagging
         unorderedBatches(state, parent.hash).filter((entry) => entry.readyAt <= now),
         parameters.maxBlockBatches,
       ).map((entry) => entry.batch);
-  return { batches, governance: selectGovernance(state, parent.hash, chain), coverage: coverageChanges(state, chain) };
+  const coverage = coverageChanges(state, chain);
+  const hasRoom = coverage.every(({ regions }) => regions.length <= maxRegionsBesideGovernance);
+  return { batches, governance: hasRoom ? selectGovernance(state, parent.hash, chain) : [], coverage };
 }
 
 /**
- * Returns the mode change that a quorum asks for in the current mode, unless a block of this chain already carries one.
+ * Returns the largest change that a quorum asks for in the current mode, unless a block of this chain carries one.
  */
 function coverageChanges(state: State, chain: readonly Block[]): readonly CoverageChange[] {
   const current = newestExecuted(state)?.coverage;
   if (!current || chain.some((block) => block.body.coverage.length > 0)) return [];
-  for (const certificate of state.coverage.proven) {
-    if (certificate.modeSeq !== current.modeSeq) continue;
-    const region = requiredRegion(state.config, certificate.region);
-    if (region === undefined) continue;
-    const degraded = current.degraded.includes(region);
-    if (certificate.kind === "suspect" && !degraded && !isRegionPresent(state.coverage, state.config, region))
-      return [{ kind: "degrade-region", region, certificate }];
-    if (certificate.kind === "sight" && degraded) return [{ kind: "restore-region", region, certificate }];
-  }
-  return [];
+  const isDegraded = (region: string) => current.degraded.includes(region);
+  const isSilent = (region: string) => !isDegraded(region) && !isRegionPresent(state.coverage, state.config, region);
+  const changes = state.coverage.proven.flatMap((certificate): CoverageChange[] => {
+    if (certificate.modeSeq !== current.modeSeq || certificate.epoch !== state.config.epoch) return [];
+    const regions = regionsIn(state.config, certificate.regions);
+    if (certificate.kind === "suspect" && regions.every(isSilent))
+      return [{ kind: "degrade-region", regions, certificate }];
+    return certificate.kind === "sight" && regions.every(isDegraded)
+      ? [{ kind: "restore-region", regions, certificate }]
+      : [];
+  });
+  return changes.sort((a, b) => b.regions.length - a.regions.length).slice(0, 1);
 }
 
 /** Returns how long to wait for batches before an empty block, in milliseconds; 0 when an empty block is due. */

@@ -88,7 +88,7 @@ describe("regions", () => {
   test("a region is suspected after its blocks and its time, not before", () => {
     const silent = (blocks: number) => settledAfter(Array.from({ length: blocks }, () => ["", [0, 1, 2]] as const));
     expect(regionBallots(silent(3), config, healthy)).toEqual([]);
-    expect(regionBallots(silent(4), config, healthy)).toEqual([{ kind: "suspect", region: "eu-north" }]);
+    expect(regionBallots(silent(4), config, healthy)).toEqual([{ kind: "suspect", regions: ["eu-north"] }]);
     const slower = { ...config, parameters: { ...config.parameters, suspectAfter: 60_000 } };
     expect(regionBallots(silent(4), slower, healthy)).toEqual([]);
   });
@@ -101,7 +101,7 @@ describe("regions", () => {
       );
     const state = { modeSeq: 1, degraded: ["eu-north"] };
     expect(regionBallots(back(3), config, state)).toEqual([]);
-    expect(regionBallots(back(4), config, state)).toEqual([{ kind: "sight", region: "eu-north" }]);
+    expect(regionBallots(back(4), config, state)).toEqual([{ kind: "sight", regions: ["eu-north"] }]);
     expect(regionBallots(back(4), config, { ...state, modeSeq: 2 })).toHaveLength(1);
   });
 

@@ -2,16 +2,14 @@
  * Tracks regions: which final blocks are settled, and which regions settlement waits for
  * (internals/consensus.md, Coverage). Coverage delays settlement and never weakens a quorum.
  */
-import { sha256 } from "@noble/hashes/sha2.js";
-import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
+
 import { lateViews } from "./parameters.ts";
+import { regionsIn } from "./region-bitmap.ts";
 import type {
   Block,
   CoverageState,
-  Digest,
   EpochConfig,
   Height,
-  Parameters,
   RegionBallot,
   RegionCertificate,
   RegionVote,
@@ -110,20 +108,6 @@ export function initialCoverage(config: EpochConfig, previous: CoverageTracker |
     proven: [],
     cast: new Map(),
   };
-}
-
-/** Returns the digest that a `suspect` or `sight` ballot carries in place of a block's. */
-export function regionDigest(region: string): Digest {
-  return digest(bytesToHex(sha256(utf8ToBytes(`validator-swarm/v1/region${region}`))));
-}
-
-/** Returns the required region with this digest; undefined if there is none. */
-export function requiredRegion({ coverage }: EpochConfig, named: Digest): string | undefined {
-  return Object.keys(coverage.requiredRegions).find((region) => regionDigest(region) === named);
-}
-
-export function regionsOf(config: EpochConfig): readonly string[] {
-  return [...new Set(config.members.map((member) => member.region))].sort();
 }
 
 /** Returns the signers' power in each region. */
@@ -284,13 +268,13 @@ function newOutage(last: Outage | undefined, time: number): Outage {
  * Returns whether a degraded region signs again and may be required. The more often it failed lately, the longer it
  * stays degraded: settlement waits for `suspectAfter` each time, and a faulty member could fail for ever.
  */
-function hasRecovered({ times, began, signed, signedAt }: Outage, { suspectBlocks }: Parameters): boolean {
-  return signed >= suspectBlocks && signedAt - began >= Math.min(minOutageMs * 2 ** (times - 1), maxOutageMs);
+function hasRecovered({ times, began, signed, signedAt }: Outage, blocks: number): boolean {
+  return signed >= blocks && signedAt - began >= Math.min(minOutageMs * 2 ** (times - 1), maxOutageMs);
 }
 
 /** Returns the key under which a `suspect` or `sight` ballot is stored. */
-export function regionKey({ kind, modeSeq, region }: Pick<RegionBallot, "kind" | "modeSeq" | "region">): string {
-  return `${kind} ${modeSeq} ${region}`;
+export function regionKey({ kind, modeSeq, regions }: Pick<RegionBallot, "kind" | "modeSeq" | "regions">): string {
+  return `${kind} ${modeSeq} ${regions}`;
 }
 
 /**
@@ -300,9 +284,9 @@ export function regionKey({ kind, modeSeq, region }: Pick<RegionBallot, "kind" |
 function withdrawSuspicions(tracker: CoverageTracker, config: EpochConfig): CoverageTracker {
   const { slots, proven, cast } = tracker;
   if (slots.size + proven.length + cast.size === 0) return tracker;
-  const present = regionsOf(config).filter((region) => isRegionPresent(tracker, config, region));
-  const names = present.map((region) => `${regionDigest(region)}`);
-  const stands = (key: string) => !key.startsWith("suspect") || !names.some((name) => key.endsWith(name));
+  const isPresent = (region: string) => isRegionPresent(tracker, config, region);
+  const stands = (key: string) =>
+    !key.startsWith("suspect") || !regionsIn(config, digest(key.slice(-64))).some(isPresent);
   return {
     ...tracker,
     slots: new Map([...slots].filter(([key]) => stands(key))),
@@ -349,28 +333,38 @@ export function isSuspecting({ cast }: CoverageTracker): boolean {
 
 interface RegionMode {
   readonly kind: RegionBallot["kind"];
-  readonly region: string;
+  readonly regions: readonly string[];
 }
 
 /**
- * Returns the ballots that this member would cast now, sorted by region: `suspect` for silent regions, `sight` for
- * degraded ones that are back.
+ * Returns the ballots that this member would cast now: one `suspect` for all silent regions, one `sight` for all
+ * degraded ones that are back. Faulty members can keep these lists different among correct members, so a region that
+ * is overdue also gets a ballot of its own.
  */
 export function regionBallots(
   tracker: CoverageTracker,
   config: EpochConfig,
-  current: CoverageState,
+  { degraded }: CoverageState,
 ): readonly RegionMode[] {
-  const ballots: RegionMode[] = [];
-  for (const region of Object.keys(config.coverage.requiredRegions).sort()) {
-    if (current.degraded.includes(region)) {
-      const outage = tracker.outages.get(region);
-      if (outage && hasRecovered(outage, config.parameters)) ballots.push({ kind: "sight", region });
-      continue;
-    }
-    if (isMissing(tracker, config, region)) ballots.push({ kind: "suspect", region });
-  }
-  return ballots;
+  const { parameters, coverage } = config;
+  const silent = Object.keys(coverage.requiredRegions).filter(
+    (region) => !degraded.includes(region) && isMissing(tracker, config, region),
+  );
+  const isBack = (region: string, blocks: number) => {
+    const outage = tracker.outages.get(region);
+    return outage !== undefined && hasRecovered(outage, blocks);
+  };
+  const back = degraded.filter((region) => isBack(region, parameters.suspectBlocks));
+  return [
+    ...ballotsFor("suspect", silent.sort(), (region) => isMissing(tracker, config, region, 2)),
+    ...ballotsFor("sight", back, (region) => isBack(region, parameters.suspectBlocks + lateViews)),
+  ];
+}
+
+function ballotsFor(kind: RegionMode["kind"], regions: readonly string[], isOverdue: (region: string) => boolean) {
+  if (regions.length === 0) return [];
+  const alone = regions.length > 1 ? regions.filter(isOverdue) : [];
+  return [{ kind, regions }, ...alone.map((region) => ({ kind, regions: [region] }))];
 }
 
 /** Drops votes and proofs of other modes: each names its modeSeq and is void once the mode changes. */

@@ -1,6 +1,7 @@
 /** A region whose members vote in time is never degraded, whatever one member or a restart does. */
 import { describe, expect, test } from "vitest";
-import { regionDigest, regionKey } from "./region-coverage.ts";
+import { regionBitmap } from "./region-bitmap.ts";
+import { regionKey } from "./region-coverage.ts";
 import { recover } from "./restart-recovery.ts";
 import { asVerified, hashOf } from "./testing/cluster.ts";
 import {
@@ -28,7 +29,7 @@ const suspicion = (by: SeatIndex, of: SeatIndex): RegionVote => ({
   kind: "suspect",
   epoch: config.epoch,
   modeSeq: 0,
-  region: regionDigest(regionOf(of)),
+  regions: regionBitmap(config, [regionOf(of)]),
   signer: by,
   signature: new Uint8Array(96),
 });
@@ -110,7 +111,7 @@ describe("suspicions", () => {
     const { signer: _, ...ballot } = suspicion(b, a);
     const change = {
       kind: "degrade-region",
-      region: regionOf(a),
+      regions: [regionOf(a)],
       certificate: { ...ballot, signers: [b, c, self] },
     } as const;
     const degrading = childOf(last, { body: { coverage: [change] } });

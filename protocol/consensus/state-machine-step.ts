@@ -20,7 +20,7 @@ import { onShareTimer } from "./certificate-relay.ts";
 import { carryOverClocks, noStall, recordClockSample } from "./clock-skew.ts";
 import { dropGovernance, poolGovernance } from "./governance-transaction-selection.ts";
 import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
-import { onActivityVerified, recordActivity } from "./member-activity.ts";
+import { recordActivity } from "./member-activity.ts";
 import { initialPacemaker, observeRoundTrip } from "./pacemaker.ts";
 import { lateViews } from "./parameters.ts";
 import { proposeCurrent } from "./propose.ts";
@@ -52,6 +52,7 @@ import type {
 import { view as toView } from "./types.ts";
 import type { Round } from "./view-state.ts";
 import { onResendTimer, onViewTimer, rebroadcastRecent, updateViewTimers } from "./view-timers.ts";
+import { onAggregationTimer } from "./vote-routing.ts";
 import { computeThresholds } from "./voting-power.ts";
 import {
   dropForgedVote,
@@ -61,6 +62,7 @@ import {
   nullifyCurrent,
   onConflictingVoteRefused,
   onConflictingVoteVerified,
+  onVoteVerifiedAlone,
   receiveVote,
 } from "./voting-rules.ts";
 
@@ -110,12 +112,16 @@ export function startEpoch(
     executed: [executed],
     coverage: initialCoverage(config, previous?.coverage),
     pacemaker: { ...(previous?.pacemaker ?? initialPacemaker), roundTrips: new Map() },
+    turns: { recent: previous?.turns.recent ?? [] },
     pacedFrom: toView(0),
     finalAt: 0,
     graceViews: new Set(),
     lateness: new Map(),
     shareAt: undefined,
     refutedAt: undefined,
+    deadlines: [],
+    seenIn: toView(0),
+    forgers: new Set(),
     activity: new Map(),
     gone: new Set(),
     verifiedAt: new Map(),
@@ -182,7 +188,7 @@ function handleInput(draft: Draft, input: Input): void {
     case "vote-refused":
       return onConflictingVoteRefused(draft, input.vote);
     case "activity-verified":
-      return onActivityVerified(draft, input.vote);
+      return onVoteVerifiedAlone(draft, input.vote);
     case "activity-refused":
       return dropForgedVote(draft, input.vote);
     case "batch-held":
@@ -241,6 +247,7 @@ function recordMeasurement(draft: Draft, input: Measurement): void {
 function onTimer(draft: Draft, { timer, view }: Extract<Input, { kind: "timer" }>): void {
   // `gather` belongs to no single view and only makes the rules run.
   if (timer === "gather") return;
+  if (timer === "aggregation") return onAggregationTimer(draft);
   if (timer === "share") return onShareTimer(draft);
   if (view !== draft.state.view) return ignoreInput(draft, "timer-of-another-view");
   if (timer === "view") onViewTimer(draft);
@@ -367,12 +374,15 @@ function isAwaited(state: State, hash: Digest): boolean {
 
 function onExecuted(
   draft: Draft,
-  { height, root, coverage, lacking = [] }: Extract<Input, { kind: "executed" }>,
+  { height, root, coverage, closesEpoch, lacking = [] }: Extract<Input, { kind: "executed" }>,
 ): void {
   const { state } = draft;
   if (height <= (newestExecuted(state)?.height ?? -1)) return ignoreInput(draft, "executed-known");
   const oldest = oldestRootNeeded(state);
-  state.executed = [...state.executed.filter((entry) => entry.height >= oldest), { height, root, coverage }];
+  state.executed = [
+    ...state.executed.filter((entry) => entry.height >= oldest),
+    { height, root, coverage, closesEpoch },
+  ];
   state.coverage = pruneOtherModes(state.coverage, coverage.modeSeq);
   pruneAwaitedBatches(draft, height, lacking);
   for (const round of state.rounds.values()) {

@@ -87,6 +87,30 @@ export interface ClockSample {
   readonly at: number;
 }
 
+/** When an own vote falls back to all members, or (`gather`) when finalize votes stop waiting for more. */
+export interface Deadline {
+  readonly kind: "notarize" | "finalize" | "gather";
+  readonly view: View;
+  readonly block: Digest;
+  /** Monotonic time, ms. */
+  readonly at: number;
+}
+
+/** A leader's view as this member timed it (`turn-timing.ts`). */
+export interface Turn {
+  readonly leader: SeatIndex;
+  readonly milliseconds: number;
+  /** Size of the block's batches. */
+  readonly bytes: number;
+}
+
+interface TurnTiming {
+  /** The newest turns that ended with a block. */
+  readonly recent: readonly Turn[];
+  /** Delay of the view before the current one, ms; undefined if it says nothing about its leader. */
+  readonly delay?: number | undefined;
+}
+
 export interface State {
   readonly config: EpochConfig;
   readonly totals: PowerThresholds;
@@ -124,6 +148,7 @@ export interface State {
   readonly executed: readonly ExecutedState[];
   readonly coverage: CoverageTracker;
   readonly pacemaker: Pacemaker;
+  readonly turns: TurnTiming;
   /** Timeouts double from this view on, or from the finalized one if that is later (`view-timers.ts`). */
   readonly pacedFrom: View;
   /** Monotonic time when a block last became final here. */
@@ -139,6 +164,12 @@ export interface State {
   readonly shareAt: number | undefined;
   /** Monotonic time when this member last sent a finalization because others had suspected one of its regions. */
   readonly refutedAt: number | undefined;
+  /** Earliest first, at most one of each kind per view. Empty without aggregators. */
+  readonly deadlines: readonly Deadline[];
+  /** The newest view in which all members could see this one vote: in a certificate, or by a vote sent to all. */
+  readonly seenIn: View;
+  /** Members that sent a bad signature in this epoch. With aggregators their votes are verified one by one. */
+  readonly forgers: ReadonlySet<SeatIndex>;
   /** What each member signed last. */
   readonly activity: ReadonlyMap<SeatIndex, MemberActivity>;
   /** Monotonic time when a fresh signature of each member was last verified (`member-activity.ts`). */

@@ -65,12 +65,16 @@ export interface Parameters {
   readonly suspectBlocks: number;
   /** spanning at least this much time, carries its signature. */
   readonly suspectAfter: number;
+  /** A turn whose reported delay exceeds this lowers its leader's score. 0: no leader reputation. */
+  readonly reputationMargin: number;
   readonly epochBlocks: number;
   readonly checkpointInterval: number;
   /** Blocks of views divisible by this carry the leader's reveal. */
   readonly revealInterval: number;
   /** Fewer reveals than this in an epoch hash its beacon forward instead of mixing. */
   readonly minReveals: number;
+  /** Members that collect each view's votes in a large set; 0: every vote goes to every member. */
+  readonly aggregators: number;
 }
 
 /** `(group, minimum power)` pairs over the signers of a finalization. */
@@ -108,6 +112,8 @@ export interface EpochConfig {
   readonly peerVotes?: boolean;
   /** Seats that equivocated and still have power. They lead no view. Absent if there are none. */
   readonly convicted?: readonly SeatIndex[];
+  /** Seats with a poor reputation as leaders, at most F power. They lead few views. Absent if there are none. */
+  readonly demoted?: readonly SeatIndex[];
   /** Seeds `leader(epoch, view)`. */
   readonly beacon: Digest;
   /** Number of views in earlier epochs whose leaders were drawn from the same beacon; absent if none. */
@@ -142,10 +148,11 @@ export interface ZoneCertificate {
   readonly signature: Uint8Array;
 }
 
-/** A change of a region's mode, proven by a quorum of suspicions or, for its return, of sightings. */
+/** A change of regions' mode, proven by a quorum of suspicions or, for their return, of sightings. */
 export interface CoverageChange {
   readonly kind: "degrade-region" | "restore-region";
-  readonly region: string;
+  /** Sorted, as the certificate names them. */
+  readonly regions: readonly string[];
   readonly certificate: RegionCertificate;
 }
 
@@ -187,6 +194,8 @@ export interface Header {
   readonly trail?: TrailHead | undefined;
   /** The newest protocol version that the proposer knows; absent if that is in force. */
   readonly protocol?: number | undefined;
+  /** Delay of the previous view as the proposer measured it, ms, at least 1 (`turn-timing.ts`); absent: no report. */
+  readonly turnDelay?: number | undefined;
 }
 
 export interface Body {
@@ -218,14 +227,14 @@ export interface Vote extends Ballot {
   readonly signature: Uint8Array;
 }
 
-/** The signed content of a vote on a region: it is silent (`suspect`) or signs again (`sight`). It belongs to no view. */
+/** The signed content of a vote on regions: they are silent (`suspect`) or sign again (`sight`). It belongs to no view. */
 export interface RegionBallot {
   readonly kind: "suspect" | "sight";
   readonly epoch: Epoch;
   /** The number of mode changes before this vote. The vote counts only for the next change. */
   readonly modeSeq: number;
-  /** Hash of the region's name (`region-coverage.ts`). */
-  readonly region: Digest;
+  /** Bitmap over the epoch's required regions (`region-bitmap.ts`). */
+  readonly regions: Digest;
 }
 
 export type RegionVote = RegionBallot & Pick<Vote, "signer" | "signature">;
@@ -284,15 +293,17 @@ export interface Time {
 /**
  * `view`: the view's deadline. `idle`: a leader's wait for payload is over. `resend`: send messages again that may have
  * been lost. `gather`: the wait for finalize votes beyond the quorum is over. `share`: send certificates collected here
- * to members that may lack them.
+ * to members that may lack them. `aggregation`: a deadline of voting through aggregators has passed.
  */
-export type Timer = "view" | "idle" | "resend" | "gather" | "share";
+export type Timer = "view" | "idle" | "resend" | "gather" | "share" | "aggregation";
 
 /** The chain's state after the block at a height, as far as the core needs it. */
 export interface ExecutedState {
   readonly height: Height;
   readonly root: Digest;
   readonly coverage: CoverageState;
+  /** True if a block that names this root closes the epoch, to change the demoted seats. */
+  readonly closesEpoch?: boolean | undefined;
 }
 
 /** Every input of the core. `from` is the sender's seat, authenticated by the network. */
@@ -360,6 +371,7 @@ export type Input =
       readonly height: Height;
       readonly root: Digest;
       readonly coverage: CoverageState;
+      readonly closesEpoch?: boolean | undefined;
       readonly lacking?: readonly Digest[];
     }
   | { readonly kind: "timer"; readonly timer: Timer; readonly view: View }
@@ -379,6 +391,9 @@ export type Broadcast =
   | { readonly kind: "region-vote"; readonly vote: RegionVote }
   | { readonly kind: "proposal"; readonly proposal: Proposal };
 
+/** Recipients of a message: these members, or all peers over gossipsub. Without a route it goes to all peers. */
+export type Route = readonly SeatIndex[] | "gossip";
+
 /** Reasons for a nullify vote. */
 export type NullifyReason = "timeout" | "invalid-proposal" | "leader-equivocated" | "leader-silent" | "leader-gone";
 
@@ -393,6 +408,7 @@ export type Effect =
       readonly ballot: Ballot;
       readonly block: Block | undefined;
       readonly reason: NullifyReason | undefined;
+      readonly to?: Route;
     }
   /** Sign, return as input `region-vote`, send. Votes on regions never contradict each other, so nothing is persisted. */
   | { readonly kind: "cast-region"; readonly ballot: RegionBallot }
@@ -417,7 +433,7 @@ export type Effect =
   | { readonly kind: "verify-activity"; readonly vote: Vote }
   /** Store the certificate. The core doesn't wait for it, because a certificate can be collected again. */
   | { readonly kind: "keep-certificate"; readonly certificate: Verified<Certificate> }
-  | { readonly kind: "broadcast"; readonly message: Broadcast }
+  | { readonly kind: "broadcast"; readonly message: Broadcast; readonly to?: Route }
   | { readonly kind: "set-timer"; readonly timer: Timer; readonly view: View; readonly milliseconds: number }
   | { readonly kind: "clear-timer"; readonly timer: Timer }
   /** Fetch the batches from `from` first, then from anyone, until they are held. Each batch is asked for once. */
@@ -452,7 +468,11 @@ export type Observation =
       readonly leader: SeatIndex;
       readonly blocks: number;
       readonly clockOffset?: number | undefined;
+      /** Whether this member collects the view's votes; absent if all members do. */
+      readonly aggregates?: boolean;
     }
+  /** A vote went to all members, because no aggregator's certificate answered it in time. */
+  | { readonly kind: "vote-fallback"; readonly view: View }
   | { readonly kind: "proposed"; readonly view: View; readonly block: Digest }
   | { readonly kind: "notarized"; readonly view: View; readonly block: Digest }
   | { readonly kind: "nullified"; readonly view: View }

@@ -44,6 +44,8 @@ export interface Round {
   readonly finalization: Verified<Certificate> | undefined;
   /** Second votes that contradict the recorded ones, until both signatures are checked. One per member. */
   readonly conflicts: ReadonlyMap<SeatIndex, { readonly first: Vote; readonly second: Vote; readonly checked: number }>;
+  /** When a vote was last answered with its certificate, monotonic ms. */
+  readonly answeredAt?: ReadonlyMap<`${Vote["kind"]} ${SeatIndex}`, number>;
 }
 
 const noVotes: ReadonlyMap<SeatIndex, Vote> = new Map();

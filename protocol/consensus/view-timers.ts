@@ -1,5 +1,6 @@
 /** The view's timers: when the view times out, how long it may idle, and when messages are sent again. */
 
+import { usesAggregators } from "./aggregators.ts";
 import { dueSince } from "./batch-index.ts";
 import { justifiedParent, type Parent } from "./block-tree.ts";
 import { selectGovernance } from "./governance-transaction-selection.ts";
@@ -8,6 +9,7 @@ import { viewTimeout } from "./pacemaker.ts";
 import { type Draft, maySign, roundOf, type State } from "./state.ts";
 import type { Broadcast, View } from "./types.ts";
 import { view as toView } from "./types.ts";
+import { fallbackMs, isUnanswered, resendRecipients } from "./vote-routing.ts";
 import { powerOf } from "./voting-power.ts";
 import { abandonView } from "./voting-rules.ts";
 
@@ -60,7 +62,9 @@ function computeViewDeadline(draft: Draft): number {
   if (idle === undefined || idle <= time.monotonic) {
     // The timeout starts with the first reason to propose; a second reason does not restart it.
     state.busyFrom ??= Math.max(state.enteredAt, Math.min(idle ?? time.monotonic, time.monotonic));
-    return state.busyFrom + currentTimeout(state);
+    // Failed aggregators must not cost a correct leader its view.
+    const fallback = roundOf(state, state.view).own.notarize === undefined ? 0 : fallbackMs(state);
+    return state.busyFrom + currentTimeout(state) + fallback;
   }
   state.busyFrom = undefined;
   return idle + currentTimeout(state);
@@ -140,7 +144,9 @@ export function onResendTimer(draft: Draft): void {
 /** Sends again what a peer may have missed: own votes, and the certificates that lead to this view. */
 export function rebroadcastRecent(draft: Draft, views = firstResendViews): void {
   const { state, effects } = draft;
-  const broadcast = (message: Broadcast) => effects.push({ kind: "broadcast", message });
+  const to = resendRecipients(state);
+  const broadcast = (message: Broadcast) =>
+    effects.push({ kind: "broadcast", message, ...(to && message.kind === "certificate" && { to }) });
   if (state.finalized.certificate) broadcast({ kind: "certificate", certificate: state.finalized.certificate });
   for (const view of newestViews(state, views)) {
     const round = roundOf(state, view);
@@ -148,7 +154,7 @@ export function rebroadcastRecent(draft: Draft, views = firstResendViews): void 
     if (round.nullification) broadcast({ kind: "certificate", certificate: round.nullification });
     for (const kind of ["notarize", "nullify", "finalize"] as const) {
       const own = state.self === undefined ? undefined : round.votes[kind].get(state.self);
-      if (own) broadcast({ kind: "vote", vote: own });
+      if (own && (!usesAggregators(state.config) || isUnanswered(state, own))) broadcast({ kind: "vote", vote: own });
     }
     if (round.own.proposed && round.proposal) broadcast({ kind: "proposal", proposal: round.proposal });
   }

@@ -1,10 +1,11 @@
 /** Casts this member's votes (rules 1 to 5) and handles the others'. */
 
+import { usesAggregators } from "./aggregators.ts";
 import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } from "./batch-index.ts";
 import { ancestry, validateProposal } from "./block-tree.ts";
 import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificate-handling.ts";
 import { judgeBlockTime } from "./clock-skew.ts";
-import { recordVoteActivity } from "./member-activity.ts";
+import { onActivityVerified, recordVoteActivity } from "./member-activity.ts";
 import { lateViews } from "./parameters.ts";
 import { addsCoverage } from "./region-coverage.ts";
 import { type Draft, earlyViews, ignoreInput, maySign, roundOf, type State, updateRound } from "./state.ts";
@@ -12,6 +13,7 @@ import type { Ballot, Block, NullifyReason, SeatIndex, Verified, View, Vote, Vot
 import { view as toView, zeroDigest } from "./types.ts";
 import { allowedByOwnVotes, findConflictingVote, type Round, withOwnVote } from "./view-state.ts";
 import { measureLateness } from "./vote-grace-period.ts";
+import { answerFallback, routeVote } from "./vote-routing.ts";
 
 /** Maximum time that a finalize vote waits for payments of earlier blocks. */
 const maxPayloadWaitMs = 1_000;
@@ -23,7 +25,8 @@ function castVote(draft: Draft, kind: VoteKind, view: View, block: Block | undef
   const ballot: Ballot = { kind, epoch: state.config.epoch, view, block: block?.hash ?? zeroDigest };
   if (!maySign(state) || !allowedByOwnVotes(round.own, ballot)) return false;
   updateRound(draft, view, { own: withOwnVote(round.own, ballot) });
-  effects.push({ kind: "cast", ballot, block, reason });
+  const to = routeVote(draft, ballot);
+  effects.push({ kind: "cast", ballot, block, reason, ...(to && { to }) });
   return true;
 }
 
@@ -131,7 +134,22 @@ export function receiveVote(draft: Draft, from: SeatIndex, vote: Vote): void {
   const { state } = draft;
   if (vote.epoch !== state.config.epoch) return ignoreInput(draft, "vote-of-another-epoch");
   if (vote.signer !== from || !state.config.members[vote.signer]) return ignoreInput(draft, "vote-not-by-its-sender");
-  recordVoteActivity(draft, vote);
+  answerFallback(draft, vote);
+  const isSuspect = state.forgers.has(from);
+  if (!isSuspect) recordVoteActivity(draft, vote);
+  recordVote(draft, vote, isSuspect);
+}
+
+/** Counts a genuine vote as a sign of life. That of a former forger may now enter a sum. */
+export function onVoteVerifiedAlone(draft: Draft, vote: Verified<Vote>): void {
+  const { config, forgers } = draft.state;
+  onActivityVerified(draft, vote);
+  if (vote.epoch === config.epoch && forgers.has(vote.signer)) recordVote(draft, vote, false);
+}
+
+/** `isSuspect`: the vote is verified first, because finding one bad signature in a sum takes a dozen verifications. */
+function recordVote(draft: Draft, vote: Vote, isSuspect: boolean): void {
+  const { state } = draft;
   if (vote.view > state.view + earlyViews) return ignoreInput(draft, "vote-too-early");
   const tooLate =
     vote.kind === "finalize" ? vote.view < state.finalized.view - lateViews : vote.view <= state.finalized.view;
@@ -143,7 +161,9 @@ export function receiveVote(draft: Draft, from: SeatIndex, vote: Vote): void {
   const other = findConflictingVote(round, vote);
   // The first vote stays: replacing it could let one round reach a quorum twice.
   if (other) return checkConflict(draft, round, other, vote);
+  if (isSuspect) return void draft.effects.push({ kind: "verify-activity", vote });
   updateRound(draft, vote.view, { votes: { ...round.votes, [vote.kind]: new Map(slot).set(vote.signer, vote) } });
+  if (usesAggregators(state.config)) return assembleIfQuorum(draft, vote);
   if (vote.kind === "finalize") measureLateness(draft, vote);
   if (vote.kind === "finalize" && round.finalization?.block === vote.block) {
     if (addsCoverage(state.config, round.finalization.signers, vote.signer)) {
@@ -195,7 +215,9 @@ export function dropVotes(
   ballot: Pick<Ballot, "kind" | "view" | "block">,
   bad: readonly SeatIndex[],
 ): void {
-  const round = roundOf(draft.state, ballot.view);
+  const { state } = draft;
+  if (usesAggregators(state.config)) state.forgers = state.forgers.union(new Set(bad));
+  const round = roundOf(state, ballot.view);
   const slot = new Map(round.votes[ballot.kind]);
   for (const signer of bad) {
     if (slot.get(signer)?.block !== ballot.block) continue;

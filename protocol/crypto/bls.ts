@@ -4,6 +4,7 @@
  */
 import blst from "@chainsafe/blst";
 import { hexToBytes } from "@noble/hashes/utils.js";
+import { concat } from "../codec/binary-reader-writer.ts";
 import { ballotBytes, domain, revealBytes, signatureLength } from "../codec/certificate.ts";
 import type { Ballot, Epoch, EpochConfig, RegionBallot, SeatIndex, View, Vote } from "../consensus/types.ts";
 import { sha256 } from "./hash.ts";
@@ -17,8 +18,8 @@ export interface BlsSigner {
   /** Returns a signature of 96 bytes over a ballot of the chain. */
   signBallot(config: Pick<EpochConfig, "chainId">, ballot: Ballot | RegionBallot): Uint8Array;
   signReveal(config: Pick<EpochConfig, "chainId">, turn: { readonly epoch: Epoch; readonly view: View }): Uint8Array;
-  /** Proves that the signer holds the key, and binds it to the peer key. */
-  provePossession(peerKey: Uint8Array): Uint8Array;
+  /** Proves that the signer holds the key, and binds it to the peer key and the seal key, which follows the signature. */
+  provePossession(peerKey: Uint8Array, sealKey?: Uint8Array): Uint8Array;
 }
 
 /** Creates a signer from 32 bytes of entropy. */
@@ -34,20 +35,22 @@ export function blsSigner(entropy: Uint8Array): BlsSigner {
       return signature;
     },
     signReveal: ({ chainId }, turn) => key.sign(revealBytes(chainId, turn)).toBytes(),
-    provePossession: (peerKey) => key.sign(possessionBytes(publicKey, peerKey)).toBytes(),
+    provePossession: (peerKey, sealKey = new Uint8Array(0)) =>
+      concat(key.sign(possessionBytes(publicKey, peerKey, sealKey)).toBytes(), sealKey),
   };
 }
 
 /** Points of the ballots' signatures made here: a member adds its own to each finalization, and need not parse it. */
 const ownSignaturePoints = new WeakMap<Uint8Array, blst.Signature>();
 
-function possessionBytes(blsKey: Uint8Array, peerKey: Uint8Array): Uint8Array {
-  return sha256(domain("possession"), blsKey, peerKey);
+function possessionBytes(blsKey: Uint8Array, peerKey: Uint8Array, sealKey: Uint8Array): Uint8Array {
+  return sha256(domain("possession"), blsKey, peerKey, sealKey);
 }
 
 /** Returns whether the proof shows possession of the key, together with this peer key. */
 export function verifyPossession(blsKey: Uint8Array, peerKey: Uint8Array, proof: Uint8Array): boolean {
-  return verifyBls(blsKey, possessionBytes(blsKey, peerKey), proof);
+  const signed = possessionBytes(blsKey, peerKey, proof.subarray(signatureLength));
+  return verifyBls(blsKey, signed, proof.subarray(0, signatureLength));
 }
 
 /** Verifies one signature over 32 bytes. Returns false for malformed keys and signatures too. */

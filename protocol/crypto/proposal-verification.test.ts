@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { sealBlock } from "../codec/block.ts";
-import { regionDigest } from "../consensus/region-coverage.ts";
+import { regionBitmap } from "../consensus/region-bitmap.ts";
 import type { Body, CoverageChange, Header, Proposal, RegionBallot, RegionCertificate } from "../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { type BlockRules, signProposal, verifyProposal } from "./proposal-verification.ts";
@@ -50,7 +50,7 @@ function check(given: Proposal, change: Partial<BlockRules> = {}): string {
 }
 
 function certified(kind: "suspect" | "sight", region: string): RegionCertificate {
-  const ballot: RegionBallot = { kind, epoch: config.epoch, modeSeq: 0, region: regionDigest(region) };
+  const ballot: RegionBallot = { kind, epoch: config.epoch, modeSeq: 0, regions: regionBitmap(config, [region]) };
   const made = assembleCertificate(
     members,
     ballot,
@@ -62,7 +62,7 @@ function certified(kind: "suspect" | "sight", region: string): RegionCertificate
 
 const change = (fields: Partial<CoverageChange> = {}): CoverageChange => ({
   kind: "degrade-region",
-  region: "region-2",
+  regions: ["region-2"],
   certificate: certified("suspect", "region-2"),
   ...fields,
 });
@@ -111,7 +111,8 @@ describe("coverage changes", () => {
     expect(bearing(change({ kind: "restore-region", certificate: certified("sight", "region-2") }))).toBe("verified");
   });
   test.each<[string, CoverageChange]>([
-    ["of another region", change({ region: "region-1" })],
+    ["of another region", change({ regions: ["region-1"] })],
+    ["of one region more", change({ regions: ["region-2", "region-3"] })],
     ["of another kind", change({ kind: "restore-region" })],
     ["sighted, not suspected", change({ certificate: certified("sight", "region-2") })],
     ["replayed for another mode", change({ certificate: { ...certified("suspect", "region-2"), modeSeq: 1 } })],

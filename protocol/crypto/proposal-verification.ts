@@ -2,7 +2,7 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { type Ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { signedBytes } from "../codec/certificate.ts";
-import { regionDigest } from "../consensus/region-coverage.ts";
+import { regionsIn } from "../consensus/region-bitmap.ts";
 import type {
   CoverageChange,
   EpochConfig,
@@ -94,11 +94,13 @@ export function* verifyProposal(
   return { kind: "verified", proposal: proposal as Verified<Proposal> };
 }
 
-function provesChange(members: MemberKeys, { kind, region, certificate }: CoverageChange): boolean {
+function provesChange(members: MemberKeys, { kind, regions, certificate }: CoverageChange): boolean {
+  const named = regionsIn(members.config, certificate.regions);
   const expected = kind === "degrade-region" ? "suspect" : "sight";
   return (
     certificate.kind === expected &&
-    certificate.region === regionDigest(region) &&
+    named.length === regions.length &&
+    named.every((region, i) => region === regions[i]) &&
     verifyCertificate(members, certificate) !== undefined
   );
 }

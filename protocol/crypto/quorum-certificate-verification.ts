@@ -5,6 +5,7 @@
  */
 
 import { type Ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import type { MlDsaSigner } from "../../lib/keys/ml-dsa.ts";
 import { bytesEqual } from "../codec/binary-reader-writer.ts";
 import { ballotBytes, peerSignatureLength } from "../codec/certificate.ts";
 import type {
@@ -36,12 +37,15 @@ type Signed = Pick<Vote, "signer" | "signature">;
 export interface Signers {
   readonly bls: BlsSigner;
   readonly peer: Ed25519Signer;
+  /** Absent: the member takes no part in seals. */
+  readonly seal?: MlDsaSigner | undefined;
   /** Signs with the key whose signature the epoch's members expect. */
   signBallot(config: EpochConfig, ballot: AnyBallot): Uint8Array;
 }
 
-export function memberSigners(bls: BlsSigner, peer: Ed25519Signer): Signers {
+export function memberSigners(bls: BlsSigner, peer: Ed25519Signer, seal?: MlDsaSigner): Signers {
   return {
+    seal,
     bls,
     peer,
     signBallot(config, ballot) {

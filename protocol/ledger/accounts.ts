@@ -15,11 +15,14 @@ export interface AccountFields {
   /** Infinity if there is no limit. */
   readonly perPaymentLimit: number;
   readonly perDayLimit: number;
-  /** Day of `dayTotal`: whole days since the Unix epoch. */
+  /** Settings, as in `accountSchema`. Absent: off. */
+  readonly confirmInstant?: boolean | undefined;
+  readonly queue?: boolean | undefined;
+  /** Business day of `dayTotal`: its date in days since the Unix epoch. */
   readonly day: number;
-  /** Amount debited on that day. */
+  /** Amount paid, held or queued on that day. */
   readonly dayTotal: number;
-  /** The part of `dayTotal` that the institution's delegate signed. */
+  /** Amount that the institution's delegate signed on that day, without rejected payments. */
   readonly dayDelegated: number;
 }
 
@@ -34,6 +37,11 @@ export interface AccountColumns {
   readonly day: Uint32Array;
   readonly dayTotal: Float64Array;
   readonly dayDelegated: Float64Array;
+  /** 1 if the setting is on. */
+  readonly confirmInstant: Uint8Array;
+  readonly queue: Uint8Array;
+  /** The part of the balance that holds reserve. `PendingTable` keeps it, and no leaf has it. */
+  readonly held: Float64Array;
 }
 
 export interface Accounts {
@@ -46,6 +54,10 @@ export interface Accounts {
   fields(index: number): AccountFields;
   /** Returns an account as of the newest root, without changes by the current block. */
   committed(index: number): AccountFields;
+  /** Returns a copy of the first leaves as of the newest root. */
+  committedLeaves(count: number): Uint8Array;
+  /** Returns a copy of the leaves that the next `root` overwrites. */
+  touchedLeaves(): { readonly indexes: Uint32Array; readonly before: Uint8Array };
   /** Hashes the touched leaves and returns the root, 32 bytes. */
   root(): Uint8Array;
 }
@@ -87,15 +99,7 @@ export function createAccounts(initial: readonly AccountFields[]): Accounts {
   function open(fields: AccountFields): number {
     if (count === capacity) grow();
     const index = count++;
-    columns.institution[index] = fields.institution;
-    columns.currency[index] = fields.currency;
-    columns.balance[index] = fields.balance;
-    columns.debitCap[index] = fields.debitCap;
-    columns.perPaymentLimit[index] = fields.perPaymentLimit;
-    columns.perDayLimit[index] = fields.perDayLimit;
-    columns.day[index] = fields.day;
-    columns.dayTotal[index] = fields.dayTotal;
-    columns.dayDelegated[index] = fields.dayDelegated;
+    setFields(columns, index, fields);
     touch(index);
     return index;
   }
@@ -141,8 +145,17 @@ export function createAccounts(initial: readonly AccountFields[]): Accounts {
       if (!fields) throw new RangeError(`no root has account ${index}`);
       return fields;
     },
+    committedLeaves: (first) => leaves.slice(0, accountLength * first),
+    touchedLeaves: () => copyLeaves(leaves, Uint32Array.from(dirtyList)),
     root,
   };
+}
+
+function copyLeaves(leaves: Uint8Array, indexes: Uint32Array) {
+  const before = new Uint8Array(accountLength * indexes.length);
+  const [from, to] = [viewOf(leaves), viewOf(before)];
+  for (const [i, index] of indexes.entries()) copyWords(from, accountLength * index, to, accountLength * i, 16);
+  return { indexes, before };
 }
 
 /** Returns the ascending indexes of the nodes above these, each once. */
@@ -181,7 +194,24 @@ function allocate(capacity: number): AccountColumns {
     day: new Uint32Array(capacity),
     dayTotal: new Float64Array(capacity),
     dayDelegated: new Float64Array(capacity),
+    confirmInstant: new Uint8Array(capacity),
+    queue: new Uint8Array(capacity),
+    held: new Float64Array(capacity),
   };
+}
+
+function setFields(columns: AccountColumns, index: number, fields: AccountFields): void {
+  columns.institution[index] = fields.institution;
+  columns.currency[index] = fields.currency;
+  columns.balance[index] = fields.balance;
+  columns.debitCap[index] = fields.debitCap;
+  columns.perPaymentLimit[index] = fields.perPaymentLimit;
+  columns.perDayLimit[index] = fields.perDayLimit;
+  columns.day[index] = fields.day;
+  columns.dayTotal[index] = fields.dayTotal;
+  columns.dayDelegated[index] = fields.dayDelegated;
+  columns.confirmInstant[index] = fields.confirmInstant ? 1 : 0;
+  columns.queue[index] = fields.queue ? 1 : 0;
 }
 
 function fieldsOf(columns: AccountColumns, index: number): AccountFields {
@@ -195,6 +225,8 @@ function fieldsOf(columns: AccountColumns, index: number): AccountFields {
     day: columns.day[index] ?? 0,
     dayTotal: columns.dayTotal[index] ?? 0,
     dayDelegated: columns.dayDelegated[index] ?? 0,
+    confirmInstant: columns.confirmInstant[index] === 1 || undefined,
+    queue: columns.queue[index] === 1 || undefined,
   };
 }
 
@@ -202,7 +234,8 @@ export const accountLength = 64;
 
 /**
  * Writes the 64 bytes of an account's leaf: institution u32, currency u16, flags u16 (bit 0 negative balance, bit 1 no
- * payment limit, bit 2 no day limit), |balance| u64, debitCap u64, limits u64 and u64, day u32, zero u32, dayTotal u64, dayDelegated u64.
+ * payment limit, bit 2 no day limit, bit 3 confirmInstant, bit 4 queue), |balance| u64, debitCap u64,
+ * limits u64 and u64, day u32, zero u32, dayTotal u64, dayDelegated u64.
  */
 export function writeAccount(target: Uint8Array, fields: AccountFields): void {
   writeFields(viewOf(target), 0, fields);
@@ -213,7 +246,9 @@ function writeFields(view: DataView, at: number, fields: AccountFields): void {
   const flags =
     (fields.balance < 0 ? 1 : 0) |
     (Number.isFinite(fields.perPaymentLimit) ? 0 : 2) |
-    (Number.isFinite(fields.perDayLimit) ? 0 : 4);
+    (Number.isFinite(fields.perDayLimit) ? 0 : 4) |
+    (fields.confirmInstant ? 8 : 0) |
+    (fields.queue ? 16 : 0);
   view.setUint32(at, fields.institution, true);
   view.setUint16(at + 4, fields.currency, true);
   view.setUint16(at + 6, flags, true);
@@ -242,6 +277,8 @@ export function readAccount(bytes: Uint8Array): AccountFields | undefined {
     day: view.getUint32(40, true),
     dayTotal,
     dayDelegated,
+    confirmInstant: (flags & 8) !== 0 || undefined,
+    queue: (flags & 16) !== 0 || undefined,
   };
   if (numbers.some(Number.isNaN)) return undefined;
   const again = new Uint8Array(accountLength);

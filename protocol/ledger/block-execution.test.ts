@@ -36,7 +36,7 @@ describe("a payment", () => {
     ["unknown-creditor", { id: 1, creditor: 800 }],
     ["not-the-owner", { id: 1, debtor: 2, creditor: 0 }],
     ["forgotten-date", { id: 1, valueDate: 20_251_227 }],
-    ["future-date", { id: 1, valueDate: 20_260_102 }],
+    ["future-date", { id: 1, valueDate: 20_260_112 }],
     ["wrong-currency", { id: 1, currency: 840 }],
     ["wrong-currency", { id: 1, creditor: 3 }],
     ["zero-amount", { id: 1, amount: 0 }],
@@ -168,7 +168,7 @@ describe("governance", () => {
     if (!closing) throw new Error("no block");
     const config = chain.ledger.nextEpoch(closing);
     expect([config.epoch, config.members.length, config.anchor.hash]).toEqual([2, 5, closing.hash]);
-    const back = signAction(chain, { kind: "set-members", members }, 2);
+    const back = signAction(chain, { kind: "set-members", remove: ["new-1"] }, 2);
     expect(chain.execute([], { governance: [back] }, { closing: true }).governance).toMatchObject([{ granted: true }]);
     const again = signAction(chain, { kind: "set-members", members: [...members, fresh(1)] }, 3);
     expect(chain.execute([], { governance: [again] }, { closing: true }).governance[0]?.reason).toBe(

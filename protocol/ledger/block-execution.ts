@@ -4,6 +4,7 @@ import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
 import { epoch, seatIndex, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { type Accounts, createAccounts } from "./accounts.ts";
+import { type Closing, chainSources } from "./chain-receipts.ts";
 import type { CertifiedComponents } from "./chain-report-verification.ts";
 import { type ChainState, changeCoverage, initialChainState } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
@@ -13,13 +14,20 @@ import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
 import { buildAccountFields } from "./governance-action-handlers.ts";
 import { createGovernanceAdmission, type GovernanceAdmission } from "./governance-admission.ts";
-import { executeGovernance, type LedgerCrypto } from "./governance-execution.ts";
+import { executeGovernance, type GovernanceContext, type LedgerCrypto } from "./governance-execution.ts";
 import { dropExpiredProposals } from "./governance-proposals.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
 import { advanceBeacon, mixReveal } from "./leader-election-beacon.ts";
+import { applyStandings, demotedIn, isDemotionDue, scoreTurn } from "./leader-reputation.ts";
+import { holdPrefunding, matureNetting } from "./netting-execution.ts";
+import { closeDays } from "./open-days.ts";
 import { openPayments, type Payments } from "./payment-message-execution.ts";
+import { commitResolutions, followGovernance } from "./pending-execution.ts";
+import { PendingTable } from "./pending-table.ts";
 import { recordDeclaration, versionAt } from "./protocol-version.ts";
+import type { BalancesProof } from "./proven-balances.ts";
 import type { DirectoryProof } from "./proven-directory.ts";
+import { isRoundDue } from "./queue-release.ts";
 import { createHistory, type EraSource, type History, historyLeaf } from "./receipt-history-tree.ts";
 import { keysDigest, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
 import { createRecentStates } from "./recent-states.ts";
@@ -27,6 +35,7 @@ import { type RuleBook, type Rules, ruleBook } from "./rules-by-version.ts";
 import type { Parties, PartiesProof, StateProof } from "./settlement-proof-codec.ts";
 import { forfeitSlashedWeight } from "./site-changes.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot-codec.ts";
+import type { Position } from "./state-root.ts";
 import type { ExecutedBlock, ExecutedKeys, Ledger } from "./types.ts";
 import { pruneFormerKeys, slashAndTrackRotations } from "./validator-set-changes.ts";
 
@@ -34,6 +43,8 @@ import { pruneFormerKeys, slashAndTrackRotations } from "./validator-set-changes
 export interface SettlementLedger extends Ledger, GovernanceAdmission {
   readonly state: ChainState;
   readonly accounts: Accounts;
+  /** Changes while a block is executed. */
+  readonly pending: PendingTable;
   readonly history: History;
   /** The current epoch, which began with the chain's first block or after the newest executed closing block. */
   readonly epochConfig: EpochConfig;
@@ -46,8 +57,12 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission {
   partiesProof(parties: Parties, rootHeight: number): PartiesProof | undefined;
   /** Returns the directory under the root at a recent height. `known`: the leaf of the one that the reader has. */
   directoryProof(rootHeight: number, known: Uint8Array): DirectoryProof | undefined;
+  /** Returns the accounts under the root at a recent height. Undefined for heights before the first call: ask again. */
+  balancesProof(rootHeight: number): BalancesProof | undefined;
   /** Returns governance and coverage under the root at a recent height; undefined if memory no longer reaches it. */
   components(rootHeight: number): CertifiedComponents | undefined;
+  /** Returns the state after a recent block; undefined if memory no longer reaches it. */
+  stateAt(height: number): { readonly state: ChainState; readonly position: Position } | undefined;
   /** Rules that this release lacks and the chain has, or will have from this height on; undefined if none. */
   readonly unknownRules: { readonly version: number; readonly height: number } | undefined;
   /** No executed block above this height has a governance transaction. */
@@ -77,7 +92,16 @@ export function createLedger(options: LedgerOptions): SettlementLedger {
   const { time } = genesis;
   const anchor = { hash: anchorHash(chainId), height: toHeight(0), time, rootHeight: toHeight(0), root: zeroDigest };
   const times = nothingForgotten;
-  return openLedger(options, { state, accounts, history: createHistory(), height: 0, time, times, anchor });
+  return openLedger(options, {
+    state,
+    accounts,
+    pending: [],
+    history: createHistory(),
+    height: 0,
+    time,
+    times,
+    anchor,
+  });
 }
 
 /**
@@ -99,26 +123,20 @@ export function restoreLedger(
 
 /** Opens a ledger at the point of a snapshot. The keys must be of the same point. */
 export function openLedger(
-  { genesis: { chainName }, chainId, keys, crypto, rules: book = ruleBook }: LedgerOptions,
+  { genesis: { chainName, restored }, chainId, keys, crypto, rules: book = ruleBook }: LedgerOptions,
   content: SnapshotContent,
 ): SettlementLedger {
-  const accounts = createAccounts(content.accounts);
+  const { accounts, table } = openTables(content);
   const { history } = content;
   let { state, height, time, times, anchor, height: governanceHeight } = content;
-  const { record, ...recentProofs } = createRecentStates(history, accounts);
-  const computeRoot = () => record(state, { height, time, times, anchor });
-  const executedNow = (): Ledger["executed"] => ({
-    height: toHeight(height),
-    root: computeRoot(),
-    coverage: state.coverage,
-  });
+  const { record, ...recentProofs } = createRecentStates(history, accounts, table);
+  const executedNow = () => recordExecuted(record, state, { height, time, times, anchor });
   let executed = executedNow();
   // The anchor contains the root of its own height, which cannot be part of that root.
   if (anchor.height === height) anchor = { ...anchor, root: executed.root };
   let config: EpochConfig = buildEpochConfig(state, anchor);
 
-  /** The block being executed. */
-  let current: { readonly block: Block; readonly rules: Rules; readonly payments: Payments } | undefined;
+  let current: OpenBlock | undefined;
 
   function requireCurrent() {
     if (!current) throw new Error("no block is being executed");
@@ -134,7 +152,12 @@ export function openLedger(
     // Only an executing ledger prunes keys, again after a restart. Others are opened to check a peer's state.
     const [forgotten] = times;
     if (forgotten.height > 0) keys.forget(forgotten.height);
-    current = { block: next, rules, payments: openPayments({ header, rules, state, accounts, keys, forgotten }) };
+    const closed = closeDays(state, accounts, time, header);
+    ({ state } = closed);
+    const restoredHeight = restored?.height ?? 0;
+    const payments = openPayments({ header, rules, state, accounts, table, keys, forgotten, restoredHeight });
+    current = { block: next, rules, payments, closings: closed.closings };
+    rules.takeUpAllDue(payments.context);
   }
 
   /** Returns the rules in force at the height. Throws if this release lacks them: the root would be wrong. */
@@ -148,21 +171,14 @@ export function openLedger(
   }
 
   function end(): ExecutedBlock {
-    const { block, rules, payments } = requireCurrent();
+    const { block, rules, payments, closings } = requireCurrent();
     const { header, body, hash } = block;
-    const { sources, outcomes } = payments;
-    const { set } = state;
-    const context = { chainId, chainName, accounts, rules, crypto, header, before: set };
-    const governance = body.governance.map((transaction) => {
-      const executed = executeGovernance(state, transaction, context);
-      ({ state } = executed);
-      return executed.receipt;
-    });
-    for (const change of body.coverage) state = { ...state, coverage: changeCoverage(state, change) ?? state.coverage };
-    state = { ...state, beacon: mixReveal(state.beacon, header) };
-    if (header.closing) state = closeEpoch(state, set, header);
-    state = dropExpiredProposals(withDeclaration(state, header, set), header);
-    state = { ...state, settledPayments: outcomes.reduce((sum, { settled }) => sum + settled, state.settledPayments) };
+    const { resolutions, counters } = finishPayments(requireCurrent(), state, time);
+    const context = { chainId, chainName, accounts, rules, crypto, header, before: state.set };
+    const reputation = scoreTurn(state.reputation, config, header);
+    const { governance, next } = governBlock({ ...state, ...counters, reputation }, body, context, table);
+    state = next;
+    const sources = [...payments.sources, ...chainSources({ resolutions, closings })];
     const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
     history.append(historyLeaf(receipts, keysDigest(sources)));
     if (sources.length + governance.length > 0) addReceiptsRoot(keys, receipts, header.height);
@@ -170,7 +186,7 @@ export function openLedger(
     if (governance.length > 0) governanceHeight = height;
     times = advanceRetention(times, header, state);
     checkInvariants(state, accounts);
-    checkCounts(body.batches, sources, outcomes);
+    checkCounts(body.batches, payments.sources, payments.outcomes);
     if (header.closing) anchor = { hash, height: header.height, time, rootHeight: header.height, root: zeroDigest };
     executed = executedNow();
     if (header.closing) {
@@ -178,7 +194,7 @@ export function openLedger(
       config = buildEpochConfig(state, anchor);
     }
     current = undefined;
-    return { ...executed, receiptsRoot: receipts, messages: outcomes, governance };
+    return { ...executed, receiptsRoot: receipts, messages: payments.outcomes, resolutions, closings, governance };
   }
 
   return {
@@ -212,6 +228,7 @@ export function openLedger(
       return times[0].time;
     },
     accounts,
+    pending: table,
     history,
     begin,
     apply: (batch, authentic) => requireCurrent().payments.apply(batch, authentic),
@@ -226,9 +243,72 @@ export function openLedger(
       if (current) throw new Error("a snapshot is taken between blocks");
       const fields = Array.from({ length: accounts.count }, (_, i) => accounts.fields(i));
       const storedAnchor = anchor.height === height ? { ...anchor, root: zeroDigest } : anchor;
-      return encodeSnapshot({ state, accounts: fields, history, height, time, times, anchor: storedAnchor });
+      const pending = table.entries();
+      return encodeSnapshot({ state, accounts: fields, pending, history, height, time, times, anchor: storedAnchor });
     },
   };
+}
+
+function openTables(content: SnapshotContent) {
+  const accounts = createAccounts(content.accounts);
+  const table = new PendingTable(accounts, content.pending);
+  holdPrefunding(table, undefined, content.state.netting);
+  return { accounts, table };
+}
+
+function recordExecuted(
+  record: (state: ChainState, position: Position) => Digest,
+  state: ChainState,
+  position: Position,
+): Ledger["executed"] {
+  const { height, time, anchor } = position;
+  const closesEpoch = isDemotionDue(state, height - anchor.height, time);
+  return {
+    height: toHeight(height),
+    root: record(state, position),
+    coverage: state.coverage,
+    ...(closesEpoch && { closesEpoch }),
+  };
+}
+
+/** The block being executed. */
+interface OpenBlock {
+  readonly block: Block;
+  readonly rules: Rules;
+  readonly payments: Payments;
+  readonly closings: readonly Closing[];
+}
+
+/** Runs after the block's last message. `previousTime`: that of the block before, ms. */
+function finishPayments(
+  { block, rules, payments: { context, outcomes } }: OpenBlock,
+  state: ChainState,
+  previousTime: number,
+) {
+  let { queueRounds, settledPayments } = state;
+  if (isRoundDue(context.rules.table, block.header.time, previousTime)) rules.releaseQueued(context, queueRounds++);
+  const positions = outcomes.reduce((sum, { payments }) => sum + payments, 0);
+  const resolutions = commitResolutions(context, positions);
+  for (const { settled } of outcomes) settledPayments += settled;
+  for (const { code } of resolutions) if (code === 0) settledPayments += 1;
+  return { resolutions, counters: { queueRounds, settledPayments } };
+}
+
+/** Executes all of a block but its payments. */
+function governBlock(first: ChainState, body: Block["body"], context: GovernanceContext, table: PendingTable) {
+  const { header, before: set } = context;
+  let state = matureNetting(first, context.accounts, table, header.time);
+  const governance = body.governance.map((transaction) => {
+    const executed = executeGovernance(state, transaction, context);
+    followGovernance(table, state, executed.state, header.time);
+    holdPrefunding(table, state.netting, executed.state.netting);
+    ({ state } = executed);
+    return executed.receipt;
+  });
+  for (const change of body.coverage) state = { ...state, coverage: changeCoverage(state, change) ?? state.coverage };
+  state = { ...state, beacon: mixReveal(state.beacon, header) };
+  if (header.closing) state = closeEpoch(state, set, header);
+  return { governance, next: dropExpiredProposals(withDeclaration(state, header, set), header) };
 }
 
 function findUnknownRules({ governance }: ChainState, book: RuleBook) {
@@ -239,7 +319,8 @@ function findUnknownRules({ governance }: ChainState, book: RuleBook) {
 function closeEpoch(state: ChainState, before: ChainState["set"], header: Block["header"]): ChainState {
   const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
   const next = pruneFormerKeys(slashAndTrackRotations(state.set, before, header.height));
-  return { ...state, beacon, governance: forfeitSlashedWeight(state, next), set: { ...next, epoch: before.epoch + 1 } };
+  const scored = applyStandings({ ...state, set: { ...next, epoch: before.epoch + 1 } }, header.time);
+  return { ...state, ...scored, beacon, governance: forfeitSlashedWeight(state, next) };
 }
 
 function addReceiptsRoot(keys: ExecutedKeys, root: Uint8Array, height: number): void {
@@ -257,6 +338,8 @@ const maxPeerVoters = 16;
 function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"]): EpochConfig {
   const { members, faultModel, requiredRegions, parameters, offenders } = state.set;
   const convicted = members.flatMap(({ id }, seat) => (offenders.includes(id) ? [seatIndex(seat)] : []));
+  const demotedIds = demotedIn(state.set);
+  const demoted = members.flatMap(({ id }, seat) => (demotedIds.has(id) ? [seatIndex(seat)] : []));
   const { current: beacon, drawn } = state.beacon;
   const peerVotes = members.length <= maxPeerVoters;
   return {
@@ -267,6 +350,7 @@ function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"]): Epo
     coverage: { requiredRegions },
     parameters,
     ...(convicted.length > 0 && { convicted }),
+    ...(demoted.length > 0 && { demoted }),
     ...(peerVotes && { peerVotes }),
     beacon,
     ...(drawn > 0 && { drawn }),

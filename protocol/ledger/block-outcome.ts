@@ -7,16 +7,20 @@ import {
   isZero,
   type Reader,
   toHex,
+  viewOf,
   type Writer,
 } from "../codec/binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
+import { creditorOf, type PaymentMessage, strideOf } from "../codec/payment-message.ts";
 import type { Digest, Height } from "../consensus/types.ts";
 import { height as toHeight } from "../consensus/types.ts";
 import { entryOutcomeLength, isUndecided } from "./bundle-execution.ts";
+import { type ChainReceipts, chainReceiptsLength, readChainReceipts, writeChainReceipts } from "./chain-receipts.ts";
+import { isPending, isReceived, receiptCode } from "./receipt-codes.ts";
 import type { MessageOutcome } from "./types.ts";
 
 /** Results of one executed block. */
-export interface BlockOutcome {
+export interface BlockOutcome extends ChainReceipts {
   readonly height: Height;
   readonly root: Digest;
   /** 32 bytes. */
@@ -44,15 +48,52 @@ export function createOutcomeMatcher(messages: readonly MessageOutcome[]) {
   };
 }
 
+/** Returns the owners of the credited accounts of the records with such a code, ascending. */
+export function receiversOf(
+  { header, records }: PaymentMessage,
+  codes: Uint8Array,
+  institutionOf: (account: number) => number,
+  isWanted: (code: number) => boolean,
+): number[] {
+  const [view, stride] = [viewOf(records), strideOf(header.kind)];
+  const receivers = new Set<number>();
+  for (let i = 0; i < codes.length; i++)
+    if (isWanted(codes[i]!)) receivers.add(institutionOf(creditorOf(view, i * stride)));
+  return [...receivers].sort((a, b) => a - b);
+}
+
+/**
+ * Returns the institutions that may read their items of the private payload of a message, or of one entry of a bundle.
+ * That includes payments which wait, because a site's archive stores payloads with the block that ordered them.
+ */
+export function payloadReaders(
+  message: PaymentMessage,
+  codes: Uint8Array,
+  entry: number | undefined,
+  institutionOf: (account: number) => number,
+): number[] {
+  const records = message.records.subarray((entry ?? 0) * strideOf(message.header.kind));
+  return receiversOf({ ...message, records }, codes, institutionOf, (code) => isReceived(code) || isPending(code));
+}
+
+const held = receiptCode("held");
+
+/** Returns the field `asked` of a message's outcome. */
+export const askedBy = (message: PaymentMessage, codes: Uint8Array, institutionOf: (account: number) => number) =>
+  codes.includes(held) ? { asked: receiversOf(message, codes, institutionOf, (code) => code === held) } : undefined;
+
 const magic = 0x314f5356;
 
 const hasCodes = 1;
 const hasEntries = 2;
+const hasAsked = 4;
 
 /** Encodes an outcome. Codes are written only if one of them is not 0, so settled payments take no space. */
 export function encodeOutcome(outcome: BlockOutcome): Uint8Array {
   const { messages, granted } = outcome;
-  const out = createWriter(messages.reduce((sum, message) => sum + messageLength(message), 82 + granted.length));
+  const out = createWriter(
+    messages.reduce((sum, message) => sum + messageLength(message), 82 + granted.length + chainReceiptsLength(outcome)),
+  );
   out.u32(magic);
   out.u64(outcome.height);
   out.digest(outcome.root);
@@ -61,11 +102,16 @@ export function encodeOutcome(outcome: BlockOutcome): Uint8Array {
   for (const each of granted) out.u8(each ? 1 : 0);
   out.u32(messages.length);
   for (const message of messages) writeMessage(out, message);
+  writeChainReceipts(out, outcome);
   return out.finish();
 }
 
-const messageLength = ({ codes, entries, creditors }: MessageOutcome): number =>
-  81 + (isZero(codes) ? 0 : codes.length) + (entries?.length ?? 0) + 4 * creditors.length;
+const messageLength = ({ codes, entries, creditors, asked }: MessageOutcome): number =>
+  81 +
+  (isZero(codes) ? 0 : codes.length) +
+  (entries?.length ?? 0) +
+  4 * creditors.length +
+  (asked ? 4 + 4 * asked.length : 0);
 
 function writeMessage(out: Writer, message: MessageOutcome): void {
   out.u32(message.institution);
@@ -74,11 +120,13 @@ function writeMessage(out: Writer, message: MessageOutcome): void {
   out.u32(message.payments);
   out.u32(message.settled);
   const plain = isZero(message.codes);
-  out.u8((plain ? 0 : hasCodes) | (message.entries ? hasEntries : 0));
+  out.u8((plain ? 0 : hasCodes) | (message.entries ? hasEntries : 0) | (message.asked ? hasAsked : 0));
   if (!plain) out.bytes(message.codes);
   if (message.entries) out.bytes(message.entries);
-  out.u32(message.creditors.length);
-  for (const creditor of message.creditors) out.u32(creditor);
+  for (const institutions of message.asked ? [message.creditors, message.asked] : [message.creditors]) {
+    out.u32(institutions.length);
+    for (const institution of institutions) out.u32(institution);
+  }
 }
 
 export function decodeOutcome(bytes: Uint8Array): Decoded<BlockOutcome> {
@@ -93,8 +141,9 @@ export function decodeOutcome(bytes: Uint8Array): Decoded<BlockOutcome> {
   const count = input.u32();
   const messages: MessageOutcome[] = [];
   for (let i = 0; i < count && !input.failed; i++) messages.push(readMessage(input));
-  if (input.failed || input.remaining > 0) return refused("outcome: invalid layout");
-  return decoded({ height, root, receiptsRoot, messages, granted });
+  const made = readChainReceipts(input);
+  if (!made || input.remaining > 0) return refused("outcome: invalid layout");
+  return decoded({ height, root, receiptsRoot, messages, granted, ...made });
 }
 
 function readMessage(input: Reader): MessageOutcome {
@@ -108,10 +157,15 @@ function readMessage(input: Reader): MessageOutcome {
   // If the bytes cannot hold this many codes, the read below fails before anything of that size is allocated.
   const codes = plain ? new Uint8Array(input.failed || payments > maxPayments ? 0 : payments) : input.bytes(payments);
   const entries = has & hasEntries ? input.bytes(entryOutcomeLength * payments) : undefined;
-  const creditors: number[] = [];
-  const count = input.u32();
-  for (let i = 0; i < count && !input.failed; i++) creditors.push(input.u32());
-  return { institution, messageKey, messageHash, payments, settled, codes, creditors, ...(entries && { entries }) };
+  const creditors = readInstitutions(input);
+  const optional = { ...(entries && { entries }), ...(has & hasAsked && { asked: readInstitutions(input) }) };
+  return { institution, messageKey, messageHash, payments, settled, codes, creditors, ...optional };
+}
+
+function readInstitutions(input: Reader): number[] {
+  const institutions: number[] = [];
+  for (let left = input.u32(); left > 0 && !input.failed; left--) institutions.push(input.u32());
+  return institutions;
 }
 
 const maxPayments = 8_000;

@@ -4,6 +4,7 @@ import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, createReader, createWriter, type Reader } from "../codec/binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import { checkMessage, type PaymentMessage } from "../codec/payment-message.ts";
+import { type ChainReceipts, chainReceiptsLength, readChainReceipts, writeChainReceipts } from "./chain-receipts.ts";
 import { eraDepth } from "./era-length.ts";
 import { eraEndOf } from "./receipt-history-tree.ts";
 import type { ReceiptBlock } from "./receipt-tree.ts";
@@ -25,10 +26,13 @@ export interface RangeMessage {
 }
 
 /** What a block executed. `time`: ms since the Unix epoch. */
-export interface RangeBlock extends ReceiptBlock {
+export interface RangeBlock extends ReceiptBlock, ChainReceipts {
   readonly messages: readonly RangeMessage[];
   readonly governance: readonly { readonly transaction: Uint8Array; readonly granted: boolean }[];
 }
+
+export const hasReceipts = ({ messages, resolutions, closings, governance }: RangeBlock): boolean =>
+  messages.length + resolutions.length + closings.length + governance.length > 0;
 
 /** The path from a block's history leaf to a state root, with the final header that names this root. */
 export interface RangeProof extends StateProof, Handover {}
@@ -59,7 +63,7 @@ export function encodeRange({ first, last, genesis, blocks, firstPath, proof }: 
   out.u64(last);
   writeSized(out, genesis);
   out.u32(blocks.length);
-  for (const { height, time, messages, governance } of blocks) {
+  for (const { height, time, messages, governance, ...made } of blocks) {
     out.u64(height);
     out.u64(time);
     out.u32(messages.length);
@@ -67,6 +71,7 @@ export function encodeRange({ first, last, genesis, blocks, firstPath, proof }: 
       writeSized(out, signed.bytes);
       out.bytes(codes);
     }
+    writeChainReceipts(out, made);
     out.u32(governance.length);
     for (const { transaction, granted } of governance) {
       writeSized(out, transaction);
@@ -79,7 +84,8 @@ export function encodeRange({ first, last, genesis, blocks, firstPath, proof }: 
 }
 
 /** Returns the bytes that a block takes in a range. */
-export const encodedLength = ({ messages, governance }: RangeBlock): number =>
+export const encodedLength = ({ messages, governance, ...made }: RangeBlock): number =>
+  chainReceiptsLength(made) +
   messages.reduce((sum, { signed, codes }) => sum + 4 + signed.bytes.length + codes.length, 24) +
   governance.reduce((sum, { transaction }) => sum + 5 + transaction.length, 0);
 
@@ -136,6 +142,8 @@ function readRangeBlock(input: Reader): Decoded<RangeBlock> {
     if (message.kind === "refused") return message;
     messages.push({ signed: message.value, codes: input.bytes(message.value.header.count) });
   }
+  const made = readChainReceipts(input);
+  if (!made) return refused("range: resolutions or closings have an invalid layout");
   const governance: RangeBlock["governance"][number][] = [];
   const transactions = input.u32();
   if (transactions > 0xffff) return refused("range: too many transactions in a block", "too-large");
@@ -144,6 +152,6 @@ function readRangeBlock(input: Reader): Decoded<RangeBlock> {
     if (input.failed || granted > 1) return refused("range: a transaction has an invalid layout");
     governance.push({ transaction, granted: granted === 1 });
   }
-  if (input.failed || messages.length + transactions === 0) return refused("range: a block has an invalid layout");
-  return decoded({ height, time, messages, governance });
+  const block = { height, time, messages, governance, ...made };
+  return input.failed || !hasReceipts(block) ? refused("range: a block has an invalid layout") : decoded(block);
 }

@@ -5,6 +5,8 @@ import { bytesEqual, toHex } from "../codec/binary-reader-writer.ts";
 import { spanPaths } from "../codec/merkle.ts";
 import { messageHash } from "../codec/payment-message.ts";
 import { type BlockRange, decodeRange, type RangeBlock } from "./block-range-codec.ts";
+import { chainSources, noChainReceipts } from "./chain-receipts.ts";
+import { transactionHash } from "./governance-transaction.ts";
 import { historyLeaf, indexInEra } from "./receipt-history-tree.ts";
 import { keysDigest, receiptLeaves, receiptSource, receiptsRoot } from "./receipt-tree.ts";
 import { checkStateProof, type TrustAnchor, verifySettledHeader } from "./settlement-proof.ts";
@@ -13,12 +15,19 @@ import type { VerifierClock } from "./trust-anchor.ts";
 import { type Refused, refuse, type TrustedSet } from "./validator-set-handover.ts";
 
 /** Returns the data from which a block's receipts are computed. */
-export function receiptsOf({ height, time, messages, governance }: RangeBlock) {
+export function receiptsOf({ height, time, messages, governance, ...made }: RangeBlock) {
   return {
     height,
     time,
-    messages: messages.map(({ signed, codes }) => receiptSource(signed, messageHash(signed.bytes), codes)),
-    governance: governance.map(({ transaction, granted }) => ({ hash: sha256(transaction), granted, reason: "" })),
+    messages: [
+      ...messages.map(({ signed, codes }) => receiptSource(signed, messageHash(signed.bytes), codes)),
+      ...chainSources(made),
+    ],
+    governance: governance.map(({ transaction, granted }) => ({
+      hash: transactionHash(transaction),
+      granted,
+      reason: "",
+    })),
   };
 }
 
@@ -30,7 +39,7 @@ export function blockLeaf(block: RangeBlock): Uint8Array {
 
 /** Returns the history leaves of all heights of a range, 32 bytes each. */
 export function rangeLeaves({ first, last, blocks }: Pick<BlockRange, "first" | "last" | "blocks">): Uint8Array {
-  const empty = blockLeaf({ height: 0, time: 0, messages: [], governance: [] });
+  const empty = blockLeaf({ height: 0, time: 0, messages: [], governance: [], ...noChainReceipts });
   const leaves = new Uint8Array(32 * (last - first + 1));
   for (let at = 0; at < leaves.length; at += 32) leaves.set(empty, at);
   for (const block of blocks) leaves.set(blockLeaf(block), 32 * (block.height - first));
@@ -48,19 +57,21 @@ export interface ProvenRange {
 
 /**
  * Verifies a range. `handovers` lead from the anchor's set towards that of the range's header. The caller checks that
- * `first` is the height that it asked for.
+ * `first` is the height that it asked for. `firstChainId`: for a restored chain, its ancestor that began at height 1.
  */
 export function verifyRange(
   bytes: Uint8Array,
   handovers: readonly Handover[],
   anchor: TrustAnchor,
   clock: VerifierClock,
+  firstChainId: string = anchor.config.chainId,
 ): ProvenRange | Refused {
   const parsed = decodeRange(bytes);
   if (parsed.kind === "refused") return refuse(parsed.error.reason);
   const range = parsed.value;
   const { first, last, firstPath, genesis, proof } = range;
-  if ((first === 1 || genesis.length > 0) && toHex(sha256(genesis)) !== anchor.config.chainId)
+  const genesisHash = first === 1 ? firstChainId : anchor.config.chainId;
+  if ((first === 1 || genesis.length > 0) && toHex(sha256(genesis)) !== genesisHash)
     return refuse("its genesis document is not the chain's");
   const leaves = rangeLeaves(range);
   const pathOf = spanPaths(leaves, indexInEra(first), firstPath, proof.history.era);

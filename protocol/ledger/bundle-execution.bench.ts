@@ -8,7 +8,7 @@ import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { buildBatch, checkBatch } from "../codec/batch.ts";
 import { concat } from "../codec/binary-reader-writer.ts";
 import { buildBundle, messageToEntry } from "../codec/payment-bundle.ts";
-import { checkMessage, messageSignedBytes, type PaymentMessage, setSignature } from "../codec/payment-message.ts";
+import { checkMessage, messageSignedBytes, type PaymentMessage, withSignature } from "../codec/payment-message.ts";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { delegating, message, testChain } from "./testing/chain.ts";
 
@@ -30,7 +30,7 @@ let made = 0;
 
 function single(): PaymentMessage {
   const { bytes } = message(chain, `m${made}`, [{ id: made++, reference: made, amount: 1 }]);
-  setSignature(bytes, sign(messageSignedBytes(bytes)));
+  withSignature(bytes, sign(messageSignedBytes(bytes)));
   return unwrap(checkMessage(bytes));
 }
 

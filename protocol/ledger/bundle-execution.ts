@@ -5,7 +5,7 @@
  */
 
 import { bytesEqual, copyWords, toHex, viewOf } from "../codec/binary-reader-writer.ts";
-import { entryOffset, readEntry } from "../codec/payment-bundle.ts";
+import { entryOffset, readEntry, readEntryFields } from "../codec/payment-bundle.ts";
 import {
   creditTransfer,
   entryHashesOf,
@@ -18,19 +18,19 @@ import { currencyOf } from "./currencies.ts";
 import { messageHashKind, messageKeyKind } from "./executed-key-kinds.ts";
 import { openKeyColumn } from "./executed-key-lookup.ts";
 import { openPaymentColumns, type PaymentColumns } from "./payment-keys.ts";
-import { consumesNoKey, receiptCode } from "./receipt-codes.ts";
 import {
   amountAt,
-  applyTransfer,
-  creditorWord,
+  creditorAt,
   currencyAt,
-  debtorWord,
-  recordWords,
-  type TransferContext,
-  toValidationInputs,
+  debtorAt,
+  decodeAt,
+  isDecisionAt,
   type ValidationInputs,
   validatePayment,
-} from "./transfers.ts";
+} from "./payment-rules.ts";
+import { admitPending, applyDecision } from "./pending-execution.ts";
+import { consumesNoKey, isPending, isReceived, isRejection, receiptCode } from "./receipt-codes.ts";
+import { applyTransfer, findDuplicate, recordWords, type TransferContext } from "./transfers.ts";
 import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "./types.ts";
 
 const settled = receiptCode("settled");
@@ -39,7 +39,8 @@ const repeatedMessage = receiptCode("repeated-message");
 const badSignature = receiptCode("bad-signature");
 const expired = receiptCode("expired");
 const delegateLimit = receiptCode("delegate-limit");
-const duplicatePayment = receiptCode("duplicate-payment");
+const held = receiptCode("held");
+const applied = receiptCode("applied");
 
 /** The payments that an institution lets its delegate sign: limits in minor units, by ISO 4217 number. */
 interface Delegation {
@@ -47,6 +48,7 @@ interface Delegation {
   readonly key: string;
   /** Bundles signed before this time are void, ms: naming a key again must not revive refused payments. */
   readonly since: number;
+  readonly decides: boolean;
   readonly limits: ReadonlyMap<number, { readonly payment: number; readonly day: number }>;
 }
 
@@ -61,13 +63,17 @@ export function delegationsOf(institutions: readonly InstitutionState[]): Delega
     const limits = delegate.limits.map(({ currency, perPaymentLimit, perDayLimit = Number.POSITIVE_INFINITY }) => {
       return [currencyOf(currency)?.numeric ?? 0, { payment: perPaymentLimit, day: perDayLimit }] as const;
     });
-    return { key: shared.get(delegate.key) ?? delegate.key, since: delegatedAt, limits: new Map(limits) };
+    return {
+      key: shared.get(delegate.key) ?? delegate.key,
+      since: delegatedAt,
+      decides: delegate.decides === true,
+      limits: new Map(limits),
+    };
   });
 }
 
 export interface EntriesContext extends TransferContext {
-  /** Time of the block, ms. `expiryWindow`: how long after it an entry may expire. */
-  readonly time: number;
+  /** How long after the block's time an entry may expire, ms. */
   readonly expiryWindow: number;
   readonly delegations: Delegations;
 }
@@ -89,9 +95,8 @@ export function* transferEntries(
   position: number,
   codes: Uint8Array,
 ): Generator<void, void> {
-  const { keys, height } = context;
+  const { keys, height, rules } = context;
   const entry = recordWords(message);
-  const rules = toValidationInputs(context);
   const signer = toHex(message.header.messageKey);
   // The delegations' own string, so that each entry compares a reference instead of 64 characters.
   const by = context.delegations.find((each) => each?.key === signer)?.key ?? signer;
@@ -99,25 +104,37 @@ export function* transferEntries(
   const known = keysOf(keys, message, entry, entryHashes);
   const transferEntry = (i: number) => {
     const at = i * words;
-    const isKnown = (entry[at + institutionWord] as number) < context.delegations.length;
+    const sender = entry[at + institutionWord] as number;
+    const isKnown = sender < context.delegations.length;
     let code =
       isKnown && wasEntryExecuted(known, i) ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
+    if (code === applied) code = applyDecision(context, sender, decodeAt(entry, at), true);
     // A payment that has settled is a duplicate before anything else, but only its institution is told so.
-    if ((code === settled || code === expired || !consumesNoKey(code)) && known.payments.isUsed(i))
-      code = duplicatePayment;
-    if (code === settled) {
-      known.payments.use(i, height, position + i);
-      applyTransfer(rules, context, entry, at);
-      const debtor = entry[at + debtorWord] as number;
-      rules.columns.dayDelegated[debtor] = (rules.columns.dayDelegated[debtor] as number) + amountAt(entry, at);
-      known.ids.insert(i, height, position + i, 0);
-    } else if (!consumesNoKey(code)) known.rejections.insert(i, height, position + i, 0);
+    else if (code === expired || !consumesNoKey(code)) code = findDuplicate(context, known.payments, sender, i) || code;
+    if (isReceived(code)) {
+      known.payments.use(i, height, position + i, code);
+      applyTransfer(context, entry, at, code);
+    } else if (isPending(code))
+      code = admitPending(context, decodeAt(entry, at), code, envelopeOf(message, entryHashes, i, position + i));
+    if (code === settled || isPending(code)) {
+      const debtor = debtorAt(entry, at);
+      const sum = (rules.columns.dayDelegated[debtor] as number) + amountAt(entry, at);
+      rules.columns.dayDelegated[debtor] = Math.min(sum, Number.MAX_SAFE_INTEGER);
+    }
+    if (!isRejection(code)) known.ids.insert(i, height, position + i, code === settled ? 0 : 1);
+    else if (!consumesNoKey(code)) known.rejections.insert(i, height, position + i, 0);
     codes[i] = code;
   };
   for (let i = 0; i < codes.length; i++) {
     if (i > 0 && i % entriesPerStep === 0) yield;
     transferEntry(i);
   }
+}
+
+function envelopeOf({ header: { zone }, records }: PaymentMessage, hashes: Uint8Array, i: number, position: number) {
+  const { messageKey, institution: sender, expiry } = readEntryFields(records.subarray(i * entryLength));
+  const message = hashes.subarray(32 * i, 32 * i + 32);
+  return { sender, messageKey, expiry, zone, delegated: true, message, index: 0, position };
 }
 
 interface EntryKeys {
@@ -152,6 +169,7 @@ export function areEntriesExecutedOrExpired(keys: ExecutedKeys, message: Payment
   return true;
 }
 
+/** Returns `applied` for a decision that the delegate may sign, which the caller then executes. */
 function validateEntry(
   context: EntriesContext,
   rules: ValidationInputs,
@@ -159,28 +177,30 @@ function validateEntry(
   entry: Uint32Array,
   at: number,
 ): number {
-  const { delegations, time, expiryWindow } = context;
+  const { delegations, expiryWindow } = context;
+  const { time } = rules;
   const institution = entry[at + institutionWord] as number;
   if (institution >= delegations.length) return unknownInstitution;
   const delegation = delegations[institution];
   if (delegation?.key !== signed.by || signed.at < delegation.since) return badSignature;
   const expiry = (entry[at + expiryWord + 1] as number) * 0x1_0000_0000 + (entry[at + expiryWord] as number);
   if (expiry <= time || expiry > time + expiryWindow) return expired;
-  const code = validatePayment(rules, institution, entry, at);
-  return code === settled && isAboveLimits(delegation, rules, entry, at) ? delegateLimit : code;
+  if (isDecisionAt(entry, at)) return delegation.decides ? applied : delegateLimit;
+  const code = validatePayment(rules, institution, entry, at, false);
+  return (code === settled || isPending(code)) && isAboveLimits(delegation, rules, entry, at) ? delegateLimit : code;
 }
 
 function isAboveLimits(
   { limits }: Delegation,
-  { columns, day }: ValidationInputs,
+  { columns, days }: ValidationInputs,
   entry: Uint32Array,
   at: number,
 ): boolean {
   const limit = limits.get(currencyAt(entry, at));
   const amount = amountAt(entry, at);
   if (!limit || amount > limit.payment) return true;
-  const debtor = entry[at + debtorWord] as number;
-  const signed = columns.day[debtor] === day ? (columns.dayDelegated[debtor] as number) : 0;
+  const debtor = debtorAt(entry, at);
+  const signed = columns.day[debtor] === days.day[currencyAt(entry, at)] ? (columns.dayDelegated[debtor] as number) : 0;
   return signed + amount > limit.day;
 }
 
@@ -190,8 +210,8 @@ export const entryOutcomeLength = 72;
 export const outcomeOffset = { credited: 4, messageKey: 8, name: 40 } as const;
 
 /**
- * Encodes each entry's institution and creditor, for readers of settlements: institution u32, credited institution u32
- * (0xffffffff: none), messageKey 32, the entry's hash 32.
+ * Encodes each entry's institution and creditor, for readers of settlements: institution u32, institution u32 that
+ * receives it or is asked (0xffffffff: none), messageKey 32, the entry's hash 32.
  */
 export function encodeEntryOutcomes(
   message: PaymentMessage,
@@ -205,7 +225,9 @@ export function encodeEntryOutcomes(
   for (let i = 0; i < codes.length; i++) {
     const at = entryOutcomeLength * i;
     const credited =
-      codes[i] === settled ? institutionOf(entry[i * words + creditorWord] as number) : multipleInstitutions;
+      isReceived(codes[i] as number) || codes[i] === held
+        ? institutionOf(creditorAt(entry, i * words))
+        : multipleInstitutions;
     view.setUint32(at, entry[i * words + institutionWord] as number, true);
     view.setUint32(at + outcomeOffset.credited, credited, true);
     copyWords(records, i * entryLength + entryOffset.messageKey, view, at + outcomeOffset.messageKey, 8);
@@ -226,7 +248,8 @@ export function readEntryOutcome(entries: Uint8Array, codes: Uint8Array, i: numb
     payments: 1,
     settled: codes[i] === settled ? 1 : 0,
     codes: codes.subarray(i, i + 1),
-    creditors: credited === multipleInstitutions ? [] : [credited],
+    creditors: isReceived(codes[i] as number) ? [credited] : [],
+    ...(codes[i] === held && { asked: [credited] }),
   };
 }
 

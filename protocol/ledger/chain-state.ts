@@ -1,9 +1,13 @@
 /** The small part of chain state: institutions, validator set, governance, coverage, beacon. */
+
 import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../consensus/types.ts";
+import type { NettingGroup } from "../netting/group.ts";
+import type { Calendar } from "./business-days.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
 import type { Governance } from "./governance-transaction.ts";
 import { type BeaconState, firstBeacon } from "./leader-election-beacon.ts";
+import { initialReputation, type Reputation, type Standing } from "./leader-reputation.ts";
 import { sortSites } from "./site.ts";
 import { cardId } from "./site-card.ts";
 
@@ -12,6 +16,7 @@ export interface InstitutionState {
   readonly key: string;
   readonly certificateSubject: string;
   readonly suspended: boolean;
+  readonly lei?: string | undefined;
   /** Agents for which the institution sends and receives payments (`partySchema`). Absent if there are none. */
   readonly reachableParties?: readonly string[] | undefined;
   /** Recent keys, oldest first. Each is valid until block time `until`, ms, and never used again. Absent if none. */
@@ -68,6 +73,8 @@ export interface ValidatorSet {
   readonly usedKeys: readonly string[];
   /** Seats proven to have equivocated that still have power (`slashOffenders`). They lead no view. */
   readonly offenders: readonly string[];
+  /** Leader reputation when the epoch began. Absent if every seat had the full score. */
+  readonly standings?: readonly Standing[] | undefined;
   /** Processes without a vote that may connect to the members. */
   readonly learners: readonly Learner[];
   /** Sites' names by seat name. Only the governance set acts for a seat without a site. */
@@ -96,11 +103,26 @@ export interface ChainState {
   readonly governance: Governance;
   readonly coverage: CoverageState;
   readonly beacon: BeaconState;
+  readonly reputation: Reputation;
   /** Money put in minus money taken out, in minor units, by currency. */
   readonly issued: Readonly<Record<string, number>>;
   /** Payments settled since genesis. */
   readonly settledPayments: number;
+  /** Names and IBANs by the index of the accounts that have any. */
+  readonly accountLabels: Readonly<Record<string, Pick<Genesis["accounts"][number], "name" | "iban">>>;
+  /** By currency. One is absent until its first day closes or is planned. */
+  readonly calendars: Readonly<Record<string, Calendar>>;
+  /** Rounds in which queued payments were examined since genesis (`queue-release.ts`). */
+  readonly queueRounds: number;
+  /** Absent until the first group opens. */
+  readonly netting?: readonly NettingGroup[] | undefined;
+  /** Until a restored chain's first block: the time of its checkpoint, ms, whose business days are still open. */
+  readonly restoredTime?: number | undefined;
 }
+
+/** Returns the labels of new accounts, the first of which has this index. */
+export const labelsOf = (accounts: Genesis["accounts"], first: number): ChainState["accountLabels"] =>
+  Object.fromEntries(accounts.flatMap(({ name, iban }, i) => (name || iban ? [[first + i, { name, iban }]] : [])));
 
 type MemberDocument = Genesis["members"][number];
 
@@ -108,14 +130,9 @@ export function memberOf({ proofOfPossession: _, site: __, ...member }: MemberDo
   return member;
 }
 
-/** Returns the sites of the seats. `known`: sites of seats whose document names none. */
-export function sitesBySeat(
-  members: readonly MemberDocument[],
-  known: ValidatorSet["siteOf"] = {},
-): ValidatorSet["siteOf"] {
-  return Object.fromEntries(
-    members.flatMap(({ id, site = Object.hasOwn(known, id) ? known[id] : undefined }) => (site ? [[id, site]] : [])),
-  );
+/** Returns the sites of the seats. */
+export function sitesBySeat(members: readonly MemberDocument[]): ValidatorSet["siteOf"] {
+  return Object.fromEntries(members.flatMap(({ id, site }) => (site ? [[id, site]] : [])));
 }
 
 function foundingSites({ governance: { sites }, members }: Genesis): Pick<Governance, "sites" | "usedCards"> {
@@ -163,20 +180,27 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
     },
     coverage: { modeSeq: 0, degraded: [] },
     beacon: firstBeacon(chainId),
+    reputation: initialReputation,
     issued,
     settledPayments: 0,
+    accountLabels: labelsOf(genesis.accounts, 0),
+    calendars: {},
+    queueRounds: 0,
   };
 }
 
-/** Applies a proven change of a region's mode. Returns undefined if it names another mode or changes nothing. */
+/** Applies a proven change of regions' mode. Returns undefined if it names another mode or changes nothing. */
 export function changeCoverage(
   state: ChainState,
-  { kind, region, certificate }: CoverageChange,
+  { kind, regions, certificate }: CoverageChange,
 ): CoverageState | undefined {
   const { modeSeq, degraded } = state.coverage;
-  const isDegraded = degraded.includes(region);
-  if (certificate.modeSeq !== modeSeq || state.set.requiredRegions[region] === undefined) return undefined;
-  if (isDegraded === (kind === "degrade-region")) return undefined;
-  const next = kind === "degrade-region" ? [...degraded, region].sort() : degraded.filter((other) => other !== region);
+  const required = regions.filter((region) => state.set.requiredRegions[region] !== undefined);
+  const others = degraded.filter((region) => !required.includes(region));
+  const next = kind === "degrade-region" ? [...others, ...required].sort() : others;
+  if (certificate.modeSeq !== modeSeq || next.length === degraded.length) return undefined;
   return { modeSeq: modeSeq + 1, degraded: next };
 }
+
+/** Returns each member's seal key, hexadecimal, which ends its proof of possession; "" if it has none. */
+export const sealKeysOf = ({ possession }: ValidatorSet): string[] => possession.map((proof) => proof.slice(192));

@@ -5,15 +5,20 @@
  * Accounts, institutions, governance keys, zones, money issued, the history and the executed keys carry over, so heights
  * continue and nothing executes twice. The id, sites, validators, epochs, coverage and the beacon start anew.
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { concat } from "../codec/binary-reader-writer.ts";
 import { domain } from "../codec/certificate.ts";
+import { encodePending, readPending } from "../codec/pending-payment.ts";
 import { type Digest, height as toHeight, zeroDigest } from "../consensus/types.ts";
+import { restoredGroup } from "../netting/notices.ts";
 import { initialChainState } from "./chain-state.ts";
 import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
 import type { Governance } from "./governance-transaction.ts";
+import { voided } from "./pending-execution.ts";
+import { checkSecondKeys } from "./second-keys.ts";
 import type { SnapshotContent } from "./snapshot-codec.ts";
 
 /**
@@ -23,7 +28,7 @@ import type { SnapshotContent } from "./snapshot-codec.ts";
 export interface Recovery {
   /** SHA-256 of the new genesis document, which is the new chain's id; hexadecimal. */
   readonly genesis: string;
-  /** ed25519 signatures of `recoveryBytes`, with their public keys; hexadecimal. */
+  /** Signatures of `recoveryBytes`, with their public keys; hexadecimal. */
   readonly signatures: readonly { readonly key: string; readonly signature: string }[];
 }
 
@@ -76,7 +81,7 @@ export function restoredState(content: SnapshotContent, genesis: Genesis, chainI
   const reused = first.set.usedKeys.find((key) => state.set.usedKeys.includes(key));
   if (reused !== undefined) return { kind: "refused", reason: "a member's key was used on the chain that is restored" };
   const { zones, expiryWindow, duplicateWindow, institutions, governance, issued, settledPayments } = state;
-  const { keys, threshold, protocol } = governance;
+  const { keys, threshold, protocol, secondKeysRequired } = governance;
   const set = { ...first.set, usedKeys: [...state.set.usedKeys, ...first.set.usedKeys] };
   const restored = {
     ...first,
@@ -85,12 +90,22 @@ export function restoredState(content: SnapshotContent, genesis: Genesis, chainI
     expiryWindow,
     duplicateWindow,
     institutions,
-    governance: { ...first.governance, keys, threshold, protocol },
+    governance: { ...first.governance, keys, threshold, protocol, secondKeysRequired },
     issued,
     settledPayments,
+    accountLabels: state.accountLabels,
+    calendars: state.calendars,
+    ...(state.netting && { netting: state.netting.map(restoredGroup) }),
+    restoredTime: state.restoredTime ?? content.time,
   };
-  const [forgotten, ...pending] = content.times;
-  const times = [forgotten, ...pending.map((mark) => ({ ...mark, time: mark.time + outage }))] as const;
+  const weak = checkSecondKeys(restored);
+  if (weak !== "") return { kind: "refused", reason: weak };
+  // A lost block may have cancelled a pending payment, and no checkpoint has its private payload.
+  const pending = content.pending.map(({ slot, bytes }) => {
+    return { slot, bytes: encodePending({ ...readPending(bytes), deadline: voided }) };
+  });
+  const [forgotten, ...marks] = content.times;
+  const times = [forgotten, ...marks.map((mark) => ({ ...mark, time: mark.time + outage }))] as const;
   const anchor = { hash: anchorHash(chainId), height, time, rootHeight: height, root: zeroDigest };
-  return { kind: "restored", content: { ...content, time, times, state: restored, anchor } };
+  return { kind: "restored", content: { ...content, pending, time, times, state: restored, anchor } };
 }

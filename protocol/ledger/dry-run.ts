@@ -1,10 +1,13 @@
 /** Predicts the result of payments with the rules that execute them, on accounts as known outside the ledger. */
 import type { PaymentMessage } from "../codec/payment-message.ts";
-import { recordLength } from "../codec/payment-message.ts";
+import { messageHash, recordLength } from "../codec/payment-message.ts";
 import { type AccountFields, createAccounts } from "./accounts.ts";
+import type { ChainState } from "./chain-state.ts";
 import { dayMs, duplicateWindowDays, openDates } from "./duplicate-window.ts";
 import { createMemoryKeys } from "./in-memory-executed-keys.ts";
-import { dayOf, recordWords, transferAll, transferEach } from "./transfers.ts";
+import { dayOf, openDaysAt } from "./open-days.ts";
+import { PendingTable } from "./pending-table.ts";
+import { recordWords, transferAll, transferEach } from "./transfers.ts";
 
 export { dayOf };
 
@@ -16,23 +19,24 @@ export interface DryRun {
   execute(message: PaymentMessage, isExecuted: (payment: number) => boolean): Uint8Array;
 }
 
-/** `accounts`: by index. `suspended`: 1 for each suspended institution, by index. `time`: the next block's, ms. */
+/**
+ * `fields`: the accounts by index, with held money taken off their balances. `suspended`: 1 for each suspended
+ * institution, by index. `time`: the next block's, ms. Payments that are pending on the chain are not known here.
+ */
 export function createDryRun(
-  accounts: readonly AccountFields[],
+  fields: readonly AccountFields[],
   suspended: Uint8Array,
   time: number,
   dates = openDates(time, duplicateWindowDays.default * dayMs, 0),
+  calendars: ChainState["calendars"] = {},
 ): DryRun {
   const keys = createMemoryKeys();
-  const context = {
-    accounts: createAccounts(accounts),
-    keys,
-    suspended,
-    day: dayOf(time),
-    dates,
-    height: 0,
-    credited: new Uint8Array(suspended.length),
-  };
+  const accounts = createAccounts(fields);
+  const [days, table] = [openDaysAt(calendars, time), new PendingTable(accounts)];
+  const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
+  const credited = new Uint8Array(suspended.length);
+  const context = { rules, accounts, keys, height: 0, institutions: [], restoredHeight: 0, ended: [], credited };
+  let position = 0;
   return {
     execute(message, isExecuted) {
       const { kind, institution, count, atomic } = message.header;
@@ -40,7 +44,8 @@ export function createDryRun(
       for (let at = 0; at < count; at++)
         if (isExecuted(at)) keys.add(kind, institution, message.records, at * recordLength, 0, 0);
       const transfer = atomic ? transferAll : transferEach;
-      transfer(context, message, recordWords(message), 0, codes);
+      transfer({ ...context, messageHash: messageHash(message.bytes) }, message, recordWords(message), position, codes);
+      position += count;
       return codes;
     },
   };

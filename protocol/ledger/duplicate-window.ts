@@ -10,7 +10,7 @@ export const dayMs = 86_400_000;
 export const duplicateWindowDays = { min: 3, default: 5, max: 30 } as const;
 
 /** A date opens when it begins in the earliest time zone, UTC+14. */
-const earliestZoneMs = 14 * 3_600_000;
+export const earliestZoneMs = 14 * 3_600_000;
 
 /** Returns the UTC date, yyyymmdd, of a time in ms since the Unix epoch. */
 export function dateAt(time: number): number {

@@ -1,6 +1,7 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { blockHash, sealBlock } from "../codec/block.ts";
 import { signedBytes } from "../codec/certificate.ts";
 import { unwrap } from "../codec/testing/unwrap.ts";
@@ -37,7 +38,7 @@ function chainOf(powers: readonly number[] = [1, 1, 1, 1], site?: SiteKeys): Tes
   };
   return testChain(
     inSites(changes.members, changes.governance, () => site),
-    { crypto: { verifyEd25519, verifyBls, provesPossession: verifyPossession } },
+    { crypto: { verifyEd25519, verifySignature, verifyBls, provesPossession: verifyPossession } },
   );
 }
 
@@ -76,7 +77,7 @@ function proposal(chain: TestChain, time: number): Proposal {
 
 /** Returns the ledger that a restart makes from a snapshot. */
 function restartLedger({ genesis, chainId, ledger }: TestChain) {
-  const crypto = { verifyEd25519, verifyBls, provesPossession: verifyPossession };
+  const crypto = { verifyEd25519, verifySignature, verifyBls, provesPossession: verifyPossession };
   const options = { genesis, chainId, keys: createMemoryKeys(), crypto };
   return unwrap(restoreLedger(options, ledger.snapshot(), ledger.executed.root));
 }
@@ -170,7 +171,7 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const { bytes } = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
     expect(bytesToHex(sha256(bytes))).toMatchInlineSnapshot(
-      `"870dba6a5a9c3bc7b492f364835a62bf70b1511d83697d594fdf1dd1a61a986e"`,
+      `"c91f65e21a8aa2817ffab09dd009fb87e83ab6f27d02ec61ccf8cd68f4771549"`,
     );
   });
 });

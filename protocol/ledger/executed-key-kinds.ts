@@ -1,5 +1,7 @@
 /** Kinds of executed keys other than payments' UETRs, which have the kind of their message. */
 
+/** Marks the id of a pending payment that has ended (`resolution-keys.ts`). */
+export const resolutionKeyKind = 0x83;
 /** Bit in a message's kind that marks the second reference of one of its payments. */
 export const referenceKind = 0x10;
 /** Bit in a message's kind that marks the message's own key, stored beside those of its payments. */

@@ -1,7 +1,7 @@
 /**
  * An executed key as seven 32-bit words, in files, checkpoints and (without its height) a block's digest of keys
- * (docs/reference/formats.md): its 16 bytes, its tag, the low 32 bits of its height, its place. Institutions and
- * positions fit 16 bits (`maxInstitutions`, `maxBlockPayments`), which leaves 24 for `KeyLocation.detail`.
+ * (docs/reference/formats.md): its 16 bytes, its tag, the low 32 bits of its height, its place. Institutions fit 16
+ * bits, and the positions of payments and resolutions 18, which leaves 22 for `KeyLocation.detail`.
  */
 export const tagWord = 4;
 export const heightWord = 5;
@@ -9,13 +9,16 @@ export const placeWord = 6;
 
 /** Tags and places are returned as signed words, which V8 passes without allocating. */
 export const tagOf = (kind: number, institution: number, detail = 0): number =>
-  (kind << 24) | (detail & 0xff_0000) | institution;
+  (kind << 24) | ((detail << 2) & 0xff_0000) | institution;
 /** The bits of a tag that identify its key: kind and institution. */
 export const identityMask = ~0xff_0000;
 
-export const placeOf = (position: number, detail: number): number => (detail << 16) | position;
-export const positionIn = (place: number): number => place & 0xffff;
-export const detailIn = (tag: number, place: number): number => (tag & 0xff_0000) | (place >>> 16);
+export const placeOf = (position: number, detail: number): number => (detail << 18) | position;
+export const positionIn = (place: number): number => place & 0x3_ffff;
+export const detailIn = (tag: number, place: number): number => ((tag & 0xff_0000) >>> 2) | (place >>> 18);
+
+/** Marks the keys of a notice, in their detail above the receiver's account. */
+export const noticeBit = 1 << 20;
 
 /**
  * Returns the greatest height up to `newest` that has these low 32 bits. Keys that are kept together are fewer than

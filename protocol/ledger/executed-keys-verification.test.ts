@@ -74,7 +74,7 @@ describe("executed keys of a peer", () => {
         expect(check(history, above, exported, size, history.leavesOf(0)?.subarray(0, 32 * above))).toBe("certified");
     expect(check(history, 0, exported.toReversed())).toBe("keys out of order, or of no block");
     expect(check(history, 0, [new Uint8Array(27)])).toBe("a key is cut");
-    expect(check(history, 0, new Array(300_000).fill(exported[0]), 100_000)).toBe("more keys than a block can have");
+    expect(check(history, 0, new Array(530_000).fill(exported[0]), 100_000)).toBe("more keys than a block can have");
   });
 
   test("are wrong with any one left out, added, doubled, moved to another block or changed in any byte", () => {

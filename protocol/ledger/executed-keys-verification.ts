@@ -13,8 +13,8 @@ import { keyListDigest, listKey, openKeyList, receiptsRoot } from "./receipt-tre
 export const exportedKeyBytes = 28;
 /** Number of keys in a full part of a transfer. */
 export const keysPerPart = 32_768;
-/** More keys than a block can have: three for each of 65,536 payments, and two. */
-const maxBlockKeys = 2 ** 18;
+/** More keys than a block can have: three for each of 65,536 payments and of their resolutions, and more. */
+const maxBlockKeys = 2 ** 19;
 
 /** A place among keys in block order: after the blocks up to `above`, and `skip` more keys. */
 export interface KeyCursor {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { canonicalJson, type GenesisDocument, parseCanonicalJson, parseGenesis } from "./genesis.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
-import { receiptCode, receiptOf, receiptTable } from "./receipt-codes.ts";
+import { isRejection, receiptCode, receiptOf, receiptTable } from "./receipt-codes.ts";
 import { testChain, testGenesis } from "./testing/chain.ts";
 
 const [one, two] = ["QSWADEFFXXX", "QSWBUS33XXX"] as const;
@@ -135,7 +135,7 @@ describe("the invariants can fire", () => {
 test("the receipt table: codes count up, names are unique, every rejection has an ISO external code", () => {
   expect(receiptTable.map(({ code }) => code)).toEqual(receiptTable.map((_, i) => i));
   expect(new Set(receiptTable.map(({ name }) => name)).size).toBe(receiptTable.length);
-  expect(receiptTable.filter(({ code, reason }) => (code === 0) !== (reason === ""))).toEqual([]);
+  expect(receiptTable.filter(({ code, reason }) => isRejection(code) === (reason === ""))).toEqual([]);
   for (const { code, reason, name } of receiptTable) {
     expect(reason).toMatch(/^$|^[A-Z0-9]{4}$/);
     expect(receiptCode(name)).toBe(code);

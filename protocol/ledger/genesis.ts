@@ -1,4 +1,5 @@
 /** The genesis document, which contains everything that the first block builds on and gives the chain its id. */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
@@ -8,7 +9,10 @@ import { type Digest, digest, type Parameters, power } from "../consensus/types.
 import { isRotatable } from "../consensus/voting-power.ts";
 import { currencyOf } from "./currencies.ts";
 import { dayMs, duplicateWindowDays } from "./duplicate-window.ts";
+import { leiSchema } from "./lei.ts";
 import { protocolSchema } from "./protocol-version.ts";
+import { maxLearners, maxMembers } from "./seat-limits.ts";
+import { checkSecondKeys } from "./second-keys.ts";
 import { checkSeatsAsGranted, checkSitesDisjoint, hasPrefixOf, maxSites, type Site, siteSchema } from "./site.ts";
 
 const hex = (bytes: number) =>
@@ -28,8 +32,8 @@ export const maxAccounts = 1_000_000;
 export const maxReachableParties = 65_535;
 /** Number for each institution. Older ones are forgotten. */
 export const maxRetiredKeys = 256;
+/** Fewer than sites, because every key has room for open proposals in the state that all operators read. */
 export const maxGovernanceKeys = 32;
-export const maxMembers = 1_024;
 export const maxZones = 32;
 
 export const memberSchema = z.strictObject({
@@ -39,7 +43,10 @@ export const memberSchema = z.strictObject({
   zones: z.array(name).max(8).default([]),
   blsKey: hex(48),
   peerKey: hex(32),
-  proofOfPossession: hex(96),
+  /** A BLS signature, then the seal key if the member has one: algorithm 1 (ML-DSA-65) and the key's SHA-256. */
+  proofOfPossession: z
+    .string()
+    .regex(/^[0-9a-f]{192}(01[0-9a-f]{64})?$/, "must be 96 bytes, or 129 with a seal key, as lower-case hexadecimal"),
   /** Absent: the seat is run by hand, and only the governance set acts for it. */
   site: name.optional(),
 });
@@ -51,10 +58,6 @@ export const learnerSchema = z.strictObject({
   seat: name.optional(),
   site: name.optional(),
 });
-/** Maximum in one document or action, and so of learners without a seat. Every seat has room for its own besides. */
-export const maxLearners = 64;
-/** Two: a seat's next identity, and one that failed and is being removed. */
-export const maxLearnersOfSeat = 2;
 
 /** Returns a schema of all parameters with their ranges. `optional`: absent ones take their defaults. */
 export function parametersSchema(optional: boolean) {
@@ -85,7 +88,7 @@ const currency = z
 
 /** A delegate that may also sign payments for an institution, with limits, in bundles for many institutions. */
 export const delegateSchema = z.strictObject({
-  /** ed25519 public key. */
+  /** ed25519 or hybrid public key. */
   key: hex(32),
   /** Limits by currency. The delegate cannot pay in other currencies. */
   limits: z
@@ -93,7 +96,7 @@ export const delegateSchema = z.strictObject({
       z.strictObject({
         currency,
         perPaymentLimit: amount,
-        /** Limit on what the delegate signs in one day (UTC) of block time. Absent: only the account's limit. */
+        /** Limit on what the delegate signs for an account in one business day. Absent: only the account's limit. */
         perDayLimit: amount.optional(),
       }),
     )
@@ -102,14 +105,18 @@ export const delegateSchema = z.strictObject({
       (limits) => new Set(limits.map((limit) => limit.currency)).size === limits.length,
       "names a currency twice",
     ),
+  /** True if the delegate may also accept, reject and cancel pending payments. */
+  decides: z.boolean().optional(),
 });
 
 export const institutionSchema = z.strictObject({
   bic,
-  /** ed25519 public key. */
+  /** ed25519 or hybrid public key. */
   key: hex(32),
   /** Distinguished name of the institution's client certificate; "" if none is registered. */
   certificateSubject: z.string().max(256).default(""),
+  /** Legal Entity Identifier, by which the other banks screen the institution. */
+  lei: leiSchema.optional(),
   /** Agents for which the institution sends and receives payments. Absent if there are none. */
   reachableParties: z.array(partySchema).max(maxReachableParties).optional(),
   /** Absent if no delegate signs for the institution. */
@@ -119,12 +126,25 @@ export const institutionSchema = z.strictObject({
 export const accountSchema = z.strictObject({
   institution: bic,
   currency,
+  /** Absent: the institution's main account in this currency. */
+  name: z
+    .string()
+    .regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,33}$/, "must be at most 34 letters, digits and hyphens")
+    .optional(),
+  iban: z
+    .string()
+    .regex(/^[A-Z]{2}[0-9]{2}[A-Z0-9]{1,30}$/, "must be an IBAN without spaces")
+    .optional(),
+  /** True if instant customer transfers to the account are held until its institution decides. */
+  confirmInstant: z.boolean().optional(),
+  /** True if payments from the account wait for funds. */
+  queue: z.boolean().optional(),
   openingBalance: amount.default(0),
   /** Amount by which the balance may go below zero. */
   debitCap: amount.default(0),
   /** Largest single payment. Absent if there is no limit. */
   perPaymentLimit: amount.optional(),
-  /** Maximum that may be paid in one day (UTC) of block time. Absent if there is no limit. */
+  /** Maximum that may be paid in one business day. Absent if there is no limit. */
   perDayLimit: amount.optional(),
 });
 
@@ -142,7 +162,7 @@ export type RestorePoint = z.output<typeof restorePointSchema>;
 
 const governanceSchema = z.strictObject({
   threshold: z.int().min(1),
-  /** ed25519 public keys. Any `threshold` of them together may request any action. Empty: no governance over money. */
+  /** ed25519 or hybrid public keys. Any `threshold` of them together may request any action. Empty: no governance over money. */
   keys: z.array(hex(32)).max(maxGovernanceKeys),
   sites: z.array(siteSchema).max(maxSites).optional(),
 });
@@ -210,8 +230,12 @@ export const genesisSchema = z
       if (seat !== undefined && !seats.has(seat)) issue(["learners", i, "seat"], "is not among the members");
     unique(genesis.governance.keys, (i) => ["governance", "keys", i], "is used twice");
     unique(genesis.zones, (i) => ["zones", i], "is used twice");
-    const accounts = genesis.accounts.map((account) => `${account.institution} ${account.currency}`);
+    const accounts = genesis.accounts.map(
+      (account) => `${account.institution} ${account.currency} ${account.name ?? ""}`,
+    );
     unique(accounts, (i) => ["accounts", i], "is a second account of its institution in its currency");
+    const ibans = genesis.accounts.map(({ iban }, i) => iban ?? String(i));
+    unique(ibans, (i) => ["accounts", i, "iban"], "is used twice");
     const bics = new Set(genesis.institutions.map((institution) => institution.bic));
     const issued = new Map<string, number>();
     for (const [i, account] of genesis.accounts.entries()) {
@@ -282,6 +306,8 @@ export function parseGenesis(document: unknown): ParsedGenesis {
   const genesis = parsed.data;
   if (JSON.stringify([genesis.governance, genesis.institutions]).includes(forbiddenText))
     return { kind: "refused", reasons: [`genesis: no snapshot or report could hold the subject ${forbiddenText}`] };
+  const weak = checkSecondKeys(genesis);
+  if (weak !== "") return { kind: "refused", reasons: [`genesis.institutions: ${weak}`] };
   const rotatable = isRotatable(genesis.members, genesis.faultModel);
   return { kind: "ok", genesis, chainId: chainId(genesis), rotatable };
 }

@@ -14,7 +14,7 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
     ...{ timeoutPolicy: "jacobson", minTimeout: 150, maxTimeout: 10_000, idleInterval: 1_000, settleInterval: 200 },
     ...{ maxClockDrift: 5_000, maxBlockBatches: 256, hintTimeout: 50, maxExecutionLag: 64, silentViews: 3 },
     ...{ suspectBlocks: 8, suspectAfter: 1_500, epochBlocks: 100_000, checkpointInterval: 1_000 },
-    ...{ revealInterval: 32, minReveals: 4 },
+    ...{ revealInterval: 32, minReveals: 4, aggregators: 4, reputationMargin: 100 },
   };
   const chain = testChain({ parameters });
   const roots: string[] = [chain.ledger.executed.root];
@@ -41,23 +41,23 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
     beacon: chain.ledger.epochConfig.beacon,
   }).toMatchInlineSnapshot(`
     {
-      "anchor": "de9374850e906f4f4ec47bdfd6e6af8b589b82ce6581181e074efa255fa2daa2",
-      "beacon": "c7528e8c3adf15aa19b8f78aa5b03a00e1cde6299f2aeee4675979bb218e65d4",
-      "chainId": "e0dda44dccd35958a7126329c32f740beb1f08d73829a34dfcb25b1d20f98b15",
-      "leaf": "26465ee6ff3390a9c98a6663977c8cc1e820037b8419f23b168965b3c72f7ba6",
+      "anchor": "218699588e76414421ac971a6cef832846f7c2f6a26e951ee3d3d37f457b4599",
+      "beacon": "e3162f0df0320c03cf5f05d7133a1d36cc2a097dac68bd91fa48bdf25dab4856",
+      "chainId": "cbff771ada1792469a41bf492a700444698b6dd6153152534887ebe9c86d4bc1",
+      "leaf": "5d1f693d8618a65105b8b74c829e010d2dec98f9cc48e9fddee4e6c4b7f131b9",
       "receipts": [
-        "f529634072a23bc54942655d6d81ee68f954544c8121397d04e20684b596b5a3",
-        "dac9d49cb21bc6beb8f44751931298f51a04b7c6ef1b124c40778929edeeb8e5",
+        "de9546e8ea4435388d73cd4f078f350dca369b18a4dbe6a1b16c3daaf63397b3",
+        "504f1d90682e5e5a324c3c0ba47741f7fa15a0f317141c384257bc5cb132894f",
       ],
       "roots": [
-        "9ed52733ba40e19184b5fc4b44151ca5c60d19b7e3297dc31d6151a2676e45ff",
-        "a2fc13b9f982528dcd93c339d7913ed23c04b81d4ed7deace7679509738a0721",
-        "f9cbed954afdd56bea2358bcf4e4a63fb68ad31a996a4c6cb60bf77f3e71b947",
+        "2f463e44d6a844bd10f1bab09ae92258a41485cb149f78e086e3f3ba4a52b677",
+        "7dc39dcc7940ad7e902566ab05ea6b58e211e6182d332fed6000f3ce362385a3",
+        "2fbb1fc8cc8964b6381bed1a920910c2f9b6cf13265adc3394fb0382ad10c1ca",
       ],
       "snapshot": [
-        "7a425d85595f6eaf784b671ce33c3d588064c45fd9bb8bcdc8cca9a8c9380895",
+        "0437f70ca629fb0bbe489a2fc2d15d3e0b419ae25e7f22ece984865f33c68c26",
       ],
-      "transaction": "29a80b542242c0920b73161145b4d971b480fb77c73d43637ff251352d60b2e4",
+      "transaction": "15979d0990d066eb537c1d0e47dd5f43cbdac7caa55b6b6147f1b22bae9fe394",
     }
   `);
 });

@@ -1,21 +1,28 @@
 /** Executes governance actions. Each is granted, or refused with a reason; both give a receipt. */
+
+import { isNettingAction } from "../netting/actions.ts";
+import { findAccount, findInstitution } from "./account-lookup.ts";
 import { type AccountFields, type Accounts, maxBalance } from "./accounts.ts";
-import type { ChainState, InstitutionState, ValidatorSet } from "./chain-state.ts";
+import { planDays } from "./business-days.ts";
+import { type ChainState, type InstitutionState, labelsOf, type ValidatorSet } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import { dayMs } from "./duplicate-window.ts";
 import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, parametersSchema } from "./genesis.ts";
 import type { Action, ActionOf, Authority } from "./governance-transaction.ts";
 import { changeInstitutionKeys, type KeyChange } from "./institution-keys.ts";
+import { applyNettingAction, type NettingCrypto } from "./netting-execution.ts";
+import { dayOf } from "./open-days.ts";
 import { approveVersion } from "./protocol-version.ts";
+import { checkSecondKeys } from "./second-keys.ts";
 import { admitSite } from "./site-admission.ts";
 import { type CardCrypto, checkCard } from "./site-card.ts";
 import { changeSite, expelSite, setMembersAndWeights, setSeats, updateSite } from "./site-changes.ts";
-import { dayOf } from "./transfers.ts";
 import { type ActionResult, changeLearners, grant, refuse, rotateSeat, setLearners } from "./validator-set-changes.ts";
 
-/** The block's time (ms), and the authority that asks. */
+/** The block's height and time (ms), and the authority that asks. */
 interface ActionContext {
   readonly chainName: string;
+  readonly height: number;
   readonly time: number;
   readonly authority: Authority;
 }
@@ -29,9 +36,10 @@ export function applyGovernanceAction(
   accounts: Accounts,
   action: Action,
   before: ValidatorSet,
-  crypto: CardCrypto,
+  crypto: CardCrypto & NettingCrypto,
   now: ActionContext,
 ): ActionResult {
+  if (isNettingAction(action)) return applyNettingAction(action, { state, accounts, crypto, ...now });
   const possesses = crypto.provesPossession;
   switch (action.kind) {
     case "add-institution":
@@ -39,35 +47,22 @@ export function applyGovernanceAction(
     case "route-parties":
       return routeParties(state, action);
     case "suspend-institution":
-    case "resume-institution": {
-      const index = findInstitution(state, action.bic);
-      const institution = state.institutions[index];
-      if (!institution) return refuse(`${action.bic} is not on the chain`);
-      const suspended = action.kind === "suspend-institution";
-      return grant({ ...state, institutions: state.institutions.with(index, { ...institution, suspended }) });
-    }
+    case "resume-institution":
+      return updateInstitution(state, action.bic, { suspended: action.kind === "suspend-institution" });
+    case "set-lei":
+      return updateInstitution(state, action.bic, { lei: action.lei });
     case "rotate-institution":
     case "delegate-institution":
       return changeKeys(state, accounts, action, now);
     case "open-account":
       return openAccounts(state, accounts, [action.account]);
     case "fund":
-    case "withdraw": {
-      const index = findAccount(state, accounts, action.institution, action.currency);
-      if (index < 0) return refuse(`${action.institution} has no account in ${action.currency}`);
-      const moved = action.kind === "fund" ? action.amount : -action.amount;
-      const balance = (accounts.columns.balance[index] ?? 0) + moved;
-      if (balance > maxBalance) return refuse("the balance would not fit");
-      if (balance < -(accounts.columns.debitCap[index] ?? 0))
-        return refuse("the balance would fall below its debit cap");
-      const next = adjustIssued(state, action.currency, moved);
-      if (!next) return refuse("the money in this currency would not fit");
-      accounts.columns.balance[index] = balance;
-      accounts.touch(index);
-      return grant(next);
-    }
+    case "withdraw":
     case "relimit":
-      return relimit(state, accounts, action, dayOf(now.time));
+    case "configure-account":
+      return changeAccount(state, accounts, action, now.time);
+    case "set-calendar":
+      return setCalendar(state, action, now.time);
     case "set-duplicate-window":
       return grant({ ...state, duplicateWindow: action.days * dayMs });
     case "set-members":
@@ -91,7 +86,7 @@ export function applyGovernanceAction(
     case "change-learners":
       return changeLearners(state, action);
     case "set-learners":
-      return setLearners(state, action.learners);
+      return setLearners(state, action);
     case "set-parameters": {
       const parsed = parametersSchema(false).safeParse({ ...state.set.parameters, ...action.parameters });
       if (parsed.success) return grant({ ...state, set: { ...state.set, parameters: parsed.data } });
@@ -104,6 +99,8 @@ export function applyGovernanceAction(
         ? refuse(protocol)
         : grant({ ...state, governance: { ...state.governance, protocol } });
     }
+    case "require-second-keys":
+      return grant({ ...state, governance: { ...state.governance, secondKeysRequired: action.required || undefined } });
     case "set-governance": {
       if (action.threshold > action.keys.length) return refuse("the threshold is above the number of keys");
       const { threshold, keys } = action;
@@ -111,6 +108,13 @@ export function applyGovernanceAction(
       return grant({ ...state, governance: { ...state.governance, threshold, keys } });
     }
   }
+}
+
+function updateInstitution(state: ChainState, bic: string, change: Partial<InstitutionState>): ActionResult {
+  const index = findInstitution(state, bic);
+  const institution = state.institutions[index];
+  if (!institution) return refuse(`${bic} is not on the chain`);
+  return grant({ ...state, institutions: state.institutions.with(index, { ...institution, ...change }) });
 }
 
 function addInstitution(
@@ -135,18 +139,24 @@ function openAccounts(state: ChainState, accounts: Accounts, documents: Genesis[
   if (accounts.count + documents.length > maxAccounts) return refuse("the chain's table of accounts is full");
   const opened: AccountFields[] = [];
   let funded: ChainState | undefined = state;
-  for (const account of documents) {
+  for (const [i, account] of documents.entries()) {
     const institution = findInstitution(state, account.institution);
     const currency = currencyOf(account.currency)?.numeric;
     if (institution < 0 || currency === undefined) return refuse(`${account.institution} is not on the chain`);
-    const isRepeated = opened.some((each) => each.institution === institution && each.currency === currency);
-    if (isRepeated || findAccount(state, accounts, account.institution, account.currency) >= 0)
+    const isRepeated = opened.some(
+      (each, at) =>
+        each.institution === institution && each.currency === currency && documents[at]?.name === account.name,
+    );
+    if (isRepeated || findAccount(state, accounts, account) >= 0)
       return refuse("the institution has an account in this currency");
+    if (isIbanTaken([...Object.values(state.accountLabels), ...documents.slice(0, i)], account.iban))
+      return refuse("another account has this IBAN");
     funded = adjustIssued(funded, account.currency, account.openingBalance);
     if (!funded) return refuse("the money in this currency would not fit");
     opened.push(buildAccountFields(account, institution, currency));
   }
-  return { kind: "granted", state: funded, opened };
+  const accountLabels = { ...state.accountLabels, ...labelsOf(documents, accounts.count) };
+  return { kind: "granted", state: { ...funded, accountLabels }, opened };
 }
 
 /** An institution that is already on the chain keeps its key, whatever the card says. */
@@ -168,6 +178,9 @@ function changeKeys(state: ChainState, accounts: Accounts, action: KeyChange, no
     return refuse(`${action.bic} has changed its keys too often: submit it again later`);
   const changed = changeInstitutionKeys(institution, action, now.authority, now.time);
   if (typeof changed === "string") return refuse(changed);
+  // Checked before any account changes.
+  const weak = checkSecondKeys({ ...state, institutions: [changed] });
+  if (weak !== "") return refuse(weak);
   // What one delegate paid today does not count against the next one's limit.
   if (changed.delegate?.key !== institution.delegate?.key)
     for (let i = 0; i < accounts.count; i++) {
@@ -203,15 +216,65 @@ function routeParties(
   return grant({ ...state, institutions: others.with(index, { ...institution, reachableParties }) });
 }
 
+function setCalendar(state: ChainState, { currency, days }: ActionOf<"set-calendar">, time: number): ActionResult {
+  if (state.issued[currency] === undefined) return refuse(`no account is in ${currency}`);
+  const calendar = planDays(state.calendars[currency] ?? [], days, time);
+  if (typeof calendar === "string") return refuse(calendar);
+  return grant({ ...state, calendars: { ...state.calendars, [currency]: calendar } });
+}
+
+function changeAccount(
+  state: ChainState,
+  accounts: Accounts,
+  action: ActionOf<"fund" | "withdraw" | "relimit" | "configure-account">,
+  time: number,
+): ActionResult {
+  const { institution, currency, name } = action;
+  const index = findAccount(state, accounts, action);
+  if (index < 0) return refuse(`${institution} has no account ${name ? `${name} ` : ""}in ${currency}`);
+  if (action.kind === "relimit") return relimit(state, accounts, index, action, dayOf(time, state.calendars[currency]));
+  if (action.kind === "configure-account") return configureAccount(state, accounts, index, action);
+  const moved = action.kind === "fund" ? action.amount : -action.amount;
+  const balance = (accounts.columns.balance[index] ?? 0) + moved;
+  if (balance > maxBalance) return refuse("the balance would not fit");
+  if (unreserved(accounts, index) + moved < -(accounts.columns.debitCap[index] ?? 0))
+    return refuse("the balance would fall below its debit cap");
+  const next = adjustIssued(state, currency, moved);
+  if (!next) return refuse("the money in this currency would not fit");
+  accounts.columns.balance[index] = balance;
+  accounts.touch(index);
+  return grant(next);
+}
+
+/** Returns the balance without held money, which has been promised to creditors' banks. */
+const unreserved = ({ columns }: Accounts, index: number) => (columns.balance[index] ?? 0) - (columns.held[index] ?? 0);
+
+const isIbanTaken = (labels: readonly ChainState["accountLabels"][string][], iban: string | undefined) =>
+  iban !== undefined && labels.some((label) => label.iban === iban);
+
+function configureAccount(
+  state: ChainState,
+  accounts: Accounts,
+  index: number,
+  { name, iban, confirmInstant, queue }: ActionOf<"configure-account">,
+): ActionResult {
+  const isNewIban = iban !== undefined && iban !== state.accountLabels[index]?.iban;
+  if (isNewIban && isIbanTaken(Object.values(state.accountLabels), iban))
+    return refuse("another account has this IBAN");
+  if (confirmInstant !== undefined) accounts.columns.confirmInstant[index] = Number(confirmInstant);
+  if (queue !== undefined) accounts.columns.queue[index] = Number(queue);
+  accounts.touch(index);
+  return grant(isNewIban ? { ...state, accountLabels: { ...state.accountLabels, [index]: { name, iban } } } : state);
+}
+
 function relimit(
   state: ChainState,
   accounts: Accounts,
-  action: Extract<Action, { readonly kind: "relimit" }>,
+  index: number,
+  action: ActionOf<"relimit">,
   today: number,
 ): ActionResult {
-  const index = findAccount(state, accounts, action.institution, action.currency);
-  if (index < 0) return refuse(`${action.institution} has no account in ${action.currency}`);
-  if (action.debitCap !== undefined && (accounts.columns.balance[index] ?? 0) < -action.debitCap)
+  if (action.debitCap !== undefined && unreserved(accounts, index) < -action.debitCap)
     return refuse("the balance is already below the new debit cap");
   if (action.exemptToday) {
     const { day, dayTotal, dayDelegated } = accounts.fields(index);
@@ -255,20 +318,10 @@ export function buildAccountFields(account: Genesis["accounts"][number], institu
     debitCap: account.debitCap,
     perPaymentLimit: account.perPaymentLimit ?? Number.POSITIVE_INFINITY,
     perDayLimit: account.perDayLimit ?? Number.POSITIVE_INFINITY,
+    confirmInstant: account.confirmInstant,
+    queue: account.queue,
     day: 0,
     dayTotal: 0,
     dayDelegated: 0,
   };
-}
-
-function findInstitution(state: ChainState, bic: string): number {
-  return state.institutions.findIndex((institution) => institution.bic === bic);
-}
-
-function findAccount(state: ChainState, accounts: Accounts, bic: string, alpha: string): number {
-  const institution = findInstitution(state, bic);
-  const numeric = currencyOf(alpha)?.numeric;
-  for (let i = 0; i < accounts.count; i++)
-    if (accounts.columns.institution[i] === institution && accounts.columns.currency[i] === numeric) return i;
-  return -1;
 }

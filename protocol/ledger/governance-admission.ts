@@ -3,14 +3,17 @@
  * epoch: keys, seats and sites change only with its last block, so all members agree, however far they have executed.
  * For pools and clients the executed state also shows what no block can grant any more.
  */
+
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { isEvidence } from "../consensus/governance-transaction-header.ts";
 import type { GovernanceTransaction } from "../consensus/types.ts";
+import { isNettingOrder } from "../netting/actions.ts";
 import type { Accounts } from "./accounts.ts";
 import type { ChainState } from "./chain-state.ts";
 import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./equivocation-evidence.ts";
 import { canonicalJson } from "./genesis.ts";
 import { checkAuthorization, checkTurn, epochOf, isStaleTransaction, requesterOf } from "./governance-authorization.ts";
+import type { LedgerCrypto } from "./governance-execution.ts";
 import { checkUndecided, findOpen, isDue, minProposalLifetimeMs, recordApprovals } from "./governance-proposals.ts";
 import {
   closesEpoch,
@@ -20,15 +23,16 @@ import {
   parseTransaction,
 } from "./governance-transaction.ts";
 import { changeInstitutionKeys, isKeyChange, isSupersededKeyChange } from "./institution-keys.ts";
+import { earliestNettingTime, isSupersededNetting } from "./netting-execution.ts";
 import { versionAt } from "./protocol-version.ts";
 import { limitsOf } from "./requester-roles.ts";
 import type { RuleBook } from "./rules-by-version.ts";
+import { checkSecondKeys } from "./second-keys.ts";
 import {
   type ActionResult,
   checkStillAccountable,
   findAccountableMember,
   grant,
-  type ProvesPossession,
   refuse,
 } from "./validator-set-changes.ts";
 
@@ -60,7 +64,7 @@ export interface GovernanceAdmissionOptions {
   readonly chainName: string;
   readonly book: RuleBook;
   readonly accounts: Accounts;
-  readonly crypto: EvidenceCrypto & { readonly provesPossession: ProvesPossession };
+  readonly crypto: LedgerCrypto;
   /** The executed state, and its newest block. `epochStart`: time of the last epoch's closing block, ms. */
   readonly state: () => ChainState;
   readonly position: () => Position & { readonly epochStart: number };
@@ -70,6 +74,7 @@ export function createGovernanceAdmission(options: GovernanceAdmissionOptions): 
   return {
     isAdmissibleInBlock(transaction, block) {
       if (isUnsignedOrder(transaction, options.state(), options.crypto)) return false;
+      if (isUnsignedCycle(transaction, options)) return false;
       const { height, time } = options.position();
       const version = versionAt(options.state().governance.protocol, block?.height ?? height + 1);
       return checkAdmissible(options, transaction, version, block?.time ?? time + 1, "block").kind === "granted";
@@ -85,15 +90,22 @@ export function createGovernanceAdmission(options: GovernanceAdmissionOptions): 
 function isUnsignedOrder(
   { bytes }: GovernanceTransaction,
   { institutions }: ChainState,
-  crypto: EvidenceCrypto,
+  crypto: LedgerCrypto,
 ): boolean {
   const parsed = parseTransaction(bytes);
   if (parsed.kind === "refused" || parsed.value.authority !== "institution") return false;
   const { action, signedBytes, signature } = parsed.value;
   const institution = institutions.find(({ bic }) => "bic" in action && bic === action.bic);
   return ![institution, institution?.retired?.at(-1)].some(
-    (holder) => holder && crypto.verifyEd25519(hexToBytes(holder.key), signedBytes, signature),
+    (holder) => holder && crypto.verifySignature(hexToBytes(holder.key), signedBytes, signature),
   );
+}
+
+/** Keeps a leader from filling blocks with large transactions that no netting agent signed. */
+function isUnsignedCycle({ bytes }: GovernanceTransaction, { state, crypto }: GovernanceAdmissionOptions): boolean {
+  const parsed = parseTransaction(bytes);
+  if (parsed.kind === "refused" || parsed.value.authority !== "agent") return false;
+  return checkAuthorization(state(), state().chainId, parsed.value, crypto.verifySignature) !== "";
 }
 
 /**
@@ -121,7 +133,7 @@ function checkAdmissible(
   // Institutions' keys change within an epoch, so they are not among what is checked here.
   const reason =
     checkTurn(now, parsed.value, time) ||
-    checkAuthorization({ governance, set }, chainId, parsed.value, crypto.verifyEd25519);
+    checkAuthorization({ governance, set }, chainId, parsed.value, crypto.verifySignature);
   if (reason !== "") return refuse(reason);
   if (isProposal(parsed.value)) {
     // By the block's time, a decision that expired in the pools would make every leader's block invalid.
@@ -133,11 +145,13 @@ function checkAdmissible(
     if (authority === "approval" ? findOpen(governance, parsed.value.id) : isDue(governance, parsed.value.id))
       return grant(now);
   }
-  // The version in force changes within an epoch, so no block is judged by it.
-  if (!rules || !closesEpoch(action) || (judged === "block" && action.kind === "activate-protocol")) return grant(now);
+  // The version in force and institutions' keys change within an epoch, so no block is judged by them.
+  const readsChangingState = action.kind === "activate-protocol" || action.kind === "require-second-keys";
+  if (!rules || !closesEpoch(action) || (judged === "block" && readsChangingState)) return grant(now);
   // No epoch ends for an action that would be refused or change nothing.
   const result = rules.govern(now, accounts, action, set, crypto, {
     chainName,
+    height: options.position().height + 1,
     time,
     authority: authority === "approval" ? "governance" : authority,
   });
@@ -161,7 +175,7 @@ function admissionStatus(options: GovernanceAdmissionOptions, transaction: Gover
   const { height, time } = options.position();
   const late = isEvidence(transaction.bytes) ? checkStillAccountable(chargedTo, now.set, height + 1) : "";
   if (late !== "") return { kind: "void", reason: late };
-  const notBefore = parsed.kind === "ok" ? earliestTime(now, parsed.value, time, options.crypto) : 0;
+  const notBefore = parsed.kind === "ok" ? earliestTime(now, parsed.value, time, options) : 0;
   if (typeof notBefore === "string") return { kind: "void", reason: notBefore };
   if (notBefore === Number.POSITIVE_INFINITY) return { kind: "early", chargedTo, notBefore };
   // The transaction may have to wait until the next rules are in force, so those must permit it too.
@@ -182,27 +196,33 @@ function earliestTime(
   now: ChainState,
   transaction: ParsedTransaction,
   time: number,
-  crypto: EvidenceCrypto,
+  { crypto, accounts, position }: GovernanceAdmissionOptions,
 ): number | string {
   const { authority, action } = transaction;
-  const unauthorized = checkAuthorization(now, now.chainId, transaction, crypto.verifyEd25519);
+  const unauthorized = checkAuthorization(now, now.chainId, transaction, crypto.verifySignature);
   if (authority === "institution" && isKeyChange(action)) {
     const institution = now.institutions.find(({ bic }) => bic === action.bic);
     if (institution && isSupersededKeyChange(institution, action)) return supersededReason;
     if (!institution || unauthorized !== "") return unauthorized;
     const changed = changeInstitutionKeys(institution, action, authority, time);
-    return typeof changed === "string" ? changed : (institution.notBefore ?? 0);
+    if (typeof changed === "string") return changed;
+    return checkSecondKeys({ ...now, institutions: [changed] }) || (institution.notBefore ?? 0);
   }
   if (unauthorized !== "") return unauthorized;
   if (isProposal(transaction)) return checkProposalPoolable(now, transaction, time) || 0;
+  if (isNettingOrder(action) || action.kind === "settle-cycle") {
+    if (isSupersededNetting(now, action)) return supersededReason;
+    return earliestNettingTime(action, { ...position(), state: now, accounts, crypto, authority });
+  }
   if ((epochOf(transaction) ?? 0) > now.set.epoch) return Number.POSITIVE_INFINITY;
   return limitsOf(now, transaction).notBefore;
 }
 
 function checkProposalPoolable({ governance }: ChainState, transaction: ProposalTransaction, time: number): string {
   const ended = checkUndecided(governance, transaction, time);
-  if (ended !== "" || transaction.authority === "governance" || findOpen(governance, transaction.id)) return ended;
-  if (transaction.expiresAt < time + minProposalLifetimeMs) return "the proposal expires too soon to be opened";
+  if (ended !== "" || transaction.authority === "governance") return ended;
+  if (!findOpen(governance, transaction.id) && transaction.expiresAt < time + minProposalLifetimeMs)
+    return "the proposal expires too soon to be opened";
   const recorded = recordApprovals(governance, transaction);
   return typeof recorded === "string" ? recorded : "";
 }

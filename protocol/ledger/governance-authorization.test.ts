@@ -1,6 +1,7 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { verifySignature } from "../../lib/keys/hybrid.ts";
 import type { GenesisDocument } from "./genesis.ts";
 import {
   type Action,
@@ -12,13 +13,14 @@ import {
 } from "./governance-transaction.ts";
 import { ruleBook } from "./rules-by-version.ts";
 import { decisionOf, type TestChain, testChain, testGenesis } from "./testing/chain.ts";
+import { nettingChain, opening } from "./testing/netting.ts";
 import { inSites } from "./testing/sites.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
 const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
 const [governor, operator, outsider] = [1, 2, 3];
 const bic = "QSWADEFFXXX";
-const crypto = { verifyEd25519, verifyBls: () => true, provesPossession: () => true };
+const crypto = { verifyEd25519, verifySignature, verifyBls: () => true, provesPossession: () => true };
 const governance = { threshold: 1, keys: [keyOf(governor)] };
 const institutions = [{ bic, key: keyOf(11) }];
 const accounts = [{ institution: bic, currency: "EUR", openingBalance: 100 }];
@@ -61,13 +63,17 @@ describe("the operator of the only site", () => {
     expect(executeAsOperator(chain, slower, chain.ledger.state.set.epoch, outsider)).toBe(
       "not a good signature of the operator of test",
     );
+    const netting = nettingChain();
     const money: readonly ActionDocument[] = [
       { kind: "fund", institution: bic, currency: "EUR", amount: 1 },
       { kind: "withdraw", institution: bic, currency: "EUR", amount: 1 },
       { kind: "set-duplicate-window", days: 3 },
+      { kind: "set-calendar", currency: "EUR", days: [] },
+      { kind: "configure-account", institution: bic, currency: "EUR", queue: true },
       { kind: "relimit", institution: bic, currency: "EUR", debitCap: 1 },
       { kind: "open-account", account: { institution: bic, currency: "USD" } },
       { kind: "add-institution", institution: { bic: "QSWBUS33XXX", key: keyOf(12) } },
+      { kind: "set-lei", bic, lei: "506700GE1G29325QX363" },
       { kind: "suspend-institution", bic },
       { kind: "resume-institution", bic },
       { kind: "rotate-institution", bic, currentKey: keyOf(11), key: keyOf(12), overlapSeconds: 0 },
@@ -76,8 +82,15 @@ describe("the operator of the only site", () => {
       { kind: "set-governance", threshold: 1, keys: [keyOf(operator)] },
       { kind: "change-site", site: "test", owner: keyOf(operator) },
       { kind: "expel-site", site: "test" },
+      { kind: "require-second-keys" },
       { kind: "set-members", members: chain.genesis.members },
       { kind: "set-learners", learners: [] },
+      opening(),
+      { kind: "change-netting-group", group: "retail" },
+      { kind: "close-netting-group", group: "retail" },
+      { kind: "prefund-netting", ...netting.orderOf(0), amount: 1 },
+      { kind: "give-netting-notice", ...netting.orderOf(0) },
+      netting.cosign(),
     ];
     const { state } = chain.ledger;
     expect(money.map((action) => executeAsOperator(chain, action))).toEqual(
@@ -146,6 +159,14 @@ describe("an institution's key", () => {
     expect(execute(chain, byGovernance(chain, next(11, 12)))).toBe("");
     expect(execute(chain, byGovernance(chain, { kind: "resume-institution", bic }))).toBe("");
     expect(bank(chain)).toMatchObject({ key: keyOf(12), suspended: false });
+  });
+
+  test("cannot change the LEI by which the institution is screened; governance can", () => {
+    const chain = chainOf();
+    const action = { kind: "set-lei", bic, lei: "506700GE1G29325QX363" } as const;
+    expect(executeAsBank(chain, action, 11)).not.toBe("");
+    expect(execute(chain, byGovernance(chain, action))).toBe("");
+    expect(bank(chain)?.lei).toBe(action.lei);
   });
 
   test("authorizes actions for that institution only", () => {

@@ -1,6 +1,10 @@
 /** Authorization of governance transactions, and detection of stale ones. */
+
 import { hexToBytes } from "@noble/hashes/utils.js";
+import { missingSecondSignature, signatureLengthOf } from "../codec/signature.ts";
 import type { Digest } from "../consensus/types.ts";
+import { isNettingOrder } from "../netting/actions.ts";
+import type { NettingGroup } from "../netting/group.ts";
 import type { InstitutionState, ValidatorSet } from "./chain-state.ts";
 import { findDecision, newApprovals } from "./governance-proposals.ts";
 import {
@@ -20,11 +24,13 @@ export interface Authorities {
   readonly set: ValidatorSet;
   /** Absent if unknown here. An institution's signature is then checked at execution. */
   readonly institutions?: readonly InstitutionState[] | undefined;
+  /** Known together with `institutions`. */
+  readonly netting?: readonly NettingGroup[] | undefined;
 }
 
 type Verify = (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
 
-/** Returns why the signatures do not permit the action on this chain; "" if they do. `verify` checks ed25519. */
+/** Returns why the signatures do not permit the action on this chain; "" if they do. */
 export function checkAuthorization(
   now: Authorities,
   chainId: Digest,
@@ -42,6 +48,14 @@ export function checkAuthorization(
     if (authority === "governance" && approvals.length < threshold) return "too few signatures of the governance set";
     return approvals.every(({ key, signature }) => signed(key, signature)) ? "" : "one of its signatures is bad";
   }
+  if (signersOf(now, transaction).some((key) => transaction.signature.length < signatureLengthOf(key)))
+    return missingSecondSignature;
+  if (transaction.authority === "agent") {
+    if (action.kind !== "settle-cycle") return "a netting agent only submits cycles";
+    return !now.institutions || signed(agentKeyOf(now, action), transaction.signature)
+      ? ""
+      : `not a good signature of the agent of ${action.group}`;
+  }
   if (transaction.authority !== "site") return checkInstitutionAuthority(now, action, transaction.signature, signed);
   const { sites = [] } = now.governance;
   const site = sites.find(({ name }) => name === transaction.site);
@@ -51,23 +65,29 @@ export function checkAuthorization(
   return checkSiteLimits(sites, now.set, site, transaction.role, action);
 }
 
+const agentKeyOf = ({ netting }: Pick<Authorities, "netting">, action: Action) =>
+  netting?.find(({ name }) => "group" in action && name === action.group)?.agent.key;
+
 /** Returns whose room the transaction takes in a pool: a site's role, a BIC, an approving key, or a decided proposal. */
 export function requesterOf({ governance }: Authorities, transaction: ParsedTransaction): string {
   if (transaction.authority === "governance") return transaction.id;
   if (transaction.authority === "approval") return newApprovals(governance, transaction)[0]?.key ?? "";
   const { authority, action } = transaction;
+  if (action.kind === "settle-cycle") return `agent ${action.group}`;
   return authority === "institution" && "bic" in action ? action.bic : roleOf(transaction);
 }
 
 /** Returns the public keys that signed an authorized transaction. */
 export function signersOf(
-  { governance, institutions }: Authorities,
+  { governance, institutions, netting }: Authorities,
   transaction: ParsedTransaction,
 ): readonly string[] {
   switch (transaction.authority) {
     case "governance":
     case "approval":
       return transaction.approvals.map(({ key }) => key);
+    case "agent":
+      return [agentKeyOf({ netting }, transaction.action) ?? ""];
     case "site":
       return [governance.sites?.find(({ name }) => name === transaction.site)?.[transaction.role] ?? ""];
     case "institution":
@@ -85,12 +105,13 @@ function checkInstitutionAuthority(
   signature: Uint8Array,
   signed: SignatureCheck,
 ) {
-  if (action.kind !== "rotate-institution" && action.kind !== "delegate-institution")
+  if (action.kind !== "rotate-institution" && action.kind !== "delegate-institution" && !isNettingOrder(action))
     return `${action.kind} is the governance set's to ask for`;
   if (!institutions) return "";
   const institution = institutions.find(({ bic }) => bic === action.bic);
   if (!institution || institution.suspended) return `${action.bic} is unknown or suspended`;
   const { key, delegatedAt = 0 } = institution;
+  if (isNettingOrder(action)) return signed(key, signature) ? "" : `not a good signature of ${action.bic}`;
   // The action names the key that it retires or its signing time, so it cannot be replayed to bring back an earlier
   // delegate.
   const isFresh =
@@ -106,7 +127,7 @@ export function epochOf(transaction: ParsedTransaction): number | undefined {
 
 /**
  * Returns whether a request is past: a later one of its role was executed, or the role has another key. Others' requests
- * leave it valid, unless it replaces the whole set and would undo them.
+ * leave it valid, unless it is the only site's change of seats, which no grant keeps from undoing them.
  */
 function isPastRequest(now: Authorities, transaction: ParsedTransaction): boolean {
   const { kind } = transaction.action;

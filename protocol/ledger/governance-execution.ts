@@ -1,5 +1,5 @@
 /** Executes a block's governance transactions. */
-import { sha256 } from "@noble/hashes/sha2.js";
+
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { isEvidence } from "../consensus/governance-transaction-header.ts";
 import type { Digest, GovernanceTransaction, Header } from "../consensus/types.ts";
@@ -9,7 +9,8 @@ import type { EvidenceCrypto } from "./equivocation-evidence.ts";
 import { checkEvidence, parseEvidence } from "./equivocation-evidence.ts";
 import { checkAuthorization, checkTurn, signersOf } from "./governance-authorization.ts";
 import { checkUndecided, recordApprovals, recordDecision } from "./governance-proposals.ts";
-import { closesEpoch, isProposal, parseTransaction } from "./governance-transaction.ts";
+import { closesEpoch, isProposal, parseTransaction, transactionHash } from "./governance-transaction.ts";
+import type { NettingCrypto } from "./netting-execution.ts";
 import type { GovernanceReceipt } from "./receipt-tree.ts";
 import { updateRoles } from "./requester-roles.ts";
 import type { Rules } from "./rules-by-version.ts";
@@ -17,8 +18,10 @@ import type { ProvesPossession } from "./validator-set-changes.ts";
 import { checkStillAccountable, findAccountableMember } from "./validator-set-changes.ts";
 
 /** Signature checks from `crypto/`. The ledger is pure and decides only what the results mean. */
-export interface LedgerCrypto {
+export interface LedgerCrypto extends NettingCrypto {
   readonly verifyEd25519: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+  /** For institutions and governance, whose keys may require a second signature (`lib/keys/hybrid.ts`). */
+  readonly verifySignature: LedgerCrypto["verifyEd25519"];
   readonly verifyBls: EvidenceCrypto["verifyBls"];
   readonly provesPossession: ProvesPossession;
 }
@@ -42,7 +45,7 @@ export function executeGovernance(
   context: GovernanceContext,
 ): { readonly state: ChainState; readonly receipt: GovernanceReceipt } {
   const { chainId, chainName, accounts, rules, crypto, header, before } = context;
-  const hash = sha256(transaction.bytes);
+  const hash = transactionHash(transaction.bytes);
   const toResult = (reason: string, next = state) => ({
     state: next,
     receipt: { hash, granted: reason === "", reason },
@@ -55,11 +58,11 @@ export function executeGovernance(
   if (parsed.kind === "refused") return toResult(parsed.error.reason);
   const signed = parsed.value;
   const { action, authority } = signed;
-  const { time } = header;
+  const { height, time } = header;
   if (!rules.knows(action)) return toResult("the rules in force have no such action");
   const fault =
     (isProposal(signed) ? checkUndecided(state.governance, signed, time) : checkTurn(state, signed, time)) ||
-    checkAuthorization(state, chainId, signed, crypto.verifyEd25519);
+    checkAuthorization(state, chainId, signed, crypto.verifySignature);
   if (fault !== "") return toResult(fault);
   const authorized = (reason: string, next = state) => ({
     state: next,
@@ -71,7 +74,7 @@ export function executeGovernance(
   }
   const closedEpoch = closesEpoch(action);
   if (closedEpoch && !header.closing) return toResult("only a block that closes its epoch may carry it");
-  const result = rules.govern(state, accounts, action, before, crypto, { chainName, time, authority });
+  const result = rules.govern(state, accounts, action, before, crypto, { chainName, height, time, authority });
   if (result.kind === "granted") for (const account of result.opened ?? []) accounts.open(account);
   const [reason, changed] = result.kind === "refused" ? [result.reason, state] : ["", result.state];
   const next = closedEpoch ? updateRoles(state, changed, signed, time) : changed;

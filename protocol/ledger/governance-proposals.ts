@@ -2,7 +2,9 @@
  * Proposals of the governance set (docs/decisions/proposals.md). The chain collects approvals, which execute nothing.
  * Once they reach the threshold, every validator builds the decision from them: the transaction with all signatures.
  */
+
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { hasSecondKey } from "../codec/signature.ts";
 import type { GovernanceTransaction } from "../consensus/types.ts";
 import type { ChainState } from "./chain-state.ts";
 import { canonicalJson } from "./genesis.ts";
@@ -21,6 +23,8 @@ export const minProposalLifetimeMs = 10 * 60_000;
 /** Room of each key for the proposals that it has opened, so that no key can take another's. */
 const maxOpenPerKey = 8;
 const maxOpenBytesPerKey = 64 * 1024;
+/** Open proposals that a hybrid key may have approved. Each adds 11 kB to the state that all operators read. */
+export const maxHybridApprovals = 24;
 /** Unexpired decisions that closed an epoch, and as many others. Only the threshold can fill either list. */
 export const maxDecisions = 1_024;
 
@@ -63,6 +67,9 @@ export function recordApprovals(governance: Governance, transaction: ProposalTra
     signature: bytesToHex(signature),
   }));
   if (approvals.length === 0) return "the chain has these approvals";
+  const approvedBy = (key: string) => proposals.filter((each) => each.approvals.some((one) => one.key === key)).length;
+  if (approvals.some(({ key }) => hasSecondKey(key) && approvedBy(key) >= maxHybridApprovals))
+    return `its key has approved ${maxHybridApprovals} proposals that are still open`;
   const open = findOpen(governance, id);
   if (open) {
     const approved = { ...open, approvals: [...open.approvals, ...approvals] };

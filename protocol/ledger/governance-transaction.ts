@@ -4,15 +4,19 @@
  * and an institution changes of its key and delegate. Whether an action is granted is decided
  * when it executes (`governance-action-handlers.ts`).
  */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
 import { bytesEqual, concat, createReader, createWriter } from "../codec/binary-reader-writer.ts";
 import { domain } from "../codec/certificate.ts";
 import { type Decoded, decoded, memoizeParser, refused } from "../codec/decode-result.ts";
-import { authorities, governanceMagic } from "../consensus/governance-transaction-header.ts";
+import { maxSignatureLength, missingSecondSignature, secondPartLength, signatureLengthOf } from "../codec/signature.ts";
+import { authorities, authorityOf, governanceMagic } from "../consensus/governance-transaction-header.ts";
 import { parameterTable } from "../consensus/parameters.ts";
 import type { Digest, GovernanceTransaction } from "../consensus/types.ts";
+import { nettingActions } from "../netting/actions.ts";
+import { plannedDaysSchema } from "./business-days.ts";
 import { duplicateWindowDays } from "./duplicate-window.ts";
 import {
   accountSchema,
@@ -21,13 +25,14 @@ import {
   institutionSchema,
   learnerSchema,
   maxGovernanceKeys,
-  maxLearners,
   memberSchema,
   parseCanonicalJson,
   partySchema,
 } from "./genesis.ts";
 import type { Protocol } from "./protocol-version.ts";
-import { maxSeatsOfSite, maxSites, type Site, siteProfileSchema, siteSchema } from "./site.ts";
+import { seatChangesSchema } from "./seat-changes.ts";
+import { maxMembers } from "./seat-limits.ts";
+import { maxSites, type Site, siteProfileSchema, siteSchema } from "./site.ts";
 import { cardSchema } from "./site-card.ts";
 
 const bic = institutionSchema.shape.bic;
@@ -41,7 +46,8 @@ const threshold = z.int().min(1).optional();
 const currency = accountSchema.shape.currency;
 /** Without the default of 0, which would also fill in the optional limits that an action leaves alone. */
 const amount = accountSchema.shape.debitCap.unwrap();
-const account = { institution: bic, currency };
+const { name, iban, confirmInstant, queue } = accountSchema.shape;
+const account = { institution: bic, currency, name };
 const governed = parameterTable.map((row) => row.name);
 const maxOverlapSeconds = 30 * 86_400;
 
@@ -51,6 +57,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     kind: z.literal("add-institution"),
     institution: institutionSchema.omit({ reachableParties: true }),
   }),
+  z.strictObject({ kind: z.literal("set-lei"), bic, lei: institutionSchema.shape.lei.unwrap() }),
   z.strictObject({ kind: z.literal("suspend-institution"), bic }),
   z.strictObject({ kind: z.literal("resume-institution"), bic }),
   /**
@@ -95,6 +102,10 @@ export const actionSchema = z.discriminatedUnion("kind", [
     /** This much of what was paid today no longer counts against `perDayLimit`: a thief's payments. */
     exemptToday: amount.optional(),
   }),
+  /** Absent fields stay. Payments that are pending already go on as before. */
+  z.strictObject({ kind: z.literal("configure-account"), ...account, iban, confirmInstant, queue }),
+  /** Replaces the currency's future business days (`business-days.ts`). */
+  z.strictObject({ kind: z.literal("set-calendar"), currency, days: plannedDaysSchema }),
   /** Sets how long payments' keys are kept. A longer window does not bring back what is forgotten. */
   z.strictObject({
     kind: z.literal("set-duplicate-window"),
@@ -102,7 +113,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
   }),
   z.strictObject({
     kind: z.literal("set-members"),
-    members: z.array(memberSchema).min(1).max(1_024),
+    ...seatChangesSchema.shape,
     requiredRegions,
   }),
   z.strictObject({
@@ -115,11 +126,11 @@ export const actionSchema = z.discriminatedUnion("kind", [
     /** Name under which the seat's previous holder continues as a learner. Absent: it does not. */
     keepAs: memberSchema.shape.id.optional(),
   }),
-  /** Replaces all seats of one site. */
+  /** Like `set-members`, for the seats of one site. */
   z.strictObject({
     kind: z.literal("set-seats"),
     site,
-    members: z.array(memberSchema).max(maxSeatsOfSite),
+    ...seatChangesSchema.shape,
     requiredRegions,
   }),
   z.strictObject({ kind: z.literal("set-site-profile"), site, profile: siteProfileSchema }),
@@ -148,10 +159,18 @@ export const actionSchema = z.discriminatedUnion("kind", [
   /** Admits learners for seats, which may take these over later, and dismisses others. All changes, or none. */
   z.strictObject({
     kind: z.literal("change-learners"),
-    admit: z.array(z.strictObject({ ...learnerFields, peerKey: memberSchema.shape.peerKey })).max(maxLearners),
-    dismiss: z.array(z.strictObject(learnerFields)).max(maxLearners),
+    admit: z.array(z.strictObject({ ...learnerFields, peerKey: memberSchema.shape.peerKey })).max(maxMembers),
+    dismiss: z.array(z.strictObject(learnerFields)).max(maxMembers),
   }),
-  z.strictObject({ kind: z.literal("set-learners"), learners: z.array(learnerSchema).max(maxLearners) }),
+  /** Removes learners and then adds others, also those without a seat. Learners that it does not name stay. */
+  z.strictObject({
+    kind: z.literal("set-learners"),
+    learners: z.array(learnerSchema).max(maxMembers).default([]),
+    remove: z
+      .array(learnerSchema.pick({ id: true, seat: true }))
+      .max(maxMembers)
+      .default([]),
+  }),
   z.strictObject({
     kind: z.literal("set-parameters"),
     parameters: z.partialRecord(z.enum(governed as [string, ...string[]]), z.union([z.number(), z.string()])),
@@ -163,11 +182,14 @@ export const actionSchema = z.discriminatedUnion("kind", [
     /** Sites, with at most F power, that need not know the version. */
     leaveBehind: z.array(site).max(maxSites).optional(),
   }),
+  /** Refused while a signer lacks a second key. Afterwards no key without one can be registered. */
+  z.strictObject({ kind: z.literal("require-second-keys"), required: z.boolean().default(true) }),
   z.strictObject({
     kind: z.literal("set-governance"),
     threshold: z.int().min(1),
     keys: z.array(hexKey).min(1).max(maxGovernanceKeys),
   }),
+  ...nettingActions,
 ]);
 
 export type ActionDocument = z.input<typeof actionSchema>;
@@ -176,12 +198,13 @@ export type ActionOf<Kind extends Action["kind"]> = Extract<Action, { kind: Kind
 
 export interface Governance {
   readonly threshold: number;
-  /** ed25519 public keys, hexadecimal. */
+  /** ed25519 or hybrid public keys, hexadecimal. */
   readonly keys: readonly string[];
   /** Open proposals, oldest first. */
   readonly proposals?: readonly OpenProposal[] | undefined;
   readonly decisions?: readonly Decision[] | undefined;
   readonly protocol: Protocol;
+  readonly secondKeysRequired?: true | undefined;
   /** In the order of their names. Absent if no operator runs a seat. */
   readonly sites?: readonly Site[] | undefined;
   /** `cardId` of the cards with which sites have joined. */
@@ -247,7 +270,8 @@ export interface ProposalTransaction extends Signed, Proposal {
 export type ParsedTransaction =
   | ProposalTransaction
   | (Signed & z.output<typeof requestSchema> & { readonly authority: "site"; readonly signature: Uint8Array })
-  | (Signed & z.output<typeof orderSchema> & { readonly authority: "institution"; readonly signature: Uint8Array });
+  | (Signed &
+      z.output<typeof orderSchema> & { readonly authority: "institution" | "agent"; readonly signature: Uint8Array });
 
 export const isProposal = (transaction: ParsedTransaction): transaction is ProposalTransaction => "id" in transaction;
 
@@ -264,6 +288,7 @@ const epochClosingActions: ReadonlySet<Action["kind"]> = new Set([
   "set-learners",
   "set-parameters",
   "activate-protocol",
+  "require-second-keys",
   "set-governance",
 ]);
 
@@ -273,6 +298,8 @@ export function closesEpoch(action: Pick<Action, "kind">, authority?: Authority)
 }
 
 const maxBodyBytes = 48 * 1024;
+/** A cycle carries up to 16 hybrid signatures. */
+const maxCycleBytes = 120 * 1024;
 
 const encodeBody = (content: object) => utf8ToBytes(canonicalJson(content));
 
@@ -296,7 +323,7 @@ function bytesToSign(chainId: Digest, authority: Authority, body: Uint8Array): U
 }
 
 export interface Signer {
-  /** ed25519 public key, hexadecimal. */
+  /** ed25519 or hybrid public key, hexadecimal. */
   readonly key: string;
   sign(bytes: Uint8Array): Uint8Array;
 }
@@ -350,9 +377,28 @@ export function buildInstitutionTransaction(
   return { bytes: signAlone(chainId, "institution", { action }, sign), closesEpoch: closesEpoch(action) };
 }
 
+/** Builds a netting group's cycle. `sign`: signs with its agent's key. */
+export function buildAgentTransaction(
+  chainId: Digest,
+  action: ActionOf<"settle-cycle">,
+  sign: Signer["sign"],
+): GovernanceTransaction {
+  return { bytes: signAlone(chainId, "agent", { action }, sign), closesEpoch: false };
+}
+
 function signAlone(chainId: Digest, authority: Authority, content: object, sign: Signer["sign"]): Uint8Array {
   const body = encodeBody(content);
   return concat(encodeUnsigned(chainId, authority, body), sign(bytesToSign(chainId, authority, body)));
+}
+
+/**
+ * Returns the hash by which receipts name a transaction. A site's second signature counts as zeros: it is randomized,
+ * and a restarted operator finds its request's receipt by signing again. No block may carry an invalid one.
+ */
+export function transactionHash(bytes: Uint8Array): Uint8Array {
+  const parsed = authorityOf(bytes) === "site" ? parseTransaction(bytes) : undefined;
+  const isHybrid = parsed?.kind === "ok" && !isProposal(parsed.value) && parsed.value.signature.length > 64;
+  return sha256(isHybrid ? new Uint8Array(bytes).fill(0, -secondPartLength) : bytes);
 }
 
 /** Memoized, because the pool, block validation and execution all parse the same transaction. */
@@ -367,26 +413,31 @@ function parse(bytes: Uint8Array): Decoded<ParsedTransaction> {
   if (authority === undefined) return refused("governance: unknown authority");
   const chainId = input.digest();
   const length = input.u32();
-  if (length > maxBodyBytes) return refused("governance: too large", "too-large");
+  if (length > (authority === "agent" ? maxCycleBytes : maxBodyBytes))
+    return refused("governance: too large", "too-large");
   const body = input.bytes(length);
-  const isSingle = authority === "site" || authority === "institution";
-  const count = input.remaining / (isSingle ? 64 : 32 + 64);
-  if (input.failed || count < 1 || !Number.isInteger(count)) return refused("governance: invalid layout");
-  if (count > (isSingle ? 1 : maxGovernanceKeys)) return refused("governance: too many signatures", "too-large");
+  const isSingle = authority === "site" || authority === "institution" || authority === "agent";
+  const { remaining } = input;
+  if (input.failed || remaining === 0 || (isSingle && remaining !== 64 && remaining !== maxSignatureLength))
+    return refused("governance: invalid layout");
   const signed = { chainId, signedBytes: bytesToSign(chainId, authority, body) };
   const content = parseCanonicalJson(body);
   if (authority === "site") {
     const { data } = requestSchema.safeParse(content);
-    return data ? decoded({ ...signed, ...data, authority, signature: input.bytes(64) }) : notCanonical();
+    return data ? decoded({ ...signed, ...data, authority, signature: input.bytes(remaining) }) : notCanonical();
   }
-  if (authority === "institution") {
+  if (authority === "institution" || authority === "agent") {
     const { data } = orderSchema.safeParse(content);
-    return data ? decoded({ ...signed, ...data, authority, signature: input.bytes(64) }) : notCanonical();
+    return data ? decoded({ ...signed, ...data, authority, signature: input.bytes(remaining) }) : notCanonical();
   }
-  const approvals = Array.from({ length: count }, () => ({
-    key: bytesToHex(input.bytes(32)),
-    signature: input.bytes(64),
-  }));
+  const approvals: ProposalTransaction["approvals"][number][] = [];
+  while (input.remaining > 0) {
+    if (approvals.length === maxGovernanceKeys) return refused("governance: too many signatures", "too-large");
+    const key = bytesToHex(input.bytes(32));
+    const size = signatureLengthOf(key);
+    approvals.push({ key, signature: input.bytes(size) });
+    if (input.failed) return refused(`governance: ${size > 64 ? missingSecondSignature : "invalid layout"}`);
+  }
   if (approvals.some(({ key }, i) => key <= (approvals[i - 1]?.key ?? "")))
     return refused("governance: signatures not ascending", "not-canonical");
   const { data } = proposalSchema.safeParse(content);

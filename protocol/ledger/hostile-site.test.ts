@@ -33,7 +33,12 @@ const learner = fc.constantFrom("next", "other");
 const action = fc.oneof(
   {
     weight: 5,
-    arbitrary: of("set-seats", { site, members, requiredRegions: mostly<unknown>([undefined], {}, { d: 12 }) }),
+    arbitrary: of("set-seats", {
+      site,
+      members,
+      remove: mostly<string[]>([[]], ["d-0"], ["d-1"], ["a-0"]),
+      requiredRegions: mostly<unknown>([undefined], {}, { d: 12 }),
+    }),
   },
   fc.tuple(seat, key).map(
     ([id, next]): ActionDocument => ({

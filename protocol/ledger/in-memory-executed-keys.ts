@@ -19,6 +19,7 @@ export function createMemoryKeys(capacity = 1_024): ExecutedKeys {
   let slots = new Uint32Array(2 * capacity);
   let entries = new Float64Array((capacity / 2) * entryWords);
   let size = 0;
+  let forgotten = -1;
   /** The key being looked up, reused so that a lookup allocates nothing. */
   const key = new Uint32Array(institutionWord + 1);
   let hash = 0;
@@ -95,6 +96,8 @@ export function createMemoryKeys(capacity = 1_024): ExecutedKeys {
       return entry === 0 ? undefined : locationAt(entries, (entry - 1) * entryWords);
     },
     forget(upToHeight) {
+      if (upToHeight === forgotten) return;
+      forgotten = upToHeight;
       const kept = size;
       size = 0;
       slots.fill(0);

@@ -1,8 +1,10 @@
 /** Changes an institution's key and delegate. Nothing that a key has done keeps the governance set from revoking it. */
+
 import type { InstitutionState } from "./chain-state.ts";
 import { maxRetiredKeys } from "./genesis.ts";
 import type { Action, Authority } from "./governance-transaction.ts";
 import { nextRequestTime } from "./request-rate-limit.ts";
+import { hasWeakerDelegate } from "./second-keys.ts";
 
 type Rotation = Extract<Action, { kind: "rotate-institution" }>;
 type Delegation = Extract<Action, { kind: "delegate-institution" }>;
@@ -56,7 +58,7 @@ function rotate(
     .slice(-maxRetiredKeys);
   const rotated = { ...institution, key, certificateSubject, retired, selfRotated: isOwn || undefined };
   const isRevocation = !isOwn || overlapSeconds === 0;
-  if (!isRevocation) return rotated;
+  if (!isRevocation) return hasWeakerDelegate(rotated) ? { ...rotated, delegate: undefined } : rotated;
   // An order that the revoked key dated ahead must not hold up its successor's.
   return { ...rotated, delegate: undefined, delegatedAt: Math.min(institution.delegatedAt ?? 0, time) };
 }

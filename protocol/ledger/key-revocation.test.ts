@@ -1,14 +1,17 @@
 /** For each kind of key: what ends with it, and what it cannot keep from others. */
+
 import { describe, expect, test } from "vitest";
 import type { GovernanceTransaction } from "../consensus/types.ts";
 import { restoreLedger } from "./block-execution.ts";
-import { maxLearners, maxRetiredKeys } from "./genesis.ts";
+import { maxRetiredKeys } from "./genesis.ts";
 import {
   type ActionDocument,
   buildInstitutionTransaction,
   buildSiteTransaction,
+  parseTransaction,
   type SiteRole,
 } from "./governance-transaction.ts";
+import { maxLearners } from "./seat-limits.ts";
 import { batchOf, bundle, ledgerOptionsOf, signAction, testChain, testGenesis } from "./testing/chain.ts";
 import { inSites } from "./testing/sites.ts";
 
@@ -125,9 +128,9 @@ describe("a bank's key", () => {
   test("has its request in one form only, and is named in the receipt", () => {
     const { receiptOf, byBank, ledger } = setUp();
     const request = byBank(bank, rotation(bank, next));
-    expect(
-      ledger.isAdmissibleInBlock({ ...request, bytes: Buffer.concat([request.bytes, request.bytes.subarray(-64)]) }),
-    ).toBe(false);
+    const bytes = Buffer.concat([request.bytes, request.bytes.subarray(-64)]);
+    expect(parseTransaction(bytes).kind).toBe("refused");
+    expect(ledger.isAdmissibleInBlock({ ...request, bytes })).toBe(false);
     expect(receiptOf(request)).toMatchObject({ granted: true, signers: [hex(bank)] });
   });
 });

@@ -4,17 +4,22 @@ import { bytesEqual } from "../codec/binary-reader-writer.ts";
 import { creditBundle, entryHashesOf, messageIdOf, type PaymentMessage } from "../codec/payment-message.ts";
 import type { Header } from "../consensus/types.ts";
 import type { Accounts } from "./accounts.ts";
+import { askedBy } from "./block-outcome.ts";
 import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
 import type { ChainState } from "./chain-state.ts";
 import { type BlockTime, openDates } from "./duplicate-window.ts";
 import { messageHashKind, messageKeyKind } from "./executed-key-kinds.ts";
+import { openDaysAt } from "./open-days.ts";
+import type { BlockContext } from "./pending-execution.ts";
+import type { PendingTable } from "./pending-table.ts";
 import { receiptCode } from "./receipt-codes.ts";
-import { consumedKeyKind, countRejected, type ReceiptSource, receiptSource } from "./receipt-tree.ts";
+import { consumedKeyKind, countUnsettled, type ReceiptSource, receiptSource } from "./receipt-tree.ts";
 import type { Rules } from "./rules-by-version.ts";
-import { dayOf, recordWords, rejectExpired } from "./transfers.ts";
+import { recordWords, rejectExpired } from "./transfers.ts";
 import type { ExecutedKeys, Ledger, MessageOutcome } from "./types.ts";
 
 export interface Payments {
+  readonly context: BlockContext;
   readonly apply: Ledger["apply"];
   /** The messages executed so far, in order. */
   readonly sources: readonly ReceiptSource[];
@@ -27,7 +32,9 @@ export interface PaymentsOptions {
   /** The state stays the same until the block's end, because governance runs after payments. */
   readonly state: ChainState;
   readonly accounts: Accounts;
+  readonly table: PendingTable;
   readonly keys: ExecutedKeys;
+  readonly restoredHeight: number;
   /** The newest block whose keys are forgotten. */
   readonly forgotten: BlockTime;
 }
@@ -50,13 +57,23 @@ function getInstitutionTables(institutions: ChainState["institutions"]): Institu
   return made;
 }
 
-export function openPayments({ header, rules, state, accounts, keys, forgotten }: PaymentsOptions): Payments {
+function openContext({ header, state, accounts, table, keys, forgotten, restoredHeight }: PaymentsOptions) {
   const { height, time } = header;
+  const { institutions, expiryWindow } = state;
+  const { suspended, delegations } = getInstitutionTables(institutions);
+  const dates = openDates(time, state.duplicateWindow, forgotten.time);
+  const days = openDaysAt(state.calendars, time);
+  const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
+  return { rules, accounts, keys, height, institutions, restoredHeight, ended: [], expiryWindow, delegations };
+}
+
+export function openPayments(options: PaymentsOptions): Payments {
+  const { rules, state, accounts, keys } = options;
+  const { height, time } = options.header;
   const { institutions, zones, expiryWindow } = state;
   const chainId = hexToBytes(state.chainId);
-  const tables = getInstitutionTables(institutions);
-  const dates = openDates(time, state.duplicateWindow, forgotten.time);
-  const common = { accounts, keys, day: dayOf(time), dates, height, time, expiryWindow, ...tables };
+  const common = openContext(options);
+  const institutionOf = (account: number) => accounts.columns.institution[account] as number;
   const sources: ReceiptSource[] = [];
   const outcomes: MessageOutcome[] = [];
   let nextPosition = 0;
@@ -70,14 +87,14 @@ export function openPayments({ header, rules, state, accounts, keys, forgotten }
     const credited = new Uint8Array(institutions.length);
     const refusal = refusalOf(message, authentic);
     if (refusal !== undefined) codes.fill(refusal);
-    else if (expiry <= time || expiry > time + expiryWindow) rejectExpired({ ...common, credited }, message, codes);
+    else if (expiry <= time || expiry > time + expiryWindow) rejectExpired(common, message, codes);
     else {
       const transfer = atomic ? rules.transferAll : rules.transferEach;
-      transfer({ ...common, credited }, message, recordWords(message), nextPosition, codes);
+      transfer({ ...common, messageHash, credited }, message, recordWords(message), nextPosition, codes);
     }
     const consumed = consumedKeyKind(codes);
     if (consumed === "id")
-      keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition, countRejected(codes));
+      keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition, countUnsettled(codes));
     if (consumed === "bytes") keys.add(kind | messageHashKind, institution, messageHash, 0, height, nextPosition);
     recordOutcome(message, messageHash, codes, credited);
   }
@@ -103,10 +120,9 @@ export function openPayments({ header, rules, state, accounts, keys, forgotten }
     const hashes = entryHashesOf(message);
     if (message.header.zone > zones.length) codes.fill(receiptCode("unknown-institution"));
     else if (!authentic() || !bytesEqual(message.header.chainId, chainId)) codes.fill(receiptCode("bad-signature"));
-    else yield* rules.transferEntries({ ...common, credited }, message, hashes, nextPosition, codes);
+    else yield* rules.transferEntries({ ...common, messageHash, credited }, message, hashes, nextPosition, codes);
     // A bundle with only repeated entries gets no second receipts, like any message that was executed before.
     if (codes.every((code) => code === receiptCode("repeated-message"))) return;
-    const institutionOf = (account: number) => accounts.columns.institution[account] as number;
     recordOutcome(message, messageHash, codes, credited, encodeEntryOutcomes(message, hashes, codes, institutionOf));
   }
 
@@ -118,17 +134,18 @@ export function openPayments({ header, rules, state, accounts, keys, forgotten }
     entries?: Uint8Array,
   ): void {
     const { institution, count } = message.header;
-    const settled = count - countRejected(codes);
+    const settled = count - countUnsettled(codes);
     nextPosition += count;
     sources.push(receiptSource(message, messageHash, codes));
     const creditors: number[] = [];
     for (let i = 0; i < credited.length; i++) if (credited[i] === 1) creditors.push(i);
     const messageKey = messageIdOf(message.header, messageHash).slice();
     const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, creditors };
-    outcomes.push(entries ? { ...outcome, entries } : outcome);
+    outcomes.push({ ...outcome, ...(entries && { entries }), ...askedBy(message, codes, institutionOf) });
   }
 
   return {
+    context: common,
     sources,
     outcomes,
     *apply({ messages, hashes }, authentic) {

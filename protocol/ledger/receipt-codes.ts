@@ -2,7 +2,7 @@
 export interface Receipt {
   readonly code: number;
   readonly name: string;
-  /** ISO 20022 external status reason code; "" for a settled payment. */
+  /** ISO 20022 external status reason code; "" unless it is a rejection. */
   readonly reason: string;
   readonly help: string;
 }
@@ -53,7 +53,46 @@ export const receiptTable = [
     reason: "DT01",
     help: "The date is before the duplicate window. Whether the payment settled earlier is no longer known.",
   },
-  { code: 20, name: "future-date", reason: "DT04", help: "The settlement date has not begun in any time zone." },
+  { code: 20, name: "future-date", reason: "DT04", help: "The date or time is further ahead than it may wait." },
+  { code: 21, name: "held", reason: "", help: "The money is reserved until the creditor's bank decides." },
+  { code: 22, name: "queued", reason: "", help: "The payment waits for funds." },
+  { code: 23, name: "scheduled", reason: "", help: "The payment waits for its date or time." },
+  { code: 24, name: "delivered", reason: "", help: "The notice is available to its receiver. No money has moved." },
+  { code: 25, name: "applied", reason: "", help: "The decision has ended or released the pending payment." },
+  { code: 26, name: "timed-out", reason: "AB05", help: "The creditor's bank did not decide before the deadline." },
+  { code: 27, name: "refused-by-creditor", reason: "MS03", help: "The creditor's bank rejected the payment." },
+  { code: 28, name: "cancelled", reason: "DS02", help: "The debtor's bank cancelled the payment while it waited." },
+  { code: 29, name: "day-closed", reason: "AM04", help: "The payment was still queued when its business day closed." },
+  { code: 30, name: "reject-time", reason: "TM01", help: "The payment had not settled by its reject time." },
+  { code: 31, name: "too-many-pending", reason: "AM18", help: "The sender has as many pending payments as it may." },
+  { code: 32, name: "not-pending", reason: "NOOR", help: "No such payment is pending: it may have ended already." },
+  {
+    code: 33,
+    name: "duplicate-pending",
+    reason: "DUPL",
+    help: "A payment of this institution with this UETR or reference is pending, and may still settle.",
+  },
+  {
+    code: 34,
+    name: "not-allowed",
+    reason: "AG01",
+    help: "The record's type or flags do not fit its accounts, its message or the pending payment.",
+  },
+  {
+    code: 35,
+    name: "key-revoked",
+    reason: "DS0D",
+    help: "The sender's key was revoked while the payment waited.",
+  },
+  {
+    code: 36,
+    name: "chain-restored",
+    reason: "AB04",
+    help: "The payment was pending in the checkpoint from which the chain was restored.",
+  },
+  { code: 37, name: "under-review", reason: "", help: "The payment waits until the debtor's bank releases it." },
+  { code: 38, name: "review-rejected", reason: "MS03", help: "The debtor's bank rejected the payment after a review." },
+  { code: 39, name: "review-expired", reason: "MS03", help: "The debtor's bank did not release the payment in time." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];
@@ -63,6 +102,22 @@ const codes = new Map<string, number>(receiptTable.map((row) => [row.name, row.c
 export function receiptCode(name: ReceiptName): number {
   return codes.get(name) ?? 0;
 }
+
+const held = receiptCode("held");
+const scheduled = receiptCode("scheduled");
+const delivered = receiptCode("delivered");
+const applied = receiptCode("applied");
+const underReview = receiptCode("under-review");
+
+/** Returns whether the payment waits in the ledger. A resolution in this block or a later one ends it. */
+export const isPending = (code: number): boolean => (code >= held && code <= scheduled) || code === underReview;
+
+/** Returns whether the record had no effect. Any other record uses up its message's id. */
+export const isRejection = (code: number): boolean =>
+  code !== 0 && (code < held || code > applied) && code !== underReview;
+
+/** Returns whether the creditor's bank receives the record, as money or as a notice. This uses up the record's keys. */
+export const isReceived = (code: number): boolean => code === 0 || code === delivered;
 
 /** Codes of messages refused before their payments are validated. Such a message may be submitted again. */
 const nonConsumingCodes: ReadonlySet<number> = new Set([

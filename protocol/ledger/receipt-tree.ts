@@ -3,13 +3,16 @@
  * for execution and for proofs. A message is one leaf over two trees: its records, which its institution signed, and
  * its codes, one byte for each payment.
  */
+
 import { hash } from "@chainsafe/hashtree";
 import { concat, copyWords, viewOf, writeU64 } from "../codec/binary-reader-writer.ts";
+import { readReasonCode } from "../codec/decision-record.ts";
 import { flatHash } from "../codec/flat-hash.ts";
 import { hashChunks, merkleRoot, unmixedRoot } from "../codec/merkle.ts";
 import { entryOffset } from "../codec/payment-bundle.ts";
 import {
   creditBundle,
+  creditorOf,
   creditTransfer,
   entryLength,
   hasReference,
@@ -17,10 +20,14 @@ import {
   recordLeaves,
   recordLength,
   recordOffset,
+  resolutionLength,
+  resolutionsKind,
 } from "../codec/payment-message.ts";
-import { messageHashKind, messageKeyKind, referenceKind } from "./executed-key-kinds.ts";
-import { placeOf, tagOf } from "./executed-key-layout.ts";
-import { consumesNoKey } from "./receipt-codes.ts";
+import { pendingId, pendingOffset } from "../codec/pending-payment.ts";
+import { messageHashKind, messageKeyKind, referenceKind, resolutionKeyKind } from "./executed-key-kinds.ts";
+import { noticeBit, placeOf, tagOf } from "./executed-key-layout.ts";
+import { consumesNoKey, isReceived, isRejection } from "./receipt-codes.ts";
+import { resolutionDetail } from "./resolution-keys.ts";
 
 /** One message of a block with its results. */
 export interface ReceiptSource {
@@ -31,7 +38,7 @@ export interface ReceiptSource {
   readonly messageKey: Uint8Array;
   readonly messageHash: Uint8Array;
   readonly recordsRoot: Uint8Array;
-  /** 80 bytes for each payment, 128 for each bundle entry. */
+  /** 80 bytes for each payment, 128 for each bundle entry, 192 for each resolution. */
   readonly records: Uint8Array;
   readonly codes: Uint8Array;
 }
@@ -168,20 +175,24 @@ export function receiptsRoot(leaves: Uint8Array): Uint8Array {
 }
 
 /**
- * Returns what a message adds to the executed keys. `id`: a payment settled, so the institution's message id is used
- * up. `bytes`: none settled, so another message may use the id, but this exact one never executes again. `nothing`: the
+ * Returns what a message adds to the executed keys. `id`: a record took effect, so the institution's message id is used
+ * up. `bytes`: none did, so another message may use the id, but this exact one never executes again. `nothing`: the
  * message was not its institution's, or not in time.
  */
 export function consumedKeyKind(codes: Uint8Array): "id" | "bytes" | "nothing" {
-  if (codes.includes(0)) return "id";
+  if (!codes.every(isRejection)) return "id";
   return codes.every(consumesNoKey) ? "nothing" : "bytes";
 }
 
-export function countRejected(codes: Uint8Array): number {
-  let rejected = 0;
-  for (let i = 0; i < codes.length; i++) if (codes[i] !== 0) rejected += 1;
-  return rejected;
+/** Returns the number of records that moved no money. */
+export function countUnsettled(codes: Uint8Array): number {
+  let unsettled = 0;
+  for (let i = 0; i < codes.length; i++) if (codes[i] !== 0) unsettled += 1;
+  return unsettled;
 }
+
+export const countRejected = (codes: Uint8Array): number =>
+  codes.reduce((sum, code) => (isRejection(code) ? sum + 1 : sum), 0);
 
 /** Length of a key in a block's digest: its 16 bytes, tag u32, place u32 (`executed-key-layout.ts`). */
 const listedKeyBytes = 24;
@@ -220,7 +231,8 @@ export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
   const list = openKeyList(sources.reduce((sum, { codes }) => sum + 3 * codes.length, 0));
   let position = 0;
   for (const source of sources) {
-    (source.kind === creditBundle ? listEntries : listMessage)(list, source, position);
+    if (source.kind === resolutionsKind) listResolutions(list, source, position);
+    else (source.kind === creditBundle ? listEntries : listMessage)(list, source, position);
     position += source.codes.length;
   }
   return keyListDigest(list);
@@ -229,8 +241,15 @@ export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
 const idKind = creditTransfer | messageKeyKind;
 const hashKind = creditTransfer | messageHashKind;
 
-function listPayment(list: KeyList, records: DataView, start: number, institution: number, position: number): void {
-  const creditor = records.getUint32(start + recordOffset.creditor, true);
+function listPayment(
+  list: KeyList,
+  records: DataView,
+  start: number,
+  institution: number,
+  position: number,
+  code = 0,
+): void {
+  const creditor = creditorOf(records, start) | (code === 0 ? 0 : noticeBit);
   const place = placeOf(position, creditor);
   if (hasReference(records, start)) {
     const tag = tagOf(creditTransfer | referenceKind, institution, creditor);
@@ -244,10 +263,22 @@ function listMessage(list: KeyList, source: ReceiptSource, first: number): void 
   const consumed = consumedKeyKind(codes);
   if (consumed === "bytes") listKey(list, viewOf(messageHash), 0, tagOf(hashKind, institution), placeOf(first, 0));
   if (consumed !== "id") return;
-  listKey(list, viewOf(messageKey), 0, tagOf(idKind, institution), placeOf(first, countRejected(codes)));
+  listKey(list, viewOf(messageKey), 0, tagOf(idKind, institution), placeOf(first, countUnsettled(codes)));
   const view = viewOf(records);
   for (let i = 0; i < codes.length; i++)
-    if (codes[i] === 0) listPayment(list, view, recordLength * i, institution, first + i);
+    if (isReceived(codes[i] as number)) listPayment(list, view, recordLength * i, institution, first + i, codes[i]);
+}
+
+function listResolutions(list: KeyList, { records, codes }: ReceiptSource, first: number): void {
+  const view = viewOf(records);
+  for (const [i, code] of codes.entries()) {
+    const at = resolutionLength * i;
+    const id = pendingId(records.subarray(at + pendingOffset.message), view.getUint16(at + pendingOffset.index, true));
+    const reasonCode = readReasonCode(records.subarray(at + pendingOffset.reasonCode));
+    const detail = resolutionDetail({ code, reasonCode });
+    listKey(list, viewOf(id), 0, tagOf(resolutionKeyKind, 0, detail), placeOf(first + i, detail));
+    if (code === 0) listPayment(list, view, at, view.getUint32(at + entryOffset.institution, true), first + i);
+  }
 }
 
 function listEntries(list: KeyList, { records, codes }: ReceiptSource, first: number): void {
@@ -256,10 +287,12 @@ function listEntries(list: KeyList, { records, codes }: ReceiptSource, first: nu
   for (let i = 0; i < codes.length; i++) {
     const entry = entryLength * i;
     const institution = view.getUint32(entry + entryOffset.institution, true);
-    if (codes[i] === 0) {
-      listKey(list, view, entry + entryOffset.messageKey, tagOf(idKind, institution), placeOf(first + i, 0));
-      listPayment(list, view, entry, institution, first + i);
-    } else if (!consumesNoKey(codes[i] as number)) {
+    const code = codes[i] as number;
+    if (!isRejection(code)) {
+      const place = placeOf(first + i, code === 0 ? 0 : 1);
+      listKey(list, view, entry + entryOffset.messageKey, tagOf(idKind, institution), place);
+      if (isReceived(code)) listPayment(list, view, entry, institution, first + i, code);
+    } else if (!consumesNoKey(code)) {
       hashes ??= viewOf(recordLeaves(creditBundle, records));
       listKey(list, hashes, 32 * i, tagOf(hashKind, institution), placeOf(first + i, 0));
     }

@@ -1,19 +1,25 @@
 /** Keeps the newest state trees, to which headers and proofs refer. */
 
+import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { MerkleTree } from "../codec/merkle.ts";
 import type { Digest } from "../consensus/types.ts";
 import { createAccountOwners } from "./account-owners.ts";
+import { createAccountUndoLog } from "./account-undo-log.ts";
 import type { Accounts } from "./accounts.ts";
 import type { CertifiedComponents } from "./chain-report-verification.ts";
 import type { ChainState } from "./chain-state.ts";
 import { canonicalJson } from "./genesis.ts";
+import type { PendingTable } from "./pending-table.ts";
+import type { BalancesProof } from "./proven-balances.ts";
 import type { DirectoryProof } from "./proven-directory.ts";
 import type { EraSource, History } from "./receipt-history-tree.ts";
 import type { Parties, PartiesProof, StateProof } from "./settlement-proof-codec.ts";
 import {
   componentPath,
+  encodeAccounts,
   encodeCoverage,
+  encodePosition,
   encodeSet,
   institutionsDigest,
   type Position,
@@ -22,7 +28,7 @@ import {
   stateTree,
 } from "./state-root.ts";
 
-/** Number of heights whose state trees stay in memory, 500 bytes each. A header's root lags by far less. */
+/** Number of heights whose state trees stay in memory, under 1 KiB each. A header's root lags by far less. */
 const maxRecentStates = 1_024;
 
 interface RecentState {
@@ -30,7 +36,25 @@ interface RecentState {
   readonly state: ChainState;
   /** Number of accounts. */
   readonly count: number;
+  readonly position: Position;
+  /** Result of `encodeAccounts`. */
+  readonly money: Uint8Array;
 }
+
+function encodeDirectory({ state: { institutions }, count }: RecentState, { columns }: Accounts): Uint8Array {
+  return utf8ToBytes(canonicalJson({ institutions, owners: [...columns.institution.subarray(0, count)] }));
+}
+
+const proveBalances = (then: RecentState, accounts: Accounts, leaves: Uint8Array): BalancesProof => ({
+  position: encodePosition(then.state, then.position),
+  positionPath: componentPath(then.tree, "position"),
+  accounts: then.money,
+  accountsPath: componentPath(then.tree, "accounts"),
+  directory: encodeDirectory(then, accounts),
+  directoryPath: componentPath(then.tree, "institutions"),
+  labels: utf8ToBytes(canonicalJson(then.state.accountLabels)),
+  leaves,
+});
 
 /** Every site's operator asks for it every few seconds, and it rarely changes. */
 function createGovernanceEncoder() {
@@ -41,18 +65,22 @@ function createGovernanceEncoder() {
   };
 }
 
-export function createRecentStates(history: History, accounts: Accounts) {
+export function createRecentStates(history: History, accounts: Accounts, pending: PendingTable) {
   const recent = new Map<number, RecentState>();
   const encodeGovernance = createGovernanceEncoder();
   const owners = createAccountOwners(accounts);
+  const undoLog = createAccountUndoLog(accounts);
   return {
     /** Computes the state's tree, keeps it, and returns its root. */
     record(state: ChainState, position: Position): Digest {
-      const tree = stateTree(state, position, accounts.root(), history.root(), owners.root(state.institutions));
-      recent.set(position.height, { tree, state, count: accounts.count });
+      undoLog.record(position.height);
+      const money = encodeAccounts(state, accounts.root(), pending.root());
+      const tree = stateTree(state, position, sha256(money), history.root(), owners.root(state.institutions));
+      recent.set(position.height, { tree, state, count: accounts.count, position, money });
       recent.delete(position.height - maxRecentStates);
       return rootOf(tree);
     },
+    stateAt: (height: number) => recent.get(height),
     partiesProof({ debtor, creditor }: Parties, rootHeight: number): PartiesProof | undefined {
       const then = recent.get(rootHeight);
       if (!then || Math.max(debtor, creditor) >= then.count) return undefined;
@@ -83,15 +111,16 @@ export function createRecentStates(history: History, accounts: Accounts) {
     directoryProof(rootHeight: number, known: Uint8Array): DirectoryProof | undefined {
       const then = recent.get(rootHeight);
       if (!then) return undefined;
-      const { tree, state, count } = then;
+      const { tree } = then;
       const directoryPath = componentPath(tree, "institutions");
       if (provesComponent(hexToBytes(rootOf(tree)), "institutions", known, directoryPath))
         return { directory: new Uint8Array(0), directoryPath };
-      const content = {
-        institutions: state.institutions,
-        owners: [...accounts.columns.institution.subarray(0, count)],
-      };
-      return { directory: utf8ToBytes(canonicalJson(content)), directoryPath };
+      return { directory: encodeDirectory(then, accounts), directoryPath };
+    },
+    balancesProof(rootHeight: number): BalancesProof | undefined {
+      const then = recent.get(rootHeight);
+      const leaves = then && undoLog.leavesAt(rootHeight, then.count);
+      return leaves && proveBalances(then, accounts, leaves);
     },
     components(rootHeight: number): CertifiedComponents | undefined {
       const then = recent.get(rootHeight);

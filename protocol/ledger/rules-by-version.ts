@@ -2,10 +2,15 @@
  * The rules of state transition by protocol version. The ledger chooses between versions only here. A new version is
  * the one before it with changes, `{ ...version1, govern: … }`, and is executed only once it is in force on the chain.
  */
+
 import { transferEntries } from "./bundle-execution.ts";
 import { applyGovernanceAction } from "./governance-action-handlers.ts";
 import type { Action } from "./governance-transaction.ts";
+import { takeUpAllDue } from "./pending-execution.ts";
+import { releaseQueued } from "./queue-release.ts";
+import { checkSecondKeys } from "./second-keys.ts";
 import { transferAll, transferEach } from "./transfers.ts";
+import { refuse } from "./validator-set-changes.ts";
 
 export interface Rules {
   /** Execute a message's payments: each on its own, or all or none. */
@@ -13,6 +18,9 @@ export interface Rules {
   readonly transferAll: typeof transferAll;
   /** Executes the entries of a bundle. */
   readonly transferEntries: typeof transferEntries;
+  /** End pending payments, before and after a block's messages. */
+  readonly takeUpAllDue: typeof takeUpAllDue;
+  readonly releaseQueued: typeof releaseQueued;
   readonly govern: typeof applyGovernanceAction;
   /** Returns false for actions that a later version adds. A transaction with such an action is invalid. */
   readonly knows: (action: Action) => boolean;
@@ -20,11 +28,24 @@ export interface Rules {
 
 export type RuleBook = ReadonlyMap<number, Rules>;
 
+/** Judges keys by the resulting state, whichever action registers them. */
+const govern: Rules["govern"] = (state, accounts, action, before, crypto, block) => {
+  const result = applyGovernanceAction(state, accounts, action, before, crypto, block);
+  if (result.kind === "refused") return result;
+  const isUnchanged = (["institutions", "governance", "netting"] as const).every(
+    (part) => result.state[part] === state[part],
+  );
+  const fault = isUnchanged ? "" : checkSecondKeys(result.state, block.time);
+  return fault === "" ? result : refuse(fault);
+};
+
 const version1: Rules = {
   transferEach,
   transferAll,
   transferEntries,
-  govern: applyGovernanceAction,
+  takeUpAllDue,
+  releaseQueued,
+  govern,
   knows: () => true,
 };
 

@@ -77,9 +77,21 @@ export interface Proof extends ReceiptProof, StateProof {
 
 const magic = new TextEncoder().encode("VSP1");
 const maxPath = 32;
-/** Maximum handovers in a proof; an upgrade of all seats takes two or three. Each may have 64 KiB. */
+/** Maximum handovers in a proof; an upgrade of all seats takes two or three. */
 export const maxHandovers = 256;
-const maxProofLength = maxHandovers * 64 * 1024;
+const maxProofLength = 16 << 20;
+/** The rest of a proof is for its own set, and for the headers and certificates. */
+const maxHandoverSetBytes = 14 << 20;
+
+/** Returns as many of the newest handovers as fit into a proof. */
+export function newestHandovers<Entry extends Pick<Handover, "set">>(path: readonly Entry[]): readonly Entry[] {
+  let bytes = 0;
+  const tooOld = path.findLastIndex(({ set }) => {
+    bytes += set.length;
+    return bytes > maxHandoverSetBytes;
+  });
+  return path.slice(tooOld + 1).slice(-maxHandovers);
+}
 
 export function encodeProof(proof: Proof): Uint8Array {
   const out = createWriter(4_096);
@@ -123,7 +135,7 @@ export function writeSized(out: Writer, bytes: Uint8Array): void {
   out.bytes(bytes);
 }
 
-function writeParties(out: Writer, { accounts, debtor, creditor, institutions, path }: PartiesProof): void {
+export function writeParties(out: Writer, { accounts, debtor, creditor, institutions, path }: PartiesProof): void {
   out.u32(accounts);
   for (const owner of [debtor, creditor]) {
     out.bytes(owner.bic);
@@ -133,7 +145,7 @@ function writeParties(out: Writer, { accounts, debtor, creditor, institutions, p
   out.bytes(path);
 }
 
-function readParties(input: Reader): PartiesProof {
+export function readParties(input: Reader): PartiesProof {
   const readOwner = () => ({ bic: input.bytes(bicLength).slice(), path: readPath(input) });
   return {
     accounts: input.u32(),

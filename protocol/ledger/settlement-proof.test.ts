@@ -64,7 +64,12 @@ function member(name: string, region: string): GenesisDocument["members"][number
 }
 
 const genesisMembers = regions.map((region, i) => member(`seat-${i}`, region));
-const realCrypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: verifyPossession };
+const realCrypto = {
+  verifyEd25519: () => true,
+  verifySignature: () => true,
+  verifyBls: () => true,
+  provesPossession: verifyPossession,
+};
 const chainOf = () => testChain({ members: genesisMembers, ...delegating() }, { crypto: realCrypto });
 
 /** Returns a finalization of the header, signed by these members of the set. */
@@ -250,11 +255,8 @@ describe("a settled payment's proof", () => {
 /** Replaces a member by a fresh one and closes the epoch. */
 function replaceMember(chain: TestChain, index: number, name: string): void {
   const { members } = chain.ledger.epochConfig;
-  const region = members[index]?.region ?? "";
-  const next = members.map((each, i) =>
-    i === index ? member(name, region) : { ...each, zones: [...each.zones], proofOfPossession: "00".repeat(96) },
-  );
-  const transaction = signAction(chain, { kind: "set-members", members: next });
+  const { id = "", region = "" } = members[index] ?? {};
+  const transaction = signAction(chain, { kind: "set-members", members: [member(name, region)], remove: [id] });
   const { governance } = chain.execute([], { governance: [transaction] }, { closing: true });
   expect(governance).toMatchObject([{ granted: true, reason: "" }]);
 }

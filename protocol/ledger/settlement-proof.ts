@@ -14,6 +14,7 @@ import {
   type PaymentRecord,
   readRecord,
   recordLeaves,
+  resolutionsKind,
   strideOf,
 } from "../codec/payment-message.ts";
 import { uncoveredRegions } from "../consensus/region-coverage.ts";
@@ -109,7 +110,15 @@ function checkCoverage(
 
 /** One verified step of the proof, as text for people. */
 export interface ProofStep {
-  readonly name: "receipt" | "receipts root" | "banks" | "state root" | "header" | "finalization" | "validator set";
+  readonly name:
+    | "receipt"
+    | "receipts root"
+    | "banks"
+    | "state root"
+    | "header"
+    | "finalization"
+    | "validator set"
+    | "seal";
   readonly detail: string;
 }
 
@@ -142,7 +151,7 @@ export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor, clock: Verif
   const { config } = trusted;
 
   const payment = readRecord(record, 0);
-  const institution = proof.kind === creditBundle ? readEntry(record, 0).institution : proof.institution;
+  const institution = proof.kind === creditTransfer ? proof.institution : readEntry(record, 0).institution;
   const signers = finalization.signers.map((seat) => config.members[seat]?.id ?? `seat ${seat}`);
   const from = config.epoch === anchor.config.epoch ? "" : `, trusted through epoch ${anchor.config.epoch}`;
   const { debtorBic, creditorBic } = bicsOf(proof);
@@ -191,7 +200,8 @@ export function checkPaths(proof: Proof): string | undefined {
   return checkReceipt(proof) ?? checkStateProof(leaf, proof.height, proof) ?? checkParties(proof);
 }
 
-function checkParties({ parties, record, header }: Proof): string | undefined {
+/** Returns why the owners of the two accounts are not under the header's root; undefined if they are. */
+export function checkParties({ parties, record, header }: Proof): string | undefined {
   const payment = readRecord(record, 0);
   for (const side of ["debtor", "creditor"] as const) {
     const owners = ownersRootOf(parties[side], payment[side], parties.accounts);
@@ -204,13 +214,13 @@ function checkParties({ parties, record, header }: Proof): string | undefined {
 
 /** Returns why the record did not settle according to its block's receipts; undefined if it did. */
 function checkReceipt(proof: Proof): string | undefined {
-  if (proof.kind !== creditTransfer && proof.kind !== creditBundle) return "it is not a payment's";
+  if (![creditTransfer, creditBundle, resolutionsKind].includes(proof.kind)) return "it is not a payment's";
   const index = proof.position - proof.first;
   if (index < 0 || index >= proof.payments) return "the position is not in its message";
   const recordLeaf = recordLeaves(proof.kind, proof.record);
   if (!verifyMerklePath(proof.recordsRoot, proof.payments, recordLeaf, index, proof.recordPath))
     return "the record is not among its message's";
-  if (proof.codes[index % 32] !== 0) return "the payment was rejected";
+  if (proof.codes[index % 32] !== 0) return "the receipt is not that of a settled payment";
   const chunks = Math.ceil(proof.payments / 32);
   const chunk = Math.floor(index / 32);
   const codesRoot = mixedRoot(rootFromPath(proof.codes, chunk, proof.codesPath), chunks);

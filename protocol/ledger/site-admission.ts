@@ -1,10 +1,9 @@
 /** Admits a site by its card. Its seats begin as learners, and its operator then takes the granted weight. */
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
-import { maxGovernanceKeys } from "./genesis.ts";
 import type { ActionOf } from "./governance-transaction.ts";
 import { defaultMaxSeats, hasPrefixOf, maxUsedCards, type Site, soleSite } from "./site.ts";
 import { type CardContent, cardId } from "./site-card.ts";
-import { resizeGovernance, withSites } from "./site-changes.ts";
+import { keysWithOwner, resizeGovernance, withSites } from "./site-changes.ts";
 import { type ActionResult, refuse } from "./validator-set-changes.ts";
 
 /** The caller has checked the card, and added its institutions. */
@@ -20,9 +19,8 @@ export function admitSite(state: ChainState, action: ActionOf<"admit-site">): Ac
   if (unknown !== undefined) return refuse(`${unknown} is neither on the chain nor on the card`);
   const taken = set.members.find((member) => hasPrefixOf(site, member.id));
   if (taken) return refuse(`the seat ${taken.id} has a name that would belong to ${site.name}`);
-  const keys = [...new Set([...governance.keys, ...(site.owner === undefined ? [] : [site.owner])])];
+  const keys = keysWithOwner(governance.keys, site.owner);
   const governors = resizeGovernance(governance, keys, action.threshold);
-  if (keys.length > maxGovernanceKeys) return refuse(`the governance set has at most ${maxGovernanceKeys} keys`);
   if (governors.threshold > keys.length) return refuse("the threshold is above the number of keys");
 
   const requiresAll = set.members.every(({ region }) => Object.hasOwn(set.requiredRegions, region));

@@ -1,29 +1,32 @@
 /** A site's card: the public document, signed by its owner, with which it founds or joins a chain. */
+
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
 import { concat } from "../codec/binary-reader-writer.ts";
 import { domain } from "../codec/certificate.ts";
+import { signatureSchema } from "../codec/signature.ts";
 import { canonicalJson, institutionSchema, memberSchema } from "./genesis.ts";
-import { checkSeatsAsGranted, hasPrefixOf, maxSeatsOfSite, siteSchema } from "./site.ts";
+import { maxMembers } from "./seat-limits.ts";
+import { checkSeatsAsGranted, hasPrefixOf, siteSchema } from "./site.ts";
 
 export const cardContentSchema = z.strictObject({
   chainName: siteSchema.shape.name,
   /** ms since the Unix epoch. */
   expiresAt: z.int().positive().max(8e15),
   site: siteSchema,
-  seats: z.array(memberSchema).min(1).max(maxSeatsOfSite),
+  seats: z.array(memberSchema).min(1).max(maxMembers),
   institutions: z.array(institutionSchema).max(1_024).default([]),
 });
 
 export const cardSchema = z.strictObject({
   content: cardContentSchema,
-  /** ed25519 signature of `cardBytes` by `content.site.owner`. */
-  signature: z.string().regex(/^[0-9a-f]{128}$/, "must be 64 bytes as lower-case hexadecimal"),
+  /** Signature of `cardBytes` by `content.site.owner`. */
+  signature: signatureSchema,
 });
 
 export interface CardCrypto {
-  readonly verifyEd25519: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+  readonly verifySignature: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
   readonly provesPossession: (blsKey: Uint8Array, peerKey: Uint8Array, proof: Uint8Array) => boolean;
 }
 
@@ -49,7 +52,7 @@ export function checkCard(
   const { site, seats, institutions, chainName, expiresAt } = content;
   const card = `the card of ${site.name}`;
   if (site.owner === undefined) return `${card} names no owner`;
-  if (!crypto.verifyEd25519(hexToBytes(site.owner), cardBytes(content), hexToBytes(signature)))
+  if (!crypto.verifySignature(hexToBytes(site.owner), cardBytes(content), hexToBytes(signature)))
     return `${card} was altered, or is not signed by its owner`;
   if (chainName !== chain.chainName) return `${card} is for the chain ${chainName}, not for ${chain.chainName}`;
   if (chain.time >= expiresAt) return `${card} has expired`;

@@ -1,8 +1,9 @@
 /** Changes sites and their seats. `site-limits.ts` decides which of these changes a site may ask for alone. */
 import { computeThresholds } from "../consensus/voting-power.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
-import { canonicalJson, maxZones } from "./genesis.ts";
+import { canonicalJson, maxGovernanceKeys, maxZones } from "./genesis.ts";
 import type { ActionOf, Authority } from "./governance-transaction.ts";
+import { applySeatChanges, type SeatChanges, type SeatDocument, seatDocuments } from "./seat-changes.ts";
 import {
   checkSitesDisjoint,
   maxSites,
@@ -46,7 +47,7 @@ export function updateSite(state: ChainState, name: string, fields: Partial<Site
   );
 }
 
-/** Replaces the set. A site whose share changes is granted the new one, so that its operator cannot undo the change. */
+/** Changes the set. A site whose share changes is granted the new one, so that its operator cannot undo the change. */
 export function setMembersAndWeights(
   state: ChainState,
   action: Omit<ActionOf<"set-members">, "kind">,
@@ -56,6 +57,8 @@ export function setMembersAndWeights(
   const result = setMembers(state, action, before, possesses);
   const { sites } = state.governance;
   if (result.kind === "refused" || !sites) return result;
+  const fault = soleSite(sites, state.set) ? "" : checkPowersNamed(state.set, result.state.set, action);
+  if (fault !== "") return refuse(fault);
   const regranted = sites.map((site) => {
     const regions = regionsOf(seatsOfSite(result.state.set, site.name));
     if (canonicalJson(regions) === canonicalJson(regionsOf(seatsOfSite(state.set, site.name)))) return site;
@@ -64,7 +67,29 @@ export function setMembersAndWeights(
   return withSites(result.state, regranted);
 }
 
-/** Replaces one site's seats. The others keep their order, on which the election of leaders depends. */
+/**
+ * Returns why the action leaves the power of a site that it changes open; "" if it does not. While a proposal is open,
+ * a site could move its weight to seats that the proposal does not name, and so escape a cut or enlarge a gain.
+ */
+function checkPowersNamed(from: ValidatorSet, to: ValidatorSet, { members, remove }: SeatChanges): string {
+  const named = new Set(members.filter(({ power }) => power !== undefined).map(({ id }) => id));
+  const moved = members.filter(({ id, region }) => region !== undefined || from.siteOf[id] !== to.siteOf[id]);
+  const changed = [...named, ...moved.map(({ id }) => id), ...remove];
+  const sites = new Set(changed.flatMap((id) => [from, to].flatMap(({ siteOf }) => siteOf[id] ?? [])));
+  const unnamed = to.members.find(({ id, power }) => power > 0 && !named.has(id) && sites.has(to.siteOf[id] ?? ""));
+  return unnamed ? `a change to seats of ${to.siteOf[unnamed.id]} must also name the power of ${unnamed.id}` : "";
+}
+
+/** Returns the site's seats after the action, or the reason why the action does not fit them. */
+export function seatsAfter(set: ValidatorSet, action: ActionOf<"set-seats">): readonly SeatDocument[] | string {
+  const { own = [], others = [] } = Object.groupBy(seatDocuments(set), ({ site }) =>
+    site === action.site ? "own" : "others",
+  );
+  const foreign = others.find(({ id }) => action.remove.includes(id) || action.members.some((each) => each.id === id));
+  return foreign ? `${foreign.id} is not a seat of ${action.site}` : applySeatChanges(own, action);
+}
+
+/** Adds, changes and removes seats of one site. */
 export function setSeats(
   state: ChainState,
   action: ActionOf<"set-seats">,
@@ -75,20 +100,16 @@ export function setSeats(
   const { set, governance } = state;
   const site = governance.sites?.find(({ name }) => name === action.site);
   if (!site) return refuse(`no site ${action.site}`);
-  const first = set.members.findIndex(({ id }) => set.siteOf[id] === site.name);
-  const members = set.members
-    .filter(({ id }) => set.siteOf[id] !== site.name)
-    .map((member) => ({ ...member, zones: [...member.zones], proofOfPossession: "" }))
-    .toSpliced(
-      first < 0 ? set.members.length : first,
-      0,
-      ...action.members.map((seat) => ({ ...seat, site: site.name })),
-    );
+  const own = seatsAfter(set, action);
+  if (typeof own === "string") return refuse(own);
+  const members = action.members.map((seat) => ({ ...seat, site: site.name }));
   if (authority !== "site" || soleSite(governance.sites, set))
     return setMembersAndWeights(state, { ...action, members }, before, possesses);
-  const isComplete = site.regions.every(({ name, weight }) => powerIn(action.members, name) === weight);
-  const due = isComplete ? requirable(site.requiredOnceSeated ?? {}, (region) => powerIn(members, region)) : {};
-  const result = setMembers(state, { members, requiredRegions: { ...due, ...set.requiredRegions } }, before, possesses);
+  const all = [...own, ...set.members.filter(({ id }) => set.siteOf[id] !== site.name)];
+  const isComplete = site.regions.every(({ name, weight }) => powerIn(own, name) === weight);
+  const due = isComplete ? requirable(site.requiredOnceSeated ?? {}, (region) => powerIn(all, region)) : {};
+  const requiredRegions = { ...due, ...set.requiredRegions };
+  const result = setMembers(state, { ...action, members, requiredRegions }, before, possesses);
   return result.kind === "granted" && isComplete
     ? updateSite(result.state, site.name, { requiredOnceSeated: undefined })
     : result;
@@ -153,6 +174,10 @@ export function resizeGovernance(before: Governors, keys: readonly string[], thr
     ? { keys, threshold: Math.max(before.threshold, twoThirds) }
     : { keys, threshold: Math.min(before.threshold, Math.max(keys.length - 1, twoThirds)) };
 }
+
+/** Returns the governance keys after a site's admission. Its owner joins them unless they are complete. */
+export const keysWithOwner = (keys: readonly string[], owner?: string): readonly string[] =>
+  owner === undefined || keys.includes(owner) || keys.length >= maxGovernanceKeys ? keys : [...keys, owner];
 
 /** Removes a site, whatever it has done to its seats, keys and profile. Its institutions keep their accounts. */
 export function expelSite(state: ChainState, action: ActionOf<"expel-site">, before: ValidatorSet): ActionResult {

@@ -2,18 +2,20 @@
 import { operatorRanges } from "../consensus/parameters.ts";
 import type { Member, Parameters } from "../consensus/types.ts";
 import type { ValidatorSet } from "./chain-state.ts";
-import { canonicalJson, maxLearnersOfSeat } from "./genesis.ts";
+import { canonicalJson } from "./genesis.ts";
 import type { Action, ActionOf, SiteRole } from "./governance-transaction.ts";
+import { maxLearnersOfSeat, maxMembers } from "./seat-limits.ts";
 import {
   defaultMaxSeats,
-  maxSeatsOfSite,
   powerIn,
   type Site,
   sameZones,
+  seatAllowance,
   seatsOfSite,
   siteOfSeat,
   soleSite,
 } from "./site.ts";
+import { seatsAfter } from "./site-changes.ts";
 
 /** Returns why the key in this role of the site may not ask for the action; "" if it may. */
 export function checkSiteLimits(
@@ -25,7 +27,7 @@ export function checkSiteLimits(
 ): string {
   const isSole = soleSite(sites, set) === site;
   const maxSeats = Math.max(
-    isSole ? maxSeatsOfSite : (site.maxSeats ?? defaultMaxSeats),
+    isSole ? maxMembers : (site.maxSeats ?? defaultMaxSeats),
     seatsOfSite(set, site.name).length,
   );
   const checkOwn = (seats: readonly string[]) => {
@@ -47,14 +49,18 @@ export function checkSiteLimits(
         return `${site.name} may have ${maxLearnersOfSeat * maxSeats} learners`;
       return checkOwn([...admit, ...dismiss].map(({ seat }) => seat));
     }
-    case "set-seats":
-      if (action.members.length > maxSeats)
-        return `${site.name} may have ${maxSeats} seats; more need the governance set`;
+    case "set-seats": {
+      const seats = seatsAfter(set, action);
+      if (typeof seats === "string") return seats;
+      const holders = set.members.map(({ id }) => set.siteOf[id]);
+      const allowed = isSole ? maxMembers : seatAllowance(sites, holders, site);
+      if (seats.length > allowed) return `${site.name} may have ${allowed} seats; more need the governance set`;
       return (
         checkOwn(action.members.map(({ id }) => id)) ||
-        checkPeerKeysFree(set, action.members) ||
-        (isSole ? checkZonesKept(set, action.members) : checkWithinGrant(set, site, action))
+        checkPeerKeysFree(set, seats) ||
+        (isSole ? checkZonesKept(set, seats) : checkWithinGrant(set, site, seats, action))
       );
+    }
     case "set-site-profile":
       return checkOwn(action.profile.endpoints.map(({ seat }) => seat));
     case "set-site-operator":
@@ -69,7 +75,12 @@ export function checkSiteLimits(
 }
 
 /** Lowering power is limited like raising it: it would raise the others' shares, and lower F. */
-function checkWithinGrant(set: ValidatorSet, site: Site, { members, requiredRegions }: ActionOf<"set-seats">): string {
+function checkWithinGrant(
+  set: ValidatorSet,
+  site: Site,
+  members: readonly Member[],
+  { requiredRegions }: ActionOf<"set-seats">,
+): string {
   if (requiredRegions && canonicalJson(requiredRegions) !== canonicalJson(set.requiredRegions))
     return "only the governance set changes the required regions";
   const held = seatsOfSite(set, site.name);

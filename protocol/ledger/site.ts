@@ -1,15 +1,20 @@
 /** A site: one cluster's operator, seats and gateways, as the chain records it. */
 import { z } from "zod";
 import type { Member } from "../consensus/types.ts";
+import { maxMembers } from "./seat-limits.ts";
 
-export const maxSites = 64;
-export const maxSeatsOfSite = 100;
+export const maxSites = maxMembers;
 /** Seats that one of several sites may have unless it is granted more. Each costs every member work and every proof bytes. */
 export const defaultMaxSeats = 16;
+/** Seats that no site may grow into, so that a site admitted later finds room. */
+const spareSeats = 16;
 /** Cards that a chain remembers, the newest ones. */
-export const maxUsedCards = 256;
-/** As JSON. The profiles of all sites take at most 2 MiB of a chain report. */
+export const maxUsedCards = 4 * maxSites;
+/** As JSON. The profiles of all sites take at most 8 MiB of a chain report. */
 const maxProfileBytes = 32 * 1024;
+
+export const isProfileTooLarge = (profile: object): boolean =>
+  new TextEncoder().encode(JSON.stringify(profile)).length > maxProfileBytes;
 
 /** Names are keys of plain objects, which inherit these. */
 const inherited = /^(constructor|hasOwnProperty|isPrototypeOf|propertyIsEnumerable|toLocaleString|toString|valueOf)$/;
@@ -31,7 +36,7 @@ const seatEndpointSchema = z.strictObject({
 /** What a site's operator publishes without governance. */
 export const siteProfileSchema = z
   .strictObject({
-    endpoints: z.array(seatEndpointSchema).max(maxSeatsOfSite).default([]),
+    endpoints: z.array(seatEndpointSchema).max(maxMembers).default([]),
     /** Certificate authorities, DER in base64. More than one during a rotation. */
     authorities: z.array(z.base64().max(3_072)).max(3).default([]),
     /** Subjects (RFC 4514) that may use the site's rights, because its authority may serve other swarms too. */
@@ -39,10 +44,7 @@ export const siteProfileSchema = z
     /** The newest protocol version that all of its seats know and will not roll back from. */
     protocolVersion: z.int().min(1).default(1),
   })
-  .refine(
-    (profile) => new TextEncoder().encode(JSON.stringify(profile)).length <= maxProfileBytes,
-    `must be at most ${maxProfileBytes} bytes`,
-  );
+  .refine((profile) => !isProfileTooLarge(profile), `must be at most ${maxProfileBytes} bytes`);
 
 export const siteRegionSchema = z.strictObject({
   name,
@@ -64,7 +66,7 @@ export const siteSchema = z.strictObject({
     .max(32)
     .refine((regions) => new Set(regions.map((each) => each.name)).size === regions.length, "names a region twice"),
   /** Absent: `defaultMaxSeats`. */
-  maxSeats: z.int().min(1).max(maxSeatsOfSite).optional(),
+  maxSeats: z.int().min(1).max(maxMembers).optional(),
   /** Regions, with their minimum power, that settlement requires once the admitted site has taken its weight. */
   requiredOnceSeated: z.record(name, z.int().min(1)).optional(),
   /** Institutions whose payments its clients may submit and read at other sites. */
@@ -95,6 +97,19 @@ export function siteOfSeat(sites: readonly Site[] = [], set: Seats<Placed>, seat
 /** Returns the chain's only site if it holds every seat. Its keys also govern weights and parameters. */
 export function soleSite([site, ...others]: readonly Site[] = [], set: Seats<Placed>): Site | undefined {
   return site && others.length === 0 && seatsOfSite(set, site.name).length === set.members.length ? site : undefined;
+}
+
+/**
+ * Returns how many seats one of several sites may hold. The sites' `maxSeats` may add up to more than a chain holds, so
+ * each has one seat reserved for each granted region. `holders`: the site of each seat of the chain, if it has one.
+ */
+export function seatAllowance(sites: readonly Site[], holders: readonly (string | undefined)[], site: Site): number {
+  const bySite = Map.groupBy(holders, (holder) => holder);
+  const held = (of: Site) => bySite.get(of.name)?.length ?? 0;
+  const reserved = (of: Site) => Math.max(0, of.regions.filter(({ weight }) => weight > 0).length - held(of));
+  const taken = sites.reduce((sum, each) => sum + reserved(each), holders.length);
+  const room = reserved(site) + Math.max(0, maxMembers - spareSeats - taken);
+  return Math.max(held(site), Math.min(site.maxSeats ?? defaultMaxSeats, held(site) + room));
 }
 
 /** Returns the seats' voting power, in one region or in all. */

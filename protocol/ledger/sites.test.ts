@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { digest, epoch, seatIndex, view } from "../consensus/types.ts";
 import { buildEvidence } from "./equivocation-evidence.ts";
 import { parseGenesis } from "./genesis.ts";
+import { diffSeats } from "./seat-changes.ts";
 import { resizeGovernance } from "./site-changes.ts";
 import { cardOf, foundConsortium, keyOf, seatOf, validatorKeys } from "./testing/consortium.ts";
 
@@ -95,8 +96,10 @@ describe("a site's weight", () => {
     convictFirstSeat(banks);
     expect(banks.split("a", 1, 11)).toContain("a-0 is convicted");
     for (const change of [validatorKeys("new"), { id: "a-1" }]) {
-      const members = [{ ...seatOf("a", 0, 12), ...change }];
-      expect(banks.run(banks.bySite("a", { kind: "set-seats", site: "a", members }))).toContain("only by rotate-seat");
+      const changes = diffSeats([seatOf("a", 0, 12)], [{ ...seatOf("a", 0, 12), ...change }]);
+      expect(banks.run(banks.bySite("a", { kind: "set-seats", site: "a", ...changes }))).toContain(
+        "only by rotate-seat",
+      );
     }
   });
 });

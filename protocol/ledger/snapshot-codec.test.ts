@@ -159,6 +159,10 @@ test("the root commits to every kind of state that execution reads or writes", (
     "governance threshold": inState({ governance: { ...state.governance, threshold: 9 } }),
     "coverage mode": inState({ coverage: { ...state.coverage, modeSeq: 1 } }),
     "degraded regions": inState({ coverage: { ...state.coverage, degraded: ["eu-west"] } }),
+    scores: inState({
+      reputation: { standings: [{ id: "a", score: 0, reason: "slow", demoted: true }], changedAt: 0 },
+    }),
+    "last demotion": inState({ reputation: { standings: [], changedAt: 1 } }),
     "beacon now": inBeacon({ current: other }),
     "beacon next": inBeacon({ next: other }),
     "reveals mixed": inBeacon({ mixed: other }),

@@ -1,19 +1,25 @@
 /** Encodes a ledger's whole state as parts for a checkpoint. Canonical: equal states give equal bytes. */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import { bytesEqual, concat, createReader, createWriter } from "../codec/binary-reader-writer.ts";
+import { bytesEqual, concat, createReader, createWriter, type Reader } from "../codec/binary-reader-writer.ts";
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
+import { resolutionLength } from "../codec/payment-message.ts";
+import { encodePending, readPending } from "../codec/pending-payment.ts";
 import { type Anchor, zeroDigest } from "../consensus/types.ts";
 import { type AccountFields, accountLength, readAccount, writeAccount } from "./accounts.ts";
 import type { ChainState } from "./chain-state.ts";
 import { currencyByNumber } from "./currencies.ts";
 import type { RetentionMarks } from "./duplicate-window.ts";
 import { canonicalJson, maxAccounts, parseCanonicalJson } from "./genesis.ts";
+import type { PendingSlot } from "./pending-table.ts";
 import { decodeHistory, type History } from "./receipt-history-tree.ts";
+import { maxSlots } from "./slot-tree.ts";
 import { snapshotSchema } from "./state-schema.ts";
 
 export interface SnapshotContent {
   readonly state: ChainState;
   readonly accounts: readonly AccountFields[];
+  /** Ascending. */
+  readonly pending: readonly PendingSlot[];
   readonly history: History;
   readonly height: number;
   readonly time: number;
@@ -24,13 +30,15 @@ export interface SnapshotContent {
 
 /** Length of a part, which fits a stream's frame. */
 const partLength = 512 * 1024;
+const slotLength = 4 + resolutionLength;
 const magic = utf8ToBytes("VSS1");
 
 export function encodeSnapshot(content: SnapshotContent): readonly Uint8Array[] {
   const { state, height, time, times, anchor } = content;
   const small = utf8ToBytes(canonicalJson({ state, height, time, times, anchor }));
   const history = content.history.encode();
-  const out = createWriter(64 + small.length + history.length + accountLength * content.accounts.length);
+  const tables = accountLength * content.accounts.length + slotLength * content.pending.length;
+  const out = createWriter(64 + small.length + history.length + tables);
   out.bytes(magic);
   out.u32(small.length);
   out.u32(history.length);
@@ -42,6 +50,11 @@ export function encodeSnapshot(content: SnapshotContent): readonly Uint8Array[] 
     leaf.fill(0);
     writeAccount(leaf, account);
     out.bytes(leaf);
+  }
+  out.u32(content.pending.length);
+  for (const { slot, bytes } of content.pending) {
+    out.u32(slot);
+    out.bytes(bytes);
   }
   const all = out.finish();
   const parts: Uint8Array[] = [];
@@ -59,7 +72,7 @@ export function decodeSnapshot(parts: readonly Uint8Array[]): Decoded<SnapshotCo
   const [smallLength, historyLength, accountCount] = [input.u32(), input.u32(), input.u32()];
   const small = snapshotSchema.safeParse(parseCanonicalJson(input.bytes(smallLength))).data;
   const history = decodeHistory(input.bytes(historyLength));
-  if (input.failed || !history || accountCount > maxAccounts || input.remaining !== accountLength * accountCount)
+  if (input.failed || !history || accountCount > maxAccounts || input.remaining < accountLength * accountCount)
     return refused("snapshot: invalid layout");
   if (!small) return refused("snapshot: chain state is not canonical", "not-canonical");
   if (small.anchor.height === small.height && small.anchor.root !== zeroDigest)
@@ -73,5 +86,20 @@ export function decodeSnapshot(parts: readonly Uint8Array[]): Decoded<SnapshotCo
       return refused(`snapshot: account ${i} is of an unknown institution or currency`);
     accounts.push(account);
   }
-  return decoded({ ...small, accounts, history });
+  const pending = readSlots(input, accountCount);
+  return pending ? decoded({ ...small, accounts, pending, history }) : refused("snapshot: invalid pending payments");
+}
+
+function readSlots(input: Reader, accounts: number): PendingSlot[] | undefined {
+  const count = input.u32();
+  if (input.failed || input.remaining !== slotLength * count) return undefined;
+  const slots: PendingSlot[] = [];
+  while (slots.length < count) {
+    const [slot, bytes] = [input.u32(), input.bytes(resolutionLength)];
+    const payment = readPending(bytes);
+    if (slot >= maxSlots || slot <= (slots.at(-1)?.slot ?? -1) || payment.record.debtor >= accounts) return undefined;
+    if (!bytesEqual(encodePending(payment), bytes)) return undefined;
+    slots.push({ slot, bytes });
+  }
+  return slots;
 }

@@ -97,10 +97,10 @@ export function decodeCoverage(bytes: Uint8Array): ProvenCoverage | undefined {
 }
 
 /**
- * Returns the leaf over height u64, time u64, expiryWindow u64, duplicateWindow u64, chainId 32, settled payments u64,
+ * Encodes height u64, time u64, expiryWindow u64, duplicateWindow u64, chainId 32, settled payments u64,
  * sha256 of issued 32, of times 32, anchor: hash 32, height u64, time u64, rootHeight u64, root 32.
  */
-function positionLeaf(state: ChainState, { height, time, times, anchor }: Position): Uint8Array {
+export function encodePosition(state: ChainState, { height, time, times, anchor }: Position): Uint8Array {
   const out = createWriter(256);
   out.u64(height);
   out.u64(time);
@@ -115,7 +115,20 @@ function positionLeaf(state: ChainState, { height, time, times, anchor }: Positi
   out.u64(anchor.time);
   out.u64(anchor.rootHeight);
   out.digest(anchor.height === height ? zeroDigest : anchor.root);
-  return sha256(out.finish());
+  return out.finish();
+}
+
+/**
+ * Encodes two roots, sha256 of the labels and of the calendars, queue rounds u64, restored time u64, and sha256 of each
+ * netting group.
+ */
+export function encodeAccounts(state: ChainState, accountsRoot: Uint8Array, pendingRoot: Uint8Array): Uint8Array {
+  const out = createWriter(144);
+  for (const part of [accountsRoot, pendingRoot, hashOf(state.accountLabels), hashOf(state.calendars)]) out.bytes(part);
+  out.u64(state.queueRounds);
+  out.u64(state.restoredTime ?? 0);
+  for (const group of state.netting ?? []) out.bytes(hashOf(group));
+  return out.finish();
 }
 
 /** Returns the validator set in the bytes to which its component commits: canonical JSON. */
@@ -135,19 +148,19 @@ export function institutionsLeaf(table: Uint8Array, ownersRoot: Uint8Array): Uin
 export function stateTree(
   state: ChainState,
   position: Position,
-  accountsRoot: Uint8Array,
+  accounts: Uint8Array,
   historyRoot: Uint8Array,
   ownersRoot: Uint8Array,
 ): MerkleTree {
   const leaves: Record<Component, Uint8Array> = {
-    position: positionLeaf(state, position),
-    accounts: accountsRoot,
+    position: sha256(encodePosition(state, position)),
+    accounts,
     history: historyRoot,
     institutions: institutionsLeaf(institutionsDigest(state), ownersRoot),
     validators: hashOf(state.set),
     governance: hashOf(state.governance),
     coverage: coverageLeaf(state),
-    beacon: hashOf(state.beacon),
+    beacon: hashChunks(concat(hashOf(state.beacon), hashOf(state.reputation))),
   };
   return buildMerkleTree(concat(...components.map((component) => leaves[component])));
 }

@@ -2,26 +2,31 @@
  * Schemas of chain state that comes from outside: checkpoints of peers, validator sets in proofs. They are strict and
  * reject unknown fields.
  */
+
 import { z } from "zod";
+import { signatureSchema } from "../codec/signature.ts";
 import { digest, height, power } from "../consensus/types.ts";
+import { groupsSchema } from "../netting/group.ts";
+import { calendarSchema } from "./business-days.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import {
+  accountSchema,
   delegateSchema,
   genesisSchema,
   institutionSchema,
   learnerSchema,
   maxInstitutions,
-  maxLearners,
-  maxLearnersOfSeat,
   maxRetiredKeys,
   memberSchema,
   parametersSchema,
 } from "./genesis.ts";
 import { maxDecisions } from "./governance-proposals.ts";
 import { proposalSchema } from "./governance-transaction.ts";
+import { maxScore } from "./leader-reputation.ts";
 import { protocolSchema } from "./protocol-version.ts";
-import { maxSeatsOfSite, maxSites, maxUsedCards } from "./site.ts";
+import { maxLearners, maxLearnersOfSeat, maxMembers } from "./seat-limits.ts";
+import { maxSites, maxUsedCards } from "./site.ts";
 
 const count = z.int().nonnegative();
 const digestSchema = z
@@ -29,8 +34,12 @@ const digestSchema = z
   .regex(/^[0-9a-f]{64}$/)
   .transform(digest);
 const { region, id, blsKey, peerKey, proofOfPossession } = memberSchema.shape;
-const { bic, key, reachableParties } = institutionSchema.shape;
+const { bic, key, lei, reachableParties } = institutionSchema.shape;
 const { governance, faultModel, expiryWindow, duplicateWindow, zones } = genesisSchema.shape;
+
+const standings = z
+  .array(z.strictObject({ id, score: count.max(maxScore), reason: z.enum(["slow", "missed"]), demoted: z.boolean() }))
+  .max(maxMembers);
 
 const validatorSet = z
   .strictObject({
@@ -47,15 +56,16 @@ const validatorSet = z
         }),
       )
       .min(1)
-      .max(1_024),
+      .max(maxMembers),
     possession: z.array(proofOfPossession),
     faultModel: faultModel.unwrap(),
     requiredRegions: z.record(region, z.int().min(1)),
     parameters: parametersSchema(false),
     epoch: count,
+    standings: standings.optional(),
     usedKeys: z.array(z.string().regex(/^([0-9a-f]{64}|[0-9a-f]{96})$/)),
-    offenders: z.array(id).max(1_024),
-    learners: z.array(learnerSchema).max(maxLearners + (1_024 + maxSites * maxSeatsOfSite) * maxLearnersOfSeat),
+    offenders: z.array(id).max(maxMembers),
+    learners: z.array(learnerSchema).max(maxLearners + (maxMembers + maxSites * maxMembers) * maxLearnersOfSeat),
     siteOf: z.record(id, id),
     requesters: z
       .record(z.string().max(80), z.strictObject({ minEpoch: count, notBefore: count, admitted: z.array(peerKey) }))
@@ -73,7 +83,7 @@ const anchor = z.strictObject({
   root: digestSchema,
 });
 
-const approval = z.strictObject({ key, signature: z.string().regex(/^[0-9a-f]{128}$/) });
+const approval = z.strictObject({ key, signature: signatureSchema });
 const decision = z.strictObject({
   id: digestSchema,
   expiresAt: count,
@@ -90,6 +100,7 @@ export const governanceState = z.strictObject({
     .max(2 * maxDecisions)
     .optional(),
   protocol: protocolSchema,
+  secondKeysRequired: z.literal(true).optional(),
   usedCards: z.array(digestSchema).max(maxUsedCards).optional(),
 });
 
@@ -105,6 +116,7 @@ const chainState = z.strictObject({
         key,
         certificateSubject: z.string().max(256),
         suspended: z.boolean(),
+        lei,
         reachableParties,
         retired: z
           .array(z.strictObject({ key, until: count }))
@@ -127,11 +139,17 @@ const chainState = z.strictObject({
     reveals: count,
     drawn: count,
   }),
+  reputation: z.strictObject({ standings, changedAt: count }),
   issued: z.record(
     z.string().refine((alpha) => currencyOf(alpha) !== undefined),
     z.int(),
   ),
   settledPayments: count,
+  accountLabels: z.record(z.string().regex(/^\d+$/), accountSchema.pick({ name: true, iban: true })),
+  calendars: z.record(accountSchema.shape.currency, calendarSchema),
+  queueRounds: count,
+  netting: groupsSchema.min(1).optional(),
+  restoredTime: count.optional(),
 });
 
 const blockTime = z.strictObject({ height: count, time: count });

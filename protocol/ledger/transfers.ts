@@ -1,60 +1,39 @@
 /**
- * Executes payments: applies the rules in order, on words read in place. This is the hot path and allocates nothing for
- * a payment.
+ * Executes the records of a message, on words read in place. This is the hot path and allocates nothing for a payment
+ * that settles at once.
  */
 import { type PaymentMessage, recordLength } from "../codec/payment-message.ts";
-import { type AccountColumns, type AccountFields, type Accounts, maxBalance } from "./accounts.ts";
-import { dayMs, type OpenDates } from "./duplicate-window.ts";
+import type { AccountFields, Accounts } from "./accounts.ts";
 import { createMemoryKeys } from "./in-memory-executed-keys.ts";
-import { openPaymentColumns } from "./payment-keys.ts";
-import { receiptCode } from "./receipt-codes.ts";
-import type { ExecutedKeys } from "./types.ts";
+import { openPaymentColumns, type PaymentColumns } from "./payment-keys.ts";
+import {
+  amountAt,
+  countToday,
+  creditorAt,
+  dateWord,
+  debtorAt,
+  decodeAt,
+  isDecisionAt,
+  moveMoney,
+  validatePayment,
+} from "./payment-rules.ts";
+import { admitPending, applyDecision, type BlockContext } from "./pending-execution.ts";
+import { isPending, isReceived, receiptCode } from "./receipt-codes.ts";
 
 const settled = receiptCode("settled");
-const unknownDebtor = receiptCode("unknown-debtor");
-const unknownCreditor = receiptCode("unknown-creditor");
-const notTheOwner = receiptCode("not-the-owner");
-const wrongCurrency = receiptCode("wrong-currency");
-const zeroAmount = receiptCode("zero-amount");
-const amountTooLarge = receiptCode("amount-too-large");
-const paymentLimit = receiptCode("payment-limit");
-const dayLimit = receiptCode("day-limit");
-const insufficientFunds = receiptCode("insufficient-funds");
 const duplicatePayment = receiptCode("duplicate-payment");
-const suspended = receiptCode("suspended");
+const duplicatePending = receiptCode("duplicate-pending");
 const repeatedInMessage = receiptCode("repeated-in-message");
 const forgottenDate = receiptCode("forgotten-date");
-const futureDate = receiptCode("future-date");
 const expired = receiptCode("expired");
 const atomicAbort = receiptCode("atomic-abort");
 
-/** Number of 32-bit words in a record: debtor, creditor, amount low and high, currency with purpose above it. */
+/** Number of 32-bit words in a record. */
 const words = recordLength / 4;
-export const debtorWord = 4;
-export const creditorWord = 5;
-const amountLowWord = 6;
-const amountHighWord = 7;
-const currencyWord = 8;
-const dateWord = 9;
 
-/** Returns the amount, in minor units, of the payment whose record begins at word `at`. */
-export const amountAt = (record: Uint32Array, at: number): number =>
-  (record[at + amountHighWord] as number) * 0x1_0000_0000 + (record[at + amountLowWord] as number);
-/** Returns the ISO 4217 number of the payment's currency. */
-export const currencyAt = (record: Uint32Array, at: number): number => (record[at + currencyWord] as number) & 0xffff;
-
-/** Returns the day of a block's time, in whole days since the Unix epoch. Daily limits apply to this day. */
-export const dayOf = (time: number) => Math.floor(time / dayMs);
-
-export interface TransferContext {
-  readonly accounts: Accounts;
-  readonly keys: ExecutedKeys;
-  /** 1 for each suspended institution, by index. */
-  readonly suspended: Uint8Array;
-  readonly day: number;
-  readonly dates: OpenDates;
-  readonly height: number;
-  /** Marks institutions credited by the message: set to 1 by index. */
+export interface TransferContext extends BlockContext {
+  readonly messageHash: Uint8Array;
+  /** Marks institutions that the message credits or gives a notice: set to 1 by index. */
   readonly credited: Uint8Array;
 }
 
@@ -65,102 +44,50 @@ export function recordWords({ records }: PaymentMessage): Uint32Array {
   return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.byteLength / 4);
 }
 
-/** The values that `validatePayment` reads, extracted from the context once for each message. */
-export interface ValidationInputs {
-  readonly count: number;
-  readonly columns: AccountColumns;
-  readonly suspended: Uint8Array;
-  readonly day: number;
-  readonly dates: OpenDates;
-}
-
-export const toValidationInputs = ({
-  accounts,
-  suspended: stopped,
-  day,
-  dates,
-}: TransferContext): ValidationInputs => ({
-  count: accounts.count,
-  columns: accounts.columns,
-  suspended: stopped,
-  day,
-  dates,
-});
-
-/**
- * Returns the result that the payment whose record begins at word `at` would have on the accounts as they are. It does
- * not check for duplicates.
- */
-export function validatePayment(
-  { count, columns, suspended: stopped, day, dates }: ValidationInputs,
-  institution: number,
-  record: Uint32Array,
-  at: number,
+/** Returns the code of a duplicate if a settled or pending payment has a key of payment `i`; otherwise 0. */
+export function findDuplicate(
+  { rules: { table } }: BlockContext,
+  payments: PaymentColumns,
+  sender: number,
+  i: number,
 ): number {
-  const date = record[at + dateWord] as number;
-  // Any other reason would tell the bank that the payment is unpaid, which is not known for such a date.
-  if (date < dates.first) return forgottenDate;
-  if (stopped[institution] === 1) return suspended;
-  if (date > dates.last) return futureDate;
-  const debtor = record[at + debtorWord] as number;
-  const creditor = record[at + creditorWord] as number;
-  if (debtor >= count) return unknownDebtor;
-  if (creditor >= count) return unknownCreditor;
-  if (columns.institution[debtor] !== institution) return notTheOwner;
-  if (stopped[columns.institution[creditor] as number] === 1) return suspended;
-  const currency = currencyAt(record, at);
-  if (columns.currency[debtor] !== currency || columns.currency[creditor] !== currency) return wrongCurrency;
-  if ((record[at + amountHighWord] as number) > 0x1f_ffff) return amountTooLarge;
-  const amount = amountAt(record, at);
-  if (amount === 0) return zeroAmount;
-  if (amount > (columns.perPaymentLimit[debtor] as number)) return paymentLimit;
-  const spent = columns.day[debtor] === day ? (columns.dayTotal[debtor] as number) : 0;
-  if (spent + amount > (columns.perDayLimit[debtor] as number)) return dayLimit;
-  if (spent + amount > maxBalance) return amountTooLarge;
-  // Two banks behind one account need no funds to pay each other.
-  if (debtor === creditor) return settled;
-  if ((columns.balance[debtor] as number) - amount < -(columns.debitCap[debtor] as number)) return insufficientFunds;
-  if ((columns.balance[creditor] as number) + amount > maxBalance) return amountTooLarge;
-  return settled;
+  if (payments.isUsed(i)) return duplicatePayment;
+  const entry = table.index.byRecord(sender, payments.view, i * payments.stride);
+  if (!entry) return 0;
+  // One that settled earlier in this block gets its executed keys at the block's end.
+  return table.has(entry) ? duplicatePending : duplicatePayment;
 }
 
+/** Applies a record whose code is `settled` or `delivered`. */
 export function applyTransfer(
-  { columns, day }: ValidationInputs,
-  context: TransferContext,
+  { rules, accounts, credited }: TransferContext,
   record: Uint32Array,
   at: number,
+  code: number,
 ): void {
-  const debtor = record[at + debtorWord] as number;
-  const creditor = record[at + creditorWord] as number;
+  const debtor = debtorAt(record, at);
+  const creditor = creditorAt(record, at);
+  credited[rules.columns.institution[creditor] as number] = 1;
+  if (code !== settled) return;
   const amount = amountAt(record, at);
-  const { balance, dayTotal } = columns;
-  if (debtor !== creditor) {
-    balance[debtor] = (balance[debtor] as number) - amount;
-    balance[creditor] = (balance[creditor] as number) + amount;
-  }
-  if (columns.day[debtor] !== day) {
-    columns.day[debtor] = day;
-    dayTotal[debtor] = 0;
-    columns.dayDelegated[debtor] = 0;
-  }
-  dayTotal[debtor] = (dayTotal[debtor] as number) + amount;
-  context.accounts.touch(debtor);
-  context.accounts.touch(creditor);
-  context.credited[columns.institution[creditor] as number] = 1;
+  moveMoney(rules.columns, debtor, creditor, amount);
+  countToday(rules, debtor, amount);
+  accounts.touch(debtor);
+  accounts.touch(creditor);
 }
 
 /**
- * Writes the codes of a message that has expired. Payments that have settled are duplicates and not late. Without any,
+ * Writes the codes of a message that has expired. Payments that have settled or are pending are duplicates. Without any,
  * all codes are `expired`, which is never reported: any member can replay a message whose keys are forgotten.
  */
-export function rejectExpired({ keys, dates }: TransferContext, message: PaymentMessage, codes: Uint8Array): void {
-  const payments = openPaymentColumns(keys, message);
+export function rejectExpired(context: BlockContext, message: PaymentMessage, codes: Uint8Array): void {
+  const payments = openPaymentColumns(context.keys, message);
   const record = recordWords(message);
   for (let i = 0; i < codes.length; i++) {
-    if (payments.isUsed(i)) codes[i] = duplicatePayment;
-    else codes[i] = (record[i * words + dateWord] as number) < dates.first ? forgottenDate : expired;
+    const late = (record[i * words + dateWord] as number) < context.rules.dates.first ? forgottenDate : expired;
+    codes[i] = findDuplicate(context, payments, message.header.institution, i) || late;
   }
-  if (!codes.includes(duplicatePayment)) codes.fill(expired);
+  if (!codes.includes(duplicatePayment) && !codes.includes(duplicatePending)) codes.fill(expired);
 }
 
 /**
@@ -174,16 +101,29 @@ export function transferEach(
   position: number,
   codes: Uint8Array,
 ): void {
-  const { height } = context;
-  const { institution, count } = message.header;
-  const rules = toValidationInputs(context);
+  const { height, rules } = context;
+  const { institution, count, messageKey, expiry, zone } = message.header;
   const payments = openPaymentColumns(context.keys, message);
   for (let i = 0; i < count; i++) {
-    const code = payments.isUsed(i) ? duplicatePayment : validatePayment(rules, institution, record, i * words);
+    const at = i * words;
+    const code = isDecisionAt(record, at)
+      ? applyDecision(context, institution, decodeAt(record, at))
+      : findDuplicate(context, payments, institution, i) || validatePayment(rules, institution, record, at, false);
     codes[i] = code;
-    if (code !== settled) continue;
-    payments.use(i, height, position + i);
-    applyTransfer(rules, context, record, i * words);
+    if (isReceived(code)) {
+      payments.use(i, height, position + i, code);
+      applyTransfer(context, record, at, code);
+    } else if (isPending(code))
+      codes[i] = admitPending(context, decodeAt(record, at), code, {
+        sender: institution,
+        messageKey,
+        expiry,
+        zone,
+        delegated: false,
+        message: context.messageHash,
+        index: i,
+        position: position + i,
+      });
   }
 }
 
@@ -198,25 +138,26 @@ export function transferAll(
   position: number,
   codes: Uint8Array,
 ): void {
-  const { accounts, height } = context;
+  const { accounts, height, rules } = context;
   const { institution, count } = message.header;
-  const rules = toValidationInputs(context);
   const payments = openPaymentColumns(context.keys, message);
   const before = snapshotOf(accounts, record, count);
   const credited = context.credited.slice();
   const seen = openPaymentColumns(createMemoryKeys(), message);
   for (let i = 0; i < count; i++) {
-    if (payments.isUsed(i)) codes[i] = duplicatePayment;
-    else codes[i] = seen.isUsed(i) ? repeatedInMessage : validatePayment(rules, institution, record, i * words);
-    if (codes[i] !== settled) continue;
-    seen.use(i, height, i);
-    applyTransfer(rules, context, record, i * words);
+    const code =
+      findDuplicate(context, payments, institution, i) ||
+      (seen.isUsed(i) ? repeatedInMessage : validatePayment(rules, institution, record, i * words, true));
+    codes[i] = code;
+    if (!isReceived(code)) continue;
+    seen.use(i, height, i, code);
+    applyTransfer(context, record, i * words, code);
   }
-  if (codes.every((code) => code === settled)) {
-    for (let i = 0; i < count; i++) payments.use(i, height, position + i);
+  if (codes.every(isReceived)) {
+    for (let i = 0; i < count; i++) payments.use(i, height, position + i, codes[i] as number);
     return;
   }
-  for (let i = 0; i < count; i++) if (codes[i] === settled) codes[i] = atomicAbort;
+  for (let i = 0; i < count; i++) if (isReceived(codes[i] as number)) codes[i] = atomicAbort;
   for (const [index, { balance, day, dayTotal, dayDelegated }] of before) {
     accounts.columns.balance[index] = balance;
     accounts.columns.day[index] = day;
@@ -232,8 +173,7 @@ function snapshotOf(
   count: number,
 ): readonly (readonly [number, AccountFields])[] {
   const touched = new Set<number>();
-  for (let i = 0; i < count; i++)
-    for (const word of [debtorWord, creditorWord]) touched.add(record[i * words + word] as number);
+  for (let i = 0; i < count; i++) touched.add(debtorAt(record, i * words)).add(creditorAt(record, i * words));
   return [...touched]
     .filter((index) => index < accounts.count)
     .map((index) => [index, accounts.fields(index)] as const);

@@ -45,8 +45,13 @@ export function checkHeaderTime({ time }: Pick<Header, "time">, { now }: Verifie
  * Returns what two parties compare to know that they trust the same keys: 32 bytes, hexadecimal. It stays the same from
  * epoch to epoch until a key or a power changes.
  */
-export function fingerprintOf({ chainId, faultModel, members }: EpochConfig): string {
-  const keys = members.map(({ blsKey, peerKey, power }) => ({ blsKey, peerKey, power }));
+export function fingerprintOf({ chainId, faultModel, members }: EpochConfig, sealKeys: readonly string[] = []): string {
+  const keys = members.map(({ blsKey, peerKey, power }, i) => ({
+    blsKey,
+    peerKey,
+    power,
+    ...(sealKeys[i] && { sealKey: sealKeys[i] }),
+  }));
   return bytesToHex(sha256(utf8ToBytes(canonicalJson({ chainId, faultModel, members: keys }))));
 }
 
@@ -59,16 +64,23 @@ const anchorSchema = z.strictObject({
   height: z.int().nonnegative(),
   time: z.iso.datetime().transform(Date.parse),
   set: z.unknown(),
+  sealed: z.literal(true).optional(),
 });
 
-/** Returns the text of an anchor file. */
-export function encodeAnchor(chainName: string, { config: { chainId }, set, height, time }: TrustedSet): string {
-  return `${JSON.stringify({ chainName, chainId, height, time: new Date(time).toISOString(), set })}\n`;
+/** Returns the text of an anchor file. `sealed`: only seals may move it on. */
+export function encodeAnchor(
+  chainName: string,
+  { config: { chainId }, set, height, time }: TrustedSet,
+  sealed = false,
+): string {
+  return `${JSON.stringify({ chainName, chainId, height, time: new Date(time).toISOString(), set, ...(sealed && { sealed }) })}\n`;
 }
 
 /** Reads the JSON value of an anchor file; undefined if it is none. Its content is trusted, not verified. */
-export function parseAnchor(document: unknown): (TrustedSet & { readonly chainName: string }) | undefined {
+export function parseAnchor(
+  document: unknown,
+): (TrustedSet & { readonly chainName: string; readonly sealed?: true }) | undefined {
   const { data } = anchorSchema.safeParse(document);
   const set = data && parseValidatorSet(data.set);
-  return set && { ...trustedSetOf(set, data), chainName: data.chainName };
+  return set && { ...trustedSetOf(set, data), chainName: data.chainName, ...(data.sealed && { sealed: true }) };
 }

@@ -1,6 +1,7 @@
 /** The driver's and services' interface to the ledger, a deterministic machine that executes final blocks in order. */
 import type { Batch } from "../codec/batch.ts";
 import type { Block, EpochConfig, ExecutedState } from "../consensus/types.ts";
+import type { ChainReceipts } from "./chain-receipts.ts";
 import type { GovernanceReceipt } from "./receipt-tree.ts";
 
 /** Outcome of one payment message of a block. */
@@ -13,13 +14,15 @@ export interface MessageOutcome {
   readonly settled: number;
   /** One byte for each payment in order: 0 settled, otherwise the reason (`receipt-codes.ts`). */
   readonly codes: Uint8Array;
-  /** Institutions credited by settled payments, ascending. */
+  /** Institutions that were credited or got a notice, ascending. */
   readonly creditors: readonly number[];
+  /** Institutions that have a held payment to decide, ascending; absent if none has. */
+  readonly asked?: readonly number[] | undefined;
   /** 72 bytes for each payment of a bundle (`bundle-execution.ts`); absent for other messages. */
   readonly entries?: Uint8Array | undefined;
 }
 
-export interface ExecutedBlock extends ExecutedState {
+export interface ExecutedBlock extends ExecutedState, ChainReceipts {
   readonly receiptsRoot: Uint8Array;
   readonly messages: readonly MessageOutcome[];
   /** Receipts of the block's governance transactions, in order. */
@@ -32,8 +35,8 @@ export interface KeyLocation {
   /** Position of the payment in its block, counted over all batches. */
   readonly position: number;
   /**
-   * What queries need once the block is gone, below 2^24: for a payment's keys the credited account, for a message's id
-   * the number of its rejected payments, otherwise 0.
+   * What queries need once the block is gone, below 2^22: for a payment's keys the credited account, for a message's id
+   * the number of its records that moved no money, for a pending id the result, otherwise 0.
    */
   readonly detail: number;
 }

@@ -3,11 +3,12 @@ import { type CoverageChange, epoch, type RegionCertificate, zeroDigest } from "
 import type { GenesisDocument } from "./genesis.ts";
 import { type ActionDocument, buildSiteTransaction, closesEpoch, type SiteRole } from "./governance-transaction.ts";
 import { minBeaconViews } from "./leader-election-beacon.ts";
+import { diffSeats } from "./seat-changes.ts";
 import { acceptingCrypto, signAction, type TestChain, testChain } from "./testing/chain.ts";
 import { inSites } from "./testing/sites.ts";
 import { movedPower } from "./validator-set-changes.ts";
 
-type Members = Extract<ActionDocument, { kind: "set-members" }>["members"];
+type Members = GenesisDocument["members"];
 
 const hex = (n: number, bytes: number) => n.toString(16).padStart(2 * bytes, "0");
 const fresh = (n: number, region = "eu-west"): Members[number] => ({
@@ -70,13 +71,11 @@ describe("the power that moves", () => {
     const chain = testChain();
     const [first, second] = membersOf(chain);
     if (!first || !second) throw new Error("no members");
-    const one = membersOf(chain).with(0, fresh(1, first.region));
-    const two = one.with(1, fresh(2, second.region));
+    const one: ActionDocument = { kind: "set-members", members: [fresh(1, first.region)], remove: [first.id] };
+    const two: ActionDocument = { kind: "set-members", members: [fresh(2, second.region)], remove: [second.id] };
     const refused = "the change would move 2 power, above F = 1";
-    expect(executeActions(chain, { kind: "set-members", members: one }, { kind: "set-members", members: two })).toEqual(
-      ["", refused],
-    );
-    expect(executeActions(chain, { kind: "set-members", members: two })).toEqual([""]);
+    expect(executeActions(chain, one, two)).toEqual(["", refused]);
+    expect(executeActions(chain, two)).toEqual([""]);
     const third = testChain();
     expect(executeActions(third, rotate(third, 0), rotate(third, 1))).toEqual(["", refused]);
     expect(third.ledger.epochConfig.members.map(({ blsKey }) => blsKey)).toContain(hex(700, 48));
@@ -89,7 +88,7 @@ describe("a set", () => {
     const members = membersOf(chain);
     const [first] = members;
     if (!first) throw new Error("no members");
-    const setMembers = (next: Members) => executeActions(chain, { kind: "set-members", members: next });
+    const setMembers = (next: Members) => executeActions(chain, { kind: "set-members", ...diffSeats(members, next) });
     expect(setMembers(members.slice(1))).toEqual([
       // Three members tolerate no fault, so F = 0.
       "the change would move 1 power, above F = 0",
@@ -104,7 +103,9 @@ describe("a set", () => {
     expect(setMembers(members.with(0, { ...first, peerKey: hex(5, 32) }))).toEqual([
       `${first.id}: a key pair changes as a whole`,
     ]);
-    expect(setMembers([...members, { ...fresh(1), id: first.id }])).toEqual(["two members share a name or a key"]);
+    expect(setMembers([...members, { ...fresh(1), peerKey: first.peerKey }])).toEqual([
+      "two members share a name or a key",
+    ]);
   });
 
   test("admits only keys whose possession is proven", () => {
@@ -156,7 +157,8 @@ const operator = hex(0xb0, 32);
 /** A test signature is the key's last byte repeated. It is valid if that byte matches. */
 const crypto = {
   ...acceptingCrypto,
-  verifyEd25519: (key: Uint8Array, _: Uint8Array, signature: Uint8Array) => key.at(-1) === signature[0],
+  verifyEd25519: () => true,
+  verifySignature: (key: Uint8Array, _: Uint8Array, signature: Uint8Array) => key.at(-1) === signature[0],
 };
 /** Three seats are those of the site "own", and the fourth is run by hand. */
 const createOwnedChain = () => {
@@ -317,11 +319,11 @@ describe("coverage", () => {
       kind: kind === "degrade-region" ? "suspect" : "sight",
       epoch: epoch(0),
       modeSeq,
-      region: zeroDigest,
+      regions: zeroDigest,
       signers: [],
       signature: new Uint8Array(96),
     };
-    return { kind, region, certificate };
+    return { kind, regions: region.split(" "), certificate };
   };
 
   test("changes only in the mode that its certificate names, and counts each change", () => {
@@ -337,6 +339,8 @@ describe("coverage", () => {
     });
     expect(mode(change("degrade-region", "us-east", 2)).modeSeq).toBe(2);
     expect(mode(change("restore-region", "eu-west", 2))).toEqual({ modeSeq: 3, degraded: ["us-east"] });
+    expect(mode(change("degrade-region", "ap-south eu-west", 3)).degraded).toHaveLength(3);
+    expect(mode(change("restore-region", "ap-south us-east", 4))).toEqual({ modeSeq: 5, degraded: ["eu-west"] });
     expect(chain.ledger.executed.root).not.toBe(start);
   });
 
@@ -375,7 +379,13 @@ describe("learners", () => {
     const chain = testChain({ learners: [learner(1)] });
     expect(chain.ledger.state.set.learners).toEqual([learner(1)]);
     expect(closesEpoch({ kind: "set-learners" })).toBe(true);
-    expect(executeActions(chain, { kind: "set-learners", learners: [learner(2), learner(3)] })).toEqual([""]);
+    expect(
+      executeActions(chain, {
+        kind: "set-learners",
+        learners: [learner(2), learner(3)],
+        remove: [{ id: "learner-1" }],
+      }),
+    ).toEqual([""]);
     expect(chain.ledger.state.set.learners).toEqual([learner(2), learner(3)]);
     const twice = [learner(2), { ...learner(4), peerKey: learner(2).peerKey }];
     const member = chain.ledger.state.set.members[0]?.peerKey ?? "";

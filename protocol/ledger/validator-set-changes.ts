@@ -11,8 +11,9 @@ import {
   sitesBySeat,
   type ValidatorSet,
 } from "./chain-state.ts";
-import { canonicalJson, maxLearnersOfSeat, maxMembers } from "./genesis.ts";
-import type { Action, Authority } from "./governance-transaction.ts";
+import type { Action, ActionOf, Authority } from "./governance-transaction.ts";
+import { applySeatChanges, seatDocuments } from "./seat-changes.ts";
+import { maxLearners, maxLearnersOfSeat, maxMembers } from "./seat-limits.ts";
 import { powerIn, siteOfSeat } from "./site.ts";
 
 export type ActionResult =
@@ -42,7 +43,7 @@ export function movedPower(from: readonly Member[], to: readonly Member[]): numb
   return Math.max(gained(from, to), gained(to, from));
 }
 
-/** Replaces the set. Members that stay keep their proofs of possession. */
+/** Adds, changes and removes seats. Members that stay keep their proofs of possession. */
 export function setMembers(
   state: ChainState,
   action: Omit<Extract<Action, { kind: "set-members" }>, "kind">,
@@ -51,7 +52,10 @@ export function setMembers(
 ): ActionResult {
   const { set } = state;
   const known = new Map(set.members.map((member, i) => [member.blsKey, { member, proof: set.possession[i] ?? "" }]));
-  const members = action.members.map(memberOf);
+  const seats = applySeatChanges(seatDocuments(set), action);
+  if (typeof seats === "string") return refuse(seats);
+  const members = seats.map(memberOf);
+  if (powerIn(members) === 0) return refuse("no seat with power would be left");
   if (members.length > maxMembers) return refuse(`a chain has at most ${maxMembers} seats`);
   const stray = action.members.find(({ site }) => site && !state.governance.sites?.some(({ name }) => name === site));
   if (stray) return refuse(`no site ${stray.site}`);
@@ -61,7 +65,7 @@ export function setMembers(
   if (repeered) return refuse(`${repeered.id}: a key pair changes as a whole`);
   const unique = [members.map((m) => m.id), members.map((m) => m.blsKey), members.map((m) => m.peerKey)];
   if (unique.some((names) => new Set(names).size !== names.length)) return refuse("two members share a name or a key");
-  const fresh = action.members.filter((member) => !known.has(member.blsKey));
+  const fresh = seats.filter((member) => !known.has(member.blsKey));
   for (const member of fresh) {
     if (set.usedKeys.includes(member.blsKey) || set.usedKeys.includes(member.peerKey))
       return refuse(`${member.id}: a key is never used again`);
@@ -73,9 +77,9 @@ export function setMembers(
   return changeSet(state, before, {
     ...set,
     members,
-    possession: action.members.map((member) => known.get(member.blsKey)?.proof ?? member.proofOfPossession),
+    possession: seats.map((member) => known.get(member.blsKey)?.proof ?? member.proofOfPossession),
     requiredRegions: action.requiredRegions ?? set.requiredRegions,
-    siteOf: sitesBySeat(action.members, set.siteOf),
+    siteOf: sitesBySeat(seats),
     usedKeys: [...set.usedKeys, ...fresh.flatMap((member) => [member.blsKey, member.peerKey])],
     // A seat's new holder is not accountable for its former holder.
     offenders: set.offenders.filter((id) => !fresh.some((member) => member.id === id)),
@@ -127,28 +131,27 @@ export function rotateSeat(
 }
 
 /** Admits learners for seats and dismisses others. All changes are granted or none. */
-export function changeLearners(state: ChainState, action: Extract<Action, { kind: "change-learners" }>): ActionResult {
-  const { set } = state;
-  const { admit, dismiss } = action;
-  const named = (learner: Learner) =>
-    dismiss.some(({ learner: id, seat }) => learner.id === id && learner.seat === seat);
-  const missing = dismiss.find(
-    ({ learner, seat }) => !set.learners.some((each) => each.id === learner && each.seat === seat),
-  );
-  if (missing) return refuse(`${missing.seat} has no learner ${missing.learner}`);
-  const admitted = admit.map(({ learner: id, peerKey, seat }): Learner => ({ id, peerKey, seat }));
-  return setLearners(state, [...set.learners.filter((learner) => !named(learner)), ...admitted]);
+export function changeLearners(state: ChainState, { admit, dismiss }: ActionOf<"change-learners">): ActionResult {
+  return setLearners(state, {
+    learners: admit.map(({ learner: id, peerKey, seat }) => ({ id, peerKey, seat })),
+    remove: dismiss.map(({ learner: id, seat }) => ({ id, seat })),
+  });
 }
 
 function withSite({ governance, set }: ChainState, learner: Learner): Learner {
   return { ...learner, site: learner.seat && siteOfSeat(governance.sites, set, learner.seat)?.name };
 }
 
-export function setLearners(state: ChainState, documents: readonly Learner[]): ActionResult {
+export function setLearners(state: ChainState, action: Omit<ActionOf<"set-learners">, "kind">): ActionResult {
   const { set } = state;
-  const learners = documents.map((learner) => withSite(state, learner));
-  const known = new Set(set.learners.map(canonicalJson));
-  const admitted = learners.filter((learner) => !known.has(canonicalJson(learner)));
+  const known = new Set(set.learners.map(learnerName));
+  const missing = action.remove.find((each) => !known.has(learnerName(each)));
+  if (missing) return refuse(`${missing.seat ?? "the chain"} has no learner ${missing.id}`);
+  const removed = new Set(action.remove.map(learnerName));
+  const admitted = action.learners.map((learner) => withSite(state, learner));
+  const learners = [...set.learners.filter((each) => !removed.has(learnerName(each))), ...admitted];
+  if (learners.filter(({ seat }) => seat === undefined).length > maxLearners)
+    return refuse(`a chain has at most ${maxLearners} learners without a seat`);
   const fault = checkLearners(set.members, learners, admitted);
   return fault === "" ? grant({ ...state, set: { ...set, learners } }) : refuse(fault);
 }
@@ -171,9 +174,11 @@ function checkLearners(members: readonly Member[], learners: readonly Learner[],
       return `${id}: ${holder} has registered its peer key`;
     if (members.some((member) => member.id === id || member.peerKey === peerKey)) return sharedReason;
   }
-  const names = [learners.map(({ seat = "", id }) => `${seat} ${id}`), learners.map(({ peerKey }) => peerKey)];
+  const names = [learners.map(learnerName), learners.map(({ peerKey }) => peerKey)];
   return names.some((each) => new Set(each).size !== each.length) ? sharedReason : "";
 }
+
+const learnerName = ({ seat = "", id }: Pick<Learner, "seat" | "id">) => `${seat} ${id}`;
 
 const sharedReason = "two of the swarm share a name or a key";
 

@@ -86,7 +86,9 @@ export function finalizes(header: Header, certificate: Certificate): boolean {
 }
 
 /** Returns the set of the header's epoch, if its canonical bytes are under the root that the header names. */
-export function provenSet(handover: Handover): { readonly kind: "set"; readonly set: ValidatorSet } | Refused {
+export function provenSet(
+  handover: Omit<Handover, "finalization">,
+): { readonly kind: "set"; readonly set: ValidatorSet } | Refused {
   const { header, setPath } = handover;
   if (!provesComponent(hexToBytes(header.root), "validators", sha256(handover.set), setPath))
     return refuse("the validator set is not under the header's root");
@@ -109,7 +111,7 @@ function powerIn(trusted: readonly Member[], members: readonly Member[]): (seat:
  * Returns the power of the trusted set that signers must exceed to prove anything. The crash model has no Byzantine
  * members, so one signer is enough.
  */
-function trustThreshold({ members, faultModel }: Pick<EpochConfig, "members" | "faultModel">): number {
+export function trustThreshold({ members, faultModel }: Pick<EpochConfig, "members" | "faultModel">): number {
   return faultModel === "Byzantine" ? computeThresholds(members, faultModel).fault : 0;
 }
 

@@ -31,6 +31,7 @@ import {
   writeRecord,
 } from "../payment-message.ts";
 import type { PrivateItem } from "../private-payload.ts";
+import { accountMask, recordTypes } from "../record-types.ts";
 import { unwrap } from "./unwrap.ts";
 
 export const bytesOf = (length: number): fc.Arbitrary<Uint8Array> =>
@@ -53,7 +54,7 @@ const regionBallot = fc.record({
   kind: fc.constantFrom("suspect", "sight"),
   epoch: u64.map(epoch),
   modeSeq: u64,
-  region: someDigest,
+  regions: someDigest,
 });
 
 const quorum = fc
@@ -81,6 +82,7 @@ export const headers: fc.Arbitrary<Header> = fc.record({
   bodyHash: someDigest,
   reveal: fc.option(bytesOf(96), { nil: undefined }),
   protocol: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
+  turnDelay: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   trail: fc.option(fc.record({ trail: u64, size: u64, root: someDigest }), { nil: undefined }),
 });
 
@@ -102,7 +104,7 @@ const governance: fc.Arbitrary<GovernanceTransaction> = fc.record({
 });
 const changes: fc.Arbitrary<CoverageChange> = fc.record({
   kind: fc.constantFrom("degrade-region", "restore-region"),
-  region: name,
+  regions: fc.array(name, { maxLength: 3 }),
   certificate: fc.tuple(regionBallot, quorum).map(([of, by]) => ({ ...of, ...by })),
 });
 
@@ -124,11 +126,11 @@ const proposals: fc.Arbitrary<Proposal> = fc.record({
 
 const records: fc.Arbitrary<PaymentRecord> = fc.record({
   uetr: bytesOf(16),
-  debtor: u32,
-  creditor: u32,
+  debtor: fc.nat(accountMask),
+  creditor: fc.nat(accountMask),
   amount: fc.maxSafeNat(),
   currency: fc.nat(0xffff),
-  purpose: fc.nat(0xffff),
+  type: fc.constantFrom(...recordTypes.slice(1)),
   valueDate: u32,
   commitment: bytesOf(24),
   reference: bytesOf(15).map((rest) => Uint8Array.of(...rest, 1)),

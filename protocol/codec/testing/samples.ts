@@ -55,7 +55,7 @@ export const listedCertificate: Certificate = {
 };
 
 export function sampleRegionBallot(kind: RegionBallot["kind"]): RegionBallot {
-  return { kind, epoch: epoch(3), modeSeq: 70_000, region: sequentialDigest(0xb0) };
+  return { kind, epoch: epoch(3), modeSeq: 70_000, regions: sequentialDigest(0xb0) };
 }
 
 export function sampleRegionCertificate(kind: RegionBallot["kind"]): RegionCertificate {
@@ -75,7 +75,9 @@ export const sampleBody: Body = {
     },
   ],
   governance: [{ bytes: sequentialBytes(0x30, 10), closesEpoch: true }],
-  coverage: [{ kind: "degrade-region", region: "eu-west", certificate: sampleRegionCertificate("suspect") }],
+  coverage: [
+    { kind: "degrade-region", regions: ["eu-west", "us-east"], certificate: sampleRegionCertificate("suspect") },
+  ],
 };
 
 const header: Omit<Header, "bodyHash" | "reveal"> = {
@@ -113,10 +115,12 @@ export const samplePrivate: readonly PrivateItem[] = [1, 2, 3].map((i) => ({
 export const sampleRecords: readonly PaymentRecord[] = samplePrivate.map((item, i) => ({
   uetr: sequentialBytes(0x70 + i, 16),
   debtor: 7,
-  creditor: 4_000_000_000 + i,
+  creditor: 999_999 + i,
   amount: [1, 123_456_789_012, Number.MAX_SAFE_INTEGER][i] ?? 0,
   currency: 978,
-  purpose: 0x0102,
+  type: "return",
+  urgent: true,
+  rejectAt: 1_767_312_000,
   valueDate: 20_260_102,
   commitment: commitment(item),
   ...(i !== 1 && { reference: sequentialBytes(0xa0 + i, 16) }),

@@ -26,6 +26,7 @@ import type {
   Input,
   Parameters,
   Proposal,
+  Route,
   SeatIndex,
   Timer,
   Verified,
@@ -144,8 +145,9 @@ export function createCluster(options: ClusterOptions): Cluster {
     for (const effect of result.effects) perform(node, effect);
   }
 
-  function send(node: Node, message: Broadcast): void {
+  function send(node: Node, message: Broadcast, to?: Route): void {
     for (const peer of nodes) {
+      if (typeof to === "object" && !to.includes(peer.seat)) continue;
       if (peer === node || cut.has(`${node.seat}>${peer.seat}`) || random() < (options.loss ?? 0)) continue;
       const delivered = options.intercept ? options.intercept(node.seat, peer.seat, message) : message;
       if (delivered) at(1 + 4 * random(), () => feed(peer, toInput(node.seat, delivered)));
@@ -162,7 +164,7 @@ export function createCluster(options: ClusterOptions): Cluster {
         node.disk.votes.set(`${vote.kind} ${vote.view}`, vote);
         if (effect.block) node.disk.blocks.set(effect.block.hash, effect.block);
         later(node, { kind: "vote", from: node.seat, vote });
-        send(node, { kind: "vote", vote });
+        send(node, { kind: "vote", vote }, effect.to);
         return;
       }
       case "cast-region": {
@@ -192,7 +194,7 @@ export function createCluster(options: ClusterOptions): Cluster {
       case "verify-vote":
         return later(node, fakeVerify(config, effect));
       case "broadcast":
-        return send(node, effect.message);
+        return send(node, effect.message, effect.to);
       case "set-timer": {
         const id = Symbol(effect.timer);
         node.timers.set(effect.timer, id);
@@ -245,8 +247,8 @@ export function createCluster(options: ClusterOptions): Cluster {
     if (!node.up) return;
     for (const change of block.body.coverage) {
       if (change.certificate.modeSeq !== node.coverage.modeSeq) continue;
-      const others = node.coverage.degraded.filter((region) => region !== change.region);
-      const degraded = change.kind === "degrade-region" ? [...others, change.region].sort() : others;
+      const others = node.coverage.degraded.filter((region) => !change.regions.includes(region));
+      const degraded = change.kind === "degrade-region" ? [...others, ...change.regions].sort() : others;
       node.coverage = { modeSeq: node.coverage.modeSeq + 1, degraded };
     }
     const { height } = block.header;

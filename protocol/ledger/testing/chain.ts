@@ -18,7 +18,13 @@ import {
 } from "../../codec/payment-message.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { type Block, type Body, type Digest, epoch, height, seatIndex, view } from "../../consensus/types.ts";
-import { createLedger, type LedgerOptions, openLedger, type SettlementLedger } from "../block-execution.ts";
+import {
+  createLedger,
+  type LedgerOptions,
+  openLedger,
+  restoreLedger,
+  type SettlementLedger,
+} from "../block-execution.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
 import type { LedgerCrypto } from "../governance-execution.ts";
 import { type ActionDocument, buildProposalTransaction, type Signer } from "../governance-transaction.ts";
@@ -30,7 +36,7 @@ import { transferAll } from "../transfers.ts";
 import type { ExecutedBlock, ExecutedKeys } from "../types.ts";
 
 const bics = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
-const seed = (n: number, bytes: number) => n.toString(16).padStart(2 * bytes, "0");
+const seed = (n: number | bigint, bytes: number) => n.toString(16).padStart(2 * bytes, "0");
 
 export function testGenesis(changes: Partial<GenesisDocument> = {}): {
   readonly genesis: Genesis;
@@ -75,7 +81,12 @@ export const rulesOfTwo: RuleBook = new Map([
 ]);
 
 /** Accepts every signature: cryptography has its own tests. */
-export const acceptingCrypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
+export const acceptingCrypto = {
+  verifyEd25519: () => true,
+  verifySignature: () => true,
+  verifyBls: () => true,
+  provesPossession: () => true,
+};
 
 /** Signs as the first governance key, for a ledger with `acceptingCrypto`. */
 export const governor = { key: seed(99, 32), sign: () => new Uint8Array(64) };
@@ -124,6 +135,8 @@ export interface TestChain {
       readonly authentic?: boolean | (() => boolean);
     },
   ): ExecutedBlock;
+  /** Replaces the ledger by one restored from its snapshot. */
+  reopen(): void;
   readonly blocks: readonly Block[];
 }
 
@@ -153,12 +166,19 @@ export function testChain(
 ): TestChain {
   const { genesis, chainId } = testGenesis(changes);
   const { keys = createMemoryKeys(), verify = () => true, rules, from = 0 } = options;
-  const crypto = options.crypto ?? { ...acceptingCrypto, verifyEd25519: verify };
-  const ledger = createLedgerAt(from, { genesis, chainId, keys, crypto, rules });
+  const crypto = options.crypto ?? { ...acceptingCrypto, verifyEd25519: verify, verifySignature: verify };
+  let ledger = createLedgerAt(from, { genesis, chainId, keys, crypto, rules });
   const blocks: Block[] = [];
   let time = genesis.time;
   return {
-    ledger,
+    get ledger() {
+      return ledger;
+    },
+    reopen() {
+      ledger = unwrap(
+        restoreLedger({ genesis, chainId, keys, crypto, rules }, ledger.snapshot(), ledger.executed.root),
+      );
+    },
     genesis,
     chainId,
     blocks,
@@ -169,10 +189,10 @@ export function testChain(
     ) {
       time += minutes * 60_000;
       const previous = blocks.at(-1);
-      const references = batches.map((batch) => ({
-        digest: batch.digest,
-        payments: batch.payments,
-        bytes: batch.bytes.length,
+      const references = batches.map(({ digest, payments, bytes }) => ({
+        digest,
+        payments,
+        bytes: bytes.length,
         zone: "",
       }));
       const header = {
@@ -201,9 +221,9 @@ export function testChain(
 
 export interface PaymentFields extends Partial<Omit<PaymentRecord, "uetr" | "reference">> {
   /** Any number, from which the payment's 16-byte UETR is made. */
-  readonly id: number;
+  readonly id: number | bigint;
   /** The same for its second reference; 0 or absent: none. */
-  readonly reference?: number;
+  readonly reference?: number | bigint;
 }
 
 /** Returns records of payments, by default from account 0 to 2 (both EUR). */
@@ -215,7 +235,6 @@ function records(payments: readonly PaymentFields[]): Uint8Array {
       creditor: 2,
       amount: 100,
       currency: 978,
-      purpose: 0,
       valueDate: 20_260_101,
       commitment: new Uint8Array(24),
       ...fields,

@@ -4,6 +4,7 @@ import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, concat } from "../../codec/binary-reader-writer.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
 import { type ActionDocument, buildSiteTransaction, type SiteRole } from "../governance-transaction.ts";
+import { diffSeats, seatDocuments } from "../seat-changes.ts";
 import { powerIn, regionsOf, seatsOfSite } from "../site.ts";
 import { type Card, cardBytes, cardContentSchema } from "../site-card.ts";
 import { decisionOf, testChain, testGenesis } from "./chain.ts";
@@ -83,7 +84,8 @@ export function foundConsortium(powers: readonly number[] = [12, 12, 12, 12]) {
     /** Lets the site's operator give its seats 0, 1, … these powers. A seat with 0 is left out. */
     split(site: string, ...shares: readonly number[]) {
       const seats = shares.map((power, n) => seatOf(site, n, power)).filter(({ power }) => power > 0);
-      return run(bySite(site, { kind: "set-seats", site, members: seats }));
+      const held = seatDocuments(ledger.state.set).filter((seat) => seat.site === site);
+      return run(bySite(site, { kind: "set-seats", site, ...diffSeats(held, seats) }));
     },
     powerOf: (site: string) => powerIn(seatsOfSite(ledger.state.set, site)),
   };

@@ -7,7 +7,7 @@ import { toHex } from "../../codec/binary-reader-writer.ts";
 import { sealBlock } from "../../codec/block.ts";
 import { messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
-import type { Body } from "../../consensus/types.ts";
+import type { Body, GovernanceTransaction } from "../../consensus/types.ts";
 import { height, seatIndex, view } from "../../consensus/types.ts";
 import { type BlsSigner, blsSigner, memberKeys } from "../../crypto/bls.ts";
 import { assembleCertificate } from "../../crypto/quorum-certificate-verification.ts";
@@ -15,7 +15,8 @@ import { signatureChecks } from "../../crypto/set-signature-checks.ts";
 import { createLedger, openLedger, type SettlementLedger } from "../block-execution.ts";
 import { createOutcomeMatcher } from "../block-outcome.ts";
 import { blockLeaf } from "../block-range.ts";
-import type { BlockRange, RangeBlock, RangeProof } from "../block-range-codec.ts";
+import { type BlockRange, hasReceipts, type RangeBlock, type RangeProof } from "../block-range-codec.ts";
+import { noChainReceipts } from "../chain-receipts.ts";
 import { restoredState } from "../disaster-recovery.ts";
 import { canonicalJson } from "../genesis.ts";
 import type { ActionDocument } from "../governance-transaction.ts";
@@ -76,16 +77,16 @@ function proveHeight(ledger: SettlementLedger, at: number, time: number): RangeP
 }
 
 /** Returns the arguments of `createSignedChain` for a chain that continues from the ledger's present state. */
-export function restorePoint(ledger: SettlementLedger) {
+export function restorePoint(ledger: SettlementLedger, name = "restored", afterMs = 0) {
   const content = unwrap(decodeSnapshot(ledger.snapshot()));
   const { height, root: stateRoot } = ledger.executed;
   const restored = { chainId: ledger.state.chainId, height, stateRoot, settledHeight: height };
   const chain = testGenesis({
-    members: membersNamed("restored"),
+    members: membersNamed(name),
     institutions: [],
     accounts: [],
     restored,
-    time: content.time,
+    time: content.time + afterMs,
   });
   const state = restoredState(content, chain.genesis, chain.chainId);
   if (state.kind === "refused") throw new Error(state.reason);
@@ -104,10 +105,14 @@ export function createSignedChain(
   const blocks: RangeBlock[] = [];
 
   /** Executes one block, a second after the last. The messages must be of one zone. */
-  function execute(messages: readonly PaymentMessage[], actions: readonly ActionDocument[] = []): number {
+  function execute(
+    messages: readonly PaymentMessage[],
+    actions: readonly ActionDocument[] = [],
+    requests: readonly GovernanceTransaction[] = [],
+  ): number {
     time += 1_000;
     const batches = messages.length > 0 ? [batchOf(...messages)] : [];
-    const governance = actions.map((action, i) => decisionOf(chainId, time, action, i));
+    const governance = [...requests, ...actions.map((action, i) => decisionOf(chainId, time, action, i))];
     const references = batches.map(({ digest, payments, bytes }) => ({
       digest,
       payments,
@@ -126,8 +131,9 @@ export function createSignedChain(
       transaction: bytes,
       granted: done.governance[i]!.granted,
     }));
-    if (executed.length + transactions.length > 0)
-      blocks.push({ height: done.height, time, messages: executed, governance: transactions });
+    const { resolutions, closings } = done;
+    const block = { height: done.height, time, messages: executed, resolutions, closings, governance: transactions };
+    if (hasReceipts(block)) blocks.push(block);
     return done.height;
   }
 
@@ -142,7 +148,7 @@ export function createSignedChain(
     skip(count: number, days = 0): void {
       const content = unwrap(decodeSnapshot(ledger.snapshot()));
       const { history } = ledger;
-      const empty = blockLeaf({ height: 0, time: 0, messages: [], governance: [] });
+      const empty = blockLeaf({ height: 0, time: 0, messages: [], governance: [], ...noChainReceipts });
       for (let i = 1; i < count; i++) history.append(empty);
       ledger = openLedger(options, { ...content, history, height: history.count });
       time += Math.round(days * 86_400_000);

@@ -208,7 +208,7 @@ export declare type FeedEntry = Message<"gateway.v1.FeedEntry"> & {
   uetrs: string[];
 
   /**
-   * UTF-8; empty unless the kind is DOCUMENT.
+   * UTF-8; empty if the kind is DELAYED or ERASED.
    *
    * @generated from field: bytes xml = 3;
    */
@@ -253,6 +253,13 @@ export declare type FeedEntry = Message<"gateway.v1.FeedEntry"> & {
    * @generated from field: string settled = 9;
    */
   settled: string;
+
+  /**
+   * For REQUEST: the block time at which the payment times out, RFC 3339.
+   *
+   * @generated from field: string deadline = 10;
+   */
+  deadline: string;
 };
 
 /**
@@ -315,7 +322,7 @@ export enum Outcome {
   REJECTED = 2,
 
   /**
-   * The pacs.002 for a pacs.028 or a dry run.
+   * The pacs.002 for a pacs.028 or a dry run, the final pacs.002 for a decision, or the camt.029 of a cancellation.
    *
    * @generated from enum value: OUTCOME_REPORTED = 3;
    */
@@ -379,11 +386,25 @@ export enum Feed {
   DELIVERIES = 1,
 
   /**
-   * The final pacs.002 of what the institution sent.
+   * The pacs.002 of what the institution sent, and the outcomes of the holds that it was to decide.
    *
    * @generated from enum value: FEED_REPORTS = 2;
    */
   REPORTS = 2,
+
+  /**
+   * Held payments that wait for the institution's decision. Answer each with a pacs.002 in SubmitDocuments.
+   *
+   * @generated from enum value: FEED_REQUESTS = 3;
+   */
+  REQUESTS = 3,
+
+  /**
+   * Deliveries and final reports of netted payments.
+   *
+   * @generated from enum value: FEED_NETTING = 4;
+   */
+  NETTING = 4,
 }
 
 /**
@@ -418,6 +439,20 @@ export enum EntryKind {
    * @generated from enum value: ENTRY_KIND_ERASED = 3;
    */
   ERASED = 3,
+
+  /**
+   * The pacs.008 of a held payment. No money has moved.
+   *
+   * @generated from enum value: ENTRY_KIND_REQUEST = 4;
+   */
+  REQUEST = 4,
+
+  /**
+   * The final pacs.002 of a request to the institution.
+   *
+   * @generated from enum value: ENTRY_KIND_OUTCOME = 5;
+   */
+  OUTCOME = 5,
 }
 
 /**

@@ -13,6 +13,59 @@ import type { Message } from "@bufbuild/protobuf";
 export declare const file_validator_v1_validator: GenFile;
 
 /**
+ * @generated from message validator.v1.GetNettingRequest
+ */
+export declare type GetNettingRequest = Message<"validator.v1.GetNettingRequest"> & {
+  /**
+   * Empty: all groups.
+   *
+   * @generated from field: string group = 1;
+   */
+  group: string;
+};
+
+/**
+ * Describes the message validator.v1.GetNettingRequest.
+ * Use `create(GetNettingRequestSchema)` to create a new message.
+ */
+export declare const GetNettingRequestSchema: GenMessage<GetNettingRequest>;
+
+/**
+ * @generated from message validator.v1.GetNettingResponse
+ */
+export declare type GetNettingResponse = Message<"validator.v1.GetNettingResponse"> & {
+  /**
+   * @generated from field: bytes chain_id = 1;
+   */
+  chainId: Uint8Array;
+
+  /**
+   * A list in canonical JSON (protocol/netting/group.ts). A quorum read compares this and `chain_id`.
+   *
+   * @generated from field: string groups = 2;
+   */
+  groups: string;
+
+  /**
+   * The block that the response describes. `time`: ms since the Unix epoch.
+   *
+   * @generated from field: uint64 height = 3;
+   */
+  height: bigint;
+
+  /**
+   * @generated from field: uint64 time = 4;
+   */
+  time: bigint;
+};
+
+/**
+ * Describes the message validator.v1.GetNettingResponse.
+ * Use `create(GetNettingResponseSchema)` to create a new message.
+ */
+export declare const GetNettingResponseSchema: GenMessage<GetNettingResponse>;
+
+/**
  * @generated from message validator.v1.SubmitRequest
  */
 export declare type SubmitRequest = Message<"validator.v1.SubmitRequest"> & {
@@ -183,6 +236,13 @@ export declare type SettledBlock = Message<"validator.v1.SettledBlock"> & {
    * @generated from field: repeated validator.v1.MessageOutcome messages = 7;
    */
   messages: MessageOutcome[];
+
+  /**
+   * Pending payments that ended in this block, after its messages. The receiver gets those that settled or were held.
+   *
+   * @generated from field: repeated validator.v1.Resolution resolutions = 8;
+   */
+  resolutions: Resolution[];
 };
 
 /**
@@ -190,6 +250,312 @@ export declare type SettledBlock = Message<"validator.v1.SettledBlock"> & {
  * Use `create(SettledBlockSchema)` to create a new message.
  */
 export declare const SettledBlockSchema: GenMessage<SettledBlock>;
+
+/**
+ * A payment that is held, queued or scheduled (docs/reference/pending-payments.md).
+ *
+ * @generated from message validator.v1.PendingPayment
+ */
+export declare type PendingPayment = Message<"validator.v1.PendingPayment"> & {
+  /**
+   * 16 bytes.
+   *
+   * @generated from field: bytes id = 1;
+   */
+  id: Uint8Array;
+
+  /**
+   * 80 bytes.
+   *
+   * @generated from field: bytes record = 2;
+   */
+  record: Uint8Array;
+
+  /**
+   * Institutions of the debited and the credited account.
+   *
+   * @generated from field: uint32 sender = 3;
+   */
+  sender: number;
+
+  /**
+   * @generated from field: uint32 receiver = 4;
+   */
+  receiver: number;
+
+  /**
+   * @generated from field: bytes message_key = 5;
+   */
+  messageKey: Uint8Array;
+
+  /**
+   * Its origin, by which `GetPrivate` finds it: the block, the hash of its message or entry, and its number there.
+   *
+   * @generated from field: uint64 height = 6;
+   */
+  height: bigint;
+
+  /**
+   * @generated from field: bytes message = 7;
+   */
+  message: Uint8Array;
+
+  /**
+   * @generated from field: uint32 index = 8;
+   */
+  index: number;
+
+  /**
+   * Receipt code: held, queued or scheduled.
+   *
+   * @generated from field: uint32 reason = 9;
+   */
+  reason: number;
+
+  /**
+   * Block time at which it is rejected or, if it is scheduled, judged; ms.
+   *
+   * @generated from field: uint64 deadline = 10;
+   */
+  deadline: bigint;
+
+  /**
+   * Time of the origin's block, ms.
+   *
+   * @generated from field: uint64 time = 11;
+   */
+  time: bigint;
+};
+
+/**
+ * Describes the message validator.v1.PendingPayment.
+ * Use `create(PendingPaymentSchema)` to create a new message.
+ */
+export declare const PendingPaymentSchema: GenMessage<PendingPayment>;
+
+/**
+ * @generated from message validator.v1.Resolution
+ */
+export declare type Resolution = Message<"validator.v1.Resolution"> & {
+  /**
+   * @generated from field: validator.v1.PendingPayment payment = 1;
+   */
+  payment?: PendingPayment | undefined;
+
+  /**
+   * Receipt code: 0 if the money moved in this block, otherwise a rejection.
+   *
+   * @generated from field: uint32 code = 2;
+   */
+  code: number;
+
+  /**
+   * ISO reason code of the bank that rejected or cancelled it; empty if none.
+   *
+   * @generated from field: string reason_code = 3;
+   */
+  reasonCode: string;
+};
+
+/**
+ * Describes the message validator.v1.Resolution.
+ * Use `create(ResolutionSchema)` to create a new message.
+ */
+export declare const ResolutionSchema: GenMessage<Resolution>;
+
+/**
+ * @generated from message validator.v1.FindPendingRequest
+ */
+export declare type FindPendingRequest = Message<"validator.v1.FindPendingRequest"> & {
+  /**
+   * 16 bytes each.
+   *
+   * @generated from field: repeated bytes ids = 1;
+   */
+  ids: Uint8Array[];
+};
+
+/**
+ * Describes the message validator.v1.FindPendingRequest.
+ * Use `create(FindPendingRequestSchema)` to create a new message.
+ */
+export declare const FindPendingRequestSchema: GenMessage<FindPendingRequest>;
+
+/**
+ * @generated from message validator.v1.FindPendingResponse
+ */
+export declare type FindPendingResponse = Message<"validator.v1.FindPendingResponse"> & {
+  /**
+   * In the order of the request.
+   *
+   * @generated from field: repeated validator.v1.PendingStatus statuses = 1;
+   */
+  statuses: PendingStatus[];
+
+  /**
+   * @generated from field: validator.v1.Horizon horizon = 2;
+   */
+  horizon?: Horizon | undefined;
+
+  /**
+   * No block up to this height has ended a payment that is reported as PENDING.
+   *
+   * @generated from field: uint64 settled_height = 3;
+   */
+  settledHeight: bigint;
+};
+
+/**
+ * Describes the message validator.v1.FindPendingResponse.
+ * Use `create(FindPendingResponseSchema)` to create a new message.
+ */
+export declare const FindPendingResponseSchema: GenMessage<FindPendingResponse>;
+
+/**
+ * @generated from message validator.v1.PendingStatus
+ */
+export declare type PendingStatus = Message<"validator.v1.PendingStatus"> & {
+  /**
+   * @generated from field: validator.v1.PendingStatus.State state = 1;
+   */
+  state: PendingStatus_State;
+
+  /**
+   * Present while it is pending, for its parties, unless a block that is not settled yet has ended it.
+   *
+   * @generated from field: validator.v1.PendingPayment payment = 2;
+   */
+  payment?: PendingPayment | undefined;
+
+  /**
+   * The settled block that resolved it, and the result as in `Resolution`.
+   *
+   * @generated from field: uint64 height = 3;
+   */
+  height: bigint;
+
+  /**
+   * @generated from field: uint32 code = 4;
+   */
+  code: number;
+
+  /**
+   * @generated from field: string reason_code = 5;
+   */
+  reasonCode: string;
+};
+
+/**
+ * Describes the message validator.v1.PendingStatus.
+ * Use `create(PendingStatusSchema)` to create a new message.
+ */
+export declare const PendingStatusSchema: GenMessage<PendingStatus>;
+
+/**
+ * @generated from enum validator.v1.PendingStatus.State
+ */
+export enum PendingStatus_State {
+  /**
+   * @generated from enum value: STATE_UNSPECIFIED = 0;
+   */
+  STATE_UNSPECIFIED = 0,
+
+  /**
+   * It was never pending, or ended before the horizon.
+   *
+   * @generated from enum value: UNKNOWN = 1;
+   */
+  UNKNOWN = 1,
+
+  /**
+   * @generated from enum value: PENDING = 2;
+   */
+  PENDING = 2,
+
+  /**
+   * @generated from enum value: RESOLVED = 3;
+   */
+  RESOLVED = 3,
+}
+
+/**
+ * Describes the enum validator.v1.PendingStatus.State.
+ */
+export declare const PendingStatus_StateSchema: GenEnum<PendingStatus_State>;
+
+/**
+ * @generated from message validator.v1.ListPendingRequest
+ */
+export declare type ListPendingRequest = Message<"validator.v1.ListPendingRequest"> & {
+  /**
+   * @generated from field: uint32 institution = 1;
+   */
+  institution: number;
+
+  /**
+   * `next_page_token` of the previous page; empty for the first.
+   *
+   * @generated from field: string page_token = 2;
+   */
+  pageToken: string;
+
+  /**
+   * At most 1,000; 0: that many.
+   *
+   * @generated from field: uint32 page_size = 3;
+   */
+  pageSize: number;
+
+  /**
+   * Only the holds that the institution has to decide.
+   *
+   * @generated from field: bool to_decide = 4;
+   */
+  toDecide: boolean;
+
+  /**
+   * Only its own payments that are under review. Overrides `to_decide`.
+   *
+   * @generated from field: bool under_review = 5;
+   */
+  underReview: boolean;
+};
+
+/**
+ * Describes the message validator.v1.ListPendingRequest.
+ * Use `create(ListPendingRequestSchema)` to create a new message.
+ */
+export declare const ListPendingRequestSchema: GenMessage<ListPendingRequest>;
+
+/**
+ * @generated from message validator.v1.ListPendingResponse
+ */
+export declare type ListPendingResponse = Message<"validator.v1.ListPendingResponse"> & {
+  /**
+   * Those from settled blocks that no executed block has ended.
+   *
+   * @generated from field: repeated validator.v1.PendingPayment payments = 1;
+   */
+  payments: PendingPayment[];
+
+  /**
+   * Empty on the last page.
+   *
+   * @generated from field: string next_page_token = 2;
+   */
+  nextPageToken: string;
+
+  /**
+   * @generated from field: uint64 settled_height = 3;
+   */
+  settledHeight: bigint;
+};
+
+/**
+ * Describes the message validator.v1.ListPendingResponse.
+ * Use `create(ListPendingResponseSchema)` to create a new message.
+ */
+export declare const ListPendingResponseSchema: GenMessage<ListPendingResponse>;
 
 /**
  * @generated from message validator.v1.MessageOutcome
@@ -211,6 +577,8 @@ export declare type MessageOutcome = Message<"validator.v1.MessageOutcome"> & {
   message: Uint8Array;
 
   /**
+   * Pending payments, notices and applied decisions count as neither settled nor rejected.
+   *
    * @generated from field: uint32 settled = 4;
    */
   settled: number;
@@ -228,11 +596,18 @@ export declare type MessageOutcome = Message<"validator.v1.MessageOutcome"> & {
   reasons: Uint8Array;
 
   /**
-   * Institutions credited, ascending.
+   * Institutions that were credited or got a notice, ascending.
    *
    * @generated from field: repeated uint32 creditors = 7;
    */
   creditors: number[];
+
+  /**
+   * Institutions that have a held payment to decide, ascending.
+   *
+   * @generated from field: repeated uint32 asked = 8;
+   */
+  asked: number[];
 };
 
 /**
@@ -284,7 +659,7 @@ export declare type GetMessageResponse = Message<"validator.v1.GetMessageRespons
   outcome?: MessageOutcome | undefined;
 
   /**
-   * Number of rejected payments of a settled message. Without `outcome`, at least one other payment has settled.
+   * Number of a settled message's records that moved no money in its block. Pending ones are among them.
    *
    * @generated from field: uint32 rejected = 4;
    */
@@ -431,6 +806,14 @@ export declare type FindPaymentsResponse = Message<"validator.v1.FindPaymentsRes
    * @generated from field: repeated bool pending = 4;
    */
   pending: boolean[];
+
+  /**
+   * For each payment, the id of the held, queued or scheduled one with either of its keys, or no bytes. Such a payment
+   * also counts as `pending`. Empty if there is none at all.
+   *
+   * @generated from field: repeated bytes pending_ids = 5;
+   */
+  pendingIds: Uint8Array[];
 };
 
 /**
@@ -548,6 +931,21 @@ export declare type GetPaymentResponse = Message<"validator.v1.GetPaymentRespons
    * @generated from field: validator.v1.Horizon horizon = 7;
    */
   horizon?: Horizon | undefined;
+
+  /**
+   * Present if the payment is held, queued or scheduled: `state` is then PENDING. Also present after such a payment has
+   * ended, while the block of its resolution, `height`, is kept here.
+   *
+   * @generated from field: validator.v1.PendingPayment pending = 8;
+   */
+  pending?: PendingPayment | undefined;
+
+  /**
+   * As in `Resolution`.
+   *
+   * @generated from field: string reason_code = 9;
+   */
+  reasonCode: string;
 };
 
 /**
@@ -601,6 +999,20 @@ export declare type RefreshProofRequest = Message<"validator.v1.RefreshProofRequ
    * @generated from field: uint64 from_epoch = 2;
    */
   fromEpoch: bigint;
+
+  /**
+   * Asks for a sealed proof. Fails with FAILED_PRECONDITION until a seal covers the payment, usually within a minute.
+   *
+   * @generated from field: bool sealed = 3;
+   */
+  sealed: boolean;
+
+  /**
+   * For a netted payment: the height of its cycle. `proof` is then the `block` of the cycle's proof.
+   *
+   * @generated from field: uint64 height = 4;
+   */
+  height: bigint;
 };
 
 /**
@@ -608,6 +1020,84 @@ export declare type RefreshProofRequest = Message<"validator.v1.RefreshProofRequ
  * Use `create(RefreshProofRequestSchema)` to create a new message.
  */
 export declare const RefreshProofRequestSchema: GenMessage<RefreshProofRequest>;
+
+/**
+ * @generated from message validator.v1.RefreshProofResponse
+ */
+export declare type RefreshProofResponse = Message<"validator.v1.RefreshProofResponse"> & {
+  /**
+   * @generated from field: bytes proof = 1;
+   */
+  proof: Uint8Array;
+
+  /**
+   * Only with `height`: the fields of these names in the cycle's proof.
+   *
+   * @generated from field: repeated bytes handovers = 2;
+   */
+  handovers: Uint8Array[];
+
+  /**
+   * @generated from field: bytes seal = 3;
+   */
+  seal: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.RefreshProofResponse.
+ * Use `create(RefreshProofResponseSchema)` to create a new message.
+ */
+export declare const RefreshProofResponseSchema: GenMessage<RefreshProofResponse>;
+
+/**
+ * @generated from message validator.v1.GetSealRequest
+ */
+export declare type GetSealRequest = Message<"validator.v1.GetSealRequest"> & {
+  /**
+   * As in GetProofRequest.
+   *
+   * @generated from field: uint64 from_epoch = 1;
+   */
+  fromEpoch: bigint;
+
+  /**
+   * The state root's component of the directory that the caller has; empty if it wants none.
+   *
+   * @generated from field: bytes known_directory = 2;
+   */
+  knownDirectory: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.GetSealRequest.
+ * Use `create(GetSealRequestSchema)` to create a new message.
+ */
+export declare const GetSealRequestSchema: GenMessage<GetSealRequest>;
+
+/**
+ * @generated from message validator.v1.GetSealResponse
+ */
+export declare type GetSealResponse = Message<"validator.v1.GetSealResponse"> & {
+  /**
+   * See docs/reference/formats.md, Seal. Empty if the validator has no seal yet.
+   *
+   * @generated from field: bytes sealed_root = 1;
+   */
+  sealedRoot: Uint8Array;
+
+  /**
+   * The directory under the sealed root, if the caller has another.
+   *
+   * @generated from field: bytes directory = 2;
+   */
+  directory: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.GetSealResponse.
+ * Use `create(GetSealResponseSchema)` to create a new message.
+ */
+export declare const GetSealResponseSchema: GenMessage<GetSealResponse>;
 
 /**
  * @generated from message validator.v1.GetProofResponse
@@ -715,6 +1205,21 @@ export declare type GetBlockRangeRequest = Message<"validator.v1.GetBlockRangeRe
    * @generated from field: bytes known_directory = 3;
    */
   knownDirectory: Uint8Array;
+
+  /**
+   * Asks the archive of a restored chain for `earlier_geneses`. Only then does it serve height 1, whose range has the
+   * first chain's genesis document.
+   *
+   * @generated from field: bool with_earlier_geneses = 4;
+   */
+  withEarlierGeneses: boolean;
+
+  /**
+   * Asks a validator for `balances` and `handovers` instead of a range. The archive ignores it.
+   *
+   * @generated from field: bool balances = 5;
+   */
+  balances: boolean;
 };
 
 /**
@@ -752,6 +1257,20 @@ export declare type GetBlockRangeResponse = Message<"validator.v1.GetBlockRangeR
    * @generated from field: bytes directory_path = 4;
    */
   directoryPath: Uint8Array;
+
+  /**
+   * Genesis documents of the chains that this one was restored from, oldest first. Each is named by hash in the next.
+   *
+   * @generated from field: repeated bytes earlier_geneses = 5;
+   */
+  earlierGeneses: Uint8Array[];
+
+  /**
+   * All balances under the newest settled header. Empty until a few blocks after the first request: ask again.
+   *
+   * @generated from field: bytes balances = 6;
+   */
+  balances: Uint8Array;
 };
 
 /**
@@ -828,6 +1347,20 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
    * @generated from field: uint64 duplicate_window = 9;
    */
   duplicateWindow: bigint;
+
+  /**
+   * A currency without one has neither closed nor planned days.
+   *
+   * @generated from field: repeated validator.v1.Calendar calendars = 10;
+   */
+  calendars: Calendar[];
+
+  /**
+   * BICs of the banks that have a writer in a netting group. Their gateways check each payment with that writer.
+   *
+   * @generated from field: repeated string netting_members = 11;
+   */
+  nettingMembers: string[];
 };
 
 /**
@@ -835,6 +1368,63 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
  * Use `create(GetDirectoryResponseSchema)` to create a new message.
  */
 export declare const GetDirectoryResponseSchema: GenMessage<GetDirectoryResponse>;
+
+/**
+ * @generated from message validator.v1.Calendar
+ */
+export declare type Calendar = Message<"validator.v1.Calendar"> & {
+  /**
+   * ISO 4217 alphabetic code.
+   *
+   * @generated from field: string currency = 1;
+   */
+  currency: string;
+
+  /**
+   * Closed days, then the open and planned ones (protocol/ledger/business-days.ts).
+   *
+   * @generated from field: repeated validator.v1.BusinessDay days = 2;
+   */
+  days: BusinessDay[];
+};
+
+/**
+ * Describes the message validator.v1.Calendar.
+ * Use `create(CalendarSchema)` to create a new message.
+ */
+export declare const CalendarSchema: GenMessage<Calendar>;
+
+/**
+ * @generated from message validator.v1.BusinessDay
+ */
+export declare type BusinessDay = Message<"validator.v1.BusinessDay"> & {
+  /**
+   * yyyymmdd.
+   *
+   * @generated from field: uint32 date = 1;
+   */
+  date: number;
+
+  /**
+   * ms since the Unix epoch.
+   *
+   * @generated from field: uint64 closes_at = 2;
+   */
+  closesAt: bigint;
+
+  /**
+   * The block that closed it; 0: none has.
+   *
+   * @generated from field: uint64 height = 3;
+   */
+  height: bigint;
+};
+
+/**
+ * Describes the message validator.v1.BusinessDay.
+ * Use `create(BusinessDaySchema)` to create a new message.
+ */
+export declare const BusinessDaySchema: GenMessage<BusinessDay>;
 
 /**
  * A chain that was restored after a disaster uses heights again that the chain before it had above the checkpoint.
@@ -944,6 +1534,13 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
    * @generated from field: validator.v1.Delegate delegate = 7;
    */
   delegate?: Delegate | undefined;
+
+  /**
+   * Legal Entity Identifier (ISO 17442); absent if none is registered.
+   *
+   * @generated from field: optional string lei = 8;
+   */
+  lei?: string | undefined;
 };
 
 /**
@@ -969,6 +1566,13 @@ export declare type Delegate = Message<"validator.v1.Delegate"> & {
    * @generated from field: repeated validator.v1.DelegateLimit limits = 2;
    */
   limits: DelegateLimit[];
+
+  /**
+   * True if it may accept, reject and cancel pending payments.
+   *
+   * @generated from field: bool decides = 3;
+   */
+  decides: boolean;
 };
 
 /**
@@ -1022,6 +1626,32 @@ export declare type Account = Message<"validator.v1.Account"> & {
    * @generated from field: string currency = 3;
    */
   currency: string;
+
+  /**
+   * Empty for the institution's main account in the currency.
+   *
+   * @generated from field: string name = 4;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string iban = 5;
+   */
+  iban: string;
+
+  /**
+   * Instant customer transfers to it are held.
+   *
+   * @generated from field: bool confirm_instant = 6;
+   */
+  confirmInstant: boolean;
+
+  /**
+   * Payments from it wait for funds.
+   *
+   * @generated from field: bool queue = 7;
+   */
+  queue: boolean;
 };
 
 /**
@@ -1119,11 +1749,54 @@ export declare type AccountState = Message<"validator.v1.AccountState"> & {
   dayLimit?: bigint | undefined;
 
   /**
-   * Sum paid on the day (UTC) of that block.
+   * Sum paid, held or queued on the business day of that block.
    *
    * @generated from field: uint64 paid_today = 7;
    */
   paidToday: bigint;
+
+  /**
+   * Reserved for held payments, and still part of the balance.
+   *
+   * @generated from field: uint64 held = 8;
+   */
+  held: bigint;
+
+  /**
+   * Balance plus debit cap minus held.
+   *
+   * @generated from field: uint64 available = 9;
+   */
+  available: bigint;
+
+  /**
+   * Sum and number of the payments that wait for this account's funds.
+   *
+   * @generated from field: uint64 queued = 10;
+   */
+  queued: bigint;
+
+  /**
+   * @generated from field: uint32 queued_payments = 11;
+   */
+  queuedPayments: number;
+
+  /**
+   * yyyymmdd.
+   *
+   * @generated from field: uint32 business_date = 12;
+   */
+  businessDate: number;
+
+  /**
+   * @generated from field: string name = 13;
+   */
+  name: string;
+
+  /**
+   * @generated from field: string iban = 14;
+   */
+  iban: string;
 };
 
 /**
@@ -1534,6 +2207,13 @@ export declare type CheckpointHead = Message<"validator.v1.CheckpointHead"> & {
    * @generated from field: uint64 replay_to = 7;
    */
   replayTo: bigint;
+
+  /**
+   * The validator's newest post-quantum seal; empty if it has none.
+   *
+   * @generated from field: bytes seal = 8;
+   */
+  seal: Uint8Array;
 };
 
 /**
@@ -2148,6 +2828,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: validator.v1.ArchiveState archive = 40;
    */
   archive?: ArchiveState | undefined;
+
+  /**
+   * Leader reputation. Seats that are not listed have a score of 100 and are not demoted.
+   *
+   * @generated from field: repeated validator.v1.LeaderStanding standings = 41;
+   */
+  standings: LeaderStanding[];
 };
 
 /**
@@ -2155,6 +2842,41 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
  * Use `create(GetStatusResponseSchema)` to create a new message.
  */
 export declare const GetStatusResponseSchema: GenMessage<GetStatusResponse>;
+
+/**
+ * @generated from message validator.v1.LeaderStanding
+ */
+export declare type LeaderStanding = Message<"validator.v1.LeaderStanding"> & {
+  /**
+   * @generated from field: string seat = 1;
+   */
+  seat: string;
+
+  /**
+   * 0 to 100.
+   *
+   * @generated from field: uint32 score = 2;
+   */
+  score: number;
+
+  /**
+   * Why the seat last lost points: slow or missed.
+   *
+   * @generated from field: string reason = 3;
+   */
+  reason: string;
+
+  /**
+   * @generated from field: bool demoted = 4;
+   */
+  demoted: boolean;
+};
+
+/**
+ * Describes the message validator.v1.LeaderStanding.
+ * Use `create(LeaderStandingSchema)` to create a new message.
+ */
+export declare const LeaderStandingSchema: GenMessage<LeaderStanding>;
 
 /**
  * @generated from message validator.v1.ArchiveState
@@ -2266,7 +2988,8 @@ export declare type DialError = Message<"validator.v1.DialError"> & {
   address: string;
 
   /**
-   * InvalidAddress, NoSuchName, NoRoute, Refused, Silent, Closed, WrongKey, Rejected, ProxyHeader, TlsRouter or
+   * InvalidAddress, NoSuchName, NoRoute, Refused, Silent, Closed, WrongKey, NoHybridKeyExchange,
+   * Rejected, ProxyHeader, TlsRouter or
    * OtherProtocol.
    *
    * @generated from field: string reason = 2;
@@ -2359,6 +3082,24 @@ export declare type SubmitGovernanceResponse = Message<"validator.v1.SubmitGover
 export declare const SubmitGovernanceResponseSchema: GenMessage<SubmitGovernanceResponse>;
 
 /**
+ * @generated from message validator.v1.SubmitNettingRequest
+ */
+export declare type SubmitNettingRequest = Message<"validator.v1.SubmitNettingRequest"> & {
+  /**
+   * Encoded like a governance transaction.
+   *
+   * @generated from field: bytes transaction = 1;
+   */
+  transaction: Uint8Array;
+};
+
+/**
+ * Describes the message validator.v1.SubmitNettingRequest.
+ * Use `create(SubmitNettingRequestSchema)` to create a new message.
+ */
+export declare const SubmitNettingRequestSchema: GenMessage<SubmitNettingRequest>;
+
+/**
  * Serves gateways and institutions. The client certificate identifies the caller.
  *
  * @generated from service validator.v1.SettlementService
@@ -2425,6 +3166,26 @@ export declare const SettlementService: GenService<{
     output: typeof FindPaymentsResponseSchema;
   },
   /**
+   * Returns for up to 8,000 pending ids whether they are pending, or how a settled block ended them.
+   *
+   * @generated from rpc validator.v1.SettlementService.FindPending
+   */
+  findPending: {
+    methodKind: "unary";
+    input: typeof FindPendingRequestSchema;
+    output: typeof FindPendingResponseSchema;
+  },
+  /**
+   * Returns the pending payments that an institution has sent or has to decide, oldest first.
+   *
+   * @generated from rpc validator.v1.SettlementService.ListPending
+   */
+  listPending: {
+    methodKind: "unary";
+    input: typeof ListPendingRequestSchema;
+    output: typeof ListPendingResponseSchema;
+  },
+  /**
    * Returns the proof that a payment settled (docs/reference/formats.md): receipt, state root, header, finalization, validator
    * set.
    *
@@ -2444,7 +3205,17 @@ export declare const SettlementService: GenService<{
   refreshProof: {
     methodKind: "unary";
     input: typeof RefreshProofRequestSchema;
-    output: typeof GetProofResponseSchema;
+    output: typeof RefreshProofResponseSchema;
+  },
+  /**
+   * Returns the newest post-quantum seal, and the seals that lead to it.
+   *
+   * @generated from rpc validator.v1.SettlementService.GetSeal
+   */
+  getSeal: {
+    methodKind: "unary";
+    input: typeof GetSealRequestSchema;
+    output: typeof GetSealResponseSchema;
   },
   /**
    * Returns private payloads of settled messages to the gateway of an institution that is a party to them. Fails with
@@ -2488,6 +3259,28 @@ export declare const SettlementService: GenService<{
     methodKind: "unary";
     input: typeof GetBlockRangeRequestSchema;
     output: typeof GetBlockRangeResponseSchema;
+  },
+  /**
+   * Returns netting groups as of the newest settled block: all to readers, gateways and operators, and to an
+   * institution those that it is a member of.
+   *
+   * @generated from rpc validator.v1.SettlementService.GetNetting
+   */
+  getNetting: {
+    methodKind: "unary";
+    input: typeof GetNettingRequestSchema;
+    output: typeof GetNettingResponseSchema;
+  },
+  /**
+   * Pools a bank's netting order or an agent's cycle. Fails with INVALID_ARGUMENT and the reason if the ledger would
+   * refuse it, or has executed it. GetNetting shows the outcome.
+   *
+   * @generated from rpc validator.v1.SettlementService.SubmitNetting
+   */
+  submitNetting: {
+    methodKind: "unary";
+    input: typeof SubmitNettingRequestSchema;
+    output: typeof SubmitGovernanceResponseSchema;
   },
 }>;
 

@@ -1,0 +1,131 @@
+/** Pending payments and their resolutions, in state and receipts (docs/reference/formats.md, Pending payment). */
+import { readU64, viewOf, writeU64 } from "./binary-reader-writer.ts";
+import { readReasonCode } from "./decision-record.ts";
+import { entryOffset } from "./payment-bundle.ts";
+import { type PaymentRecord, readRecord, resolutionLength, writeRecord } from "./payment-message.ts";
+
+/** Where a payment entered the chain. Its private payload is found there. */
+export interface Origin {
+  readonly height: number;
+  /** Hash of its message or bundle entry, 32 bytes. */
+  readonly message: Uint8Array;
+  /** Its number in the message; 0 for a bundle entry. */
+  readonly index: number;
+}
+
+/** Returns the 16 bytes that name one attempt of a payment. `message` and `index`: as in `Origin`. */
+export function pendingId(message: Uint8Array, index: number): Uint8Array {
+  const id = new Uint8Array(16);
+  for (let i = 0; i < 16; i++) id[i] = message[i] as number;
+  id[0] = (id[0] as number) ^ index;
+  id[1] = (id[1] as number) ^ (index >>> 8);
+  return id;
+}
+
+/** Longest life of a hold, ms. */
+export const maxHoldMs = 60_000;
+
+/** Returns the deadline of a hold, from its message's expiry and its block's time. All in ms since the Unix epoch. */
+export const holdDeadline = (expiry: number, time: number, record?: Pick<PaymentRecord, "rejectAt">): number =>
+  Math.min(expiry, time + maxHoldMs, record?.rejectAt ? 1_000 * record.rejectAt : expiry);
+
+export interface PendingPayment {
+  readonly record: PaymentRecord;
+  /** Institutions of the debited and the credited account. */
+  readonly sender: number;
+  readonly receiver: number;
+  readonly messageKey: Uint8Array;
+  readonly origin: Origin;
+  /** Time of the origin's block, ms, the payment's position in it, and the zone of its message. */
+  readonly time: number;
+  readonly position: number;
+  readonly zone: number;
+  /** Receipt code: `held`, `queued`, `scheduled` or `under-review`. */
+  readonly reason: number;
+  /** Block time at which it is rejected or, if it is scheduled, judged; ms since the Unix epoch. */
+  readonly deadline: number;
+  /** Business day whose limit it counts against, days since the Unix epoch; 0 while it is scheduled or under review. */
+  readonly day: number;
+  /** True if the sender's delegate signed it. */
+  readonly delegated: boolean;
+}
+
+/** The end of a pending payment. */
+export interface Resolution {
+  readonly payment: PendingPayment;
+  /** Receipt code: 0, or a rejection. */
+  readonly code: number;
+  /** The ISO 20022 reason of the bank that rejected or cancelled it; otherwise "". */
+  readonly reasonCode: string;
+}
+
+export const idOf = ({ origin }: Pick<PendingPayment, "origin">): Uint8Array => pendingId(origin.message, origin.index);
+
+/** Offsets of the fields that a bundle entry lacks. The deadline takes the place of its expiry. */
+export const pendingOffset = {
+  day: 116,
+  message: 128,
+  height: 160,
+  time: 168,
+  position: 176,
+  index: 180,
+  zone: 182,
+  receiver: 184,
+  reason: 186,
+  delegated: 187,
+  reasonCode: 188,
+} as const;
+
+/** Writes the payment into `bytes`: 192 zeros. */
+export function encodePending(
+  payment: PendingPayment,
+  reasonCode = "",
+  bytes: Uint8Array = new Uint8Array(resolutionLength),
+): Uint8Array {
+  const view = viewOf(bytes);
+  writeRecord(bytes, 0, payment.record);
+  bytes.set(payment.messageKey, entryOffset.messageKey);
+  view.setUint32(entryOffset.institution, payment.sender, true);
+  view.setUint32(pendingOffset.day, payment.day, true);
+  writeU64(view, entryOffset.expiry, payment.deadline);
+  bytes.set(payment.origin.message, pendingOffset.message);
+  writeU64(view, pendingOffset.height, payment.origin.height);
+  writeU64(view, pendingOffset.time, payment.time);
+  view.setUint32(pendingOffset.position, payment.position, true);
+  view.setUint16(pendingOffset.index, payment.origin.index, true);
+  view.setUint16(pendingOffset.zone, payment.zone, true);
+  view.setUint16(pendingOffset.receiver, payment.receiver, true);
+  bytes[pendingOffset.reason] = payment.reason;
+  bytes[pendingOffset.delegated] = payment.delegated ? 1 : 0;
+  for (let i = 0; i < reasonCode.length; i++) bytes[pendingOffset.reasonCode + i] = reasonCode.charCodeAt(i);
+  return bytes;
+}
+
+/** Reads 192 bytes. Other encodings of the same value pass, so a reader of foreign bytes encodes it again and compares. */
+export function readPending(bytes: Uint8Array): PendingPayment {
+  const view = viewOf(bytes);
+  return {
+    record: readRecord(bytes, 0),
+    sender: view.getUint32(entryOffset.institution, true),
+    receiver: view.getUint16(pendingOffset.receiver, true),
+    messageKey: bytes.slice(entryOffset.messageKey, entryOffset.institution),
+    origin: {
+      height: readU64(view, pendingOffset.height) ?? 0,
+      message: bytes.slice(pendingOffset.message, pendingOffset.height),
+      index: view.getUint16(pendingOffset.index, true),
+    },
+    time: readU64(view, pendingOffset.time) ?? 0,
+    position: view.getUint32(pendingOffset.position, true),
+    zone: view.getUint16(pendingOffset.zone, true),
+    reason: bytes[pendingOffset.reason] as number,
+    deadline: readU64(view, entryOffset.expiry) ?? 0,
+    day: view.getUint32(pendingOffset.day, true),
+    delegated: bytes[pendingOffset.delegated] === 1,
+  };
+}
+
+export const readResolution = (bytes: Uint8Array, code: number): Resolution => ({
+  payment: readPending(bytes),
+  code,
+  reasonCode: readReasonCode(bytes.subarray(pendingOffset.reasonCode)),
+});

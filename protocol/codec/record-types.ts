@@ -1,0 +1,100 @@
+/** The type, flags and times of a payment record (docs/reference/formats.md, Payment record). */
+
+/** By their number in a record. */
+export const recordTypes = [
+  "customer-transfer",
+  "institution-transfer",
+  "return",
+  "liquidity-transfer",
+  "notice",
+  "accept",
+  "reject",
+  "cancel",
+] as const;
+export type RecordType = (typeof recordTypes)[number];
+
+/** The types that end a pending payment. */
+export type Verdict = "accept" | "reject" | "cancel";
+
+export const isVerdict = (type: RecordType | undefined): type is Verdict =>
+  type === "accept" || type === "reject" || type === "cancel";
+
+/** How a record is executed. Decoding leaves out the fields that have their default. */
+export interface RecordTerms {
+  /** Absent: a customer transfer. */
+  readonly type?: RecordType | undefined;
+  /** Is never queued or scheduled, and is held if the credited account has `confirmInstant`. */
+  readonly instant?: boolean | undefined;
+  /** Goes before the normal payments of its account's queue. */
+  readonly urgent?: boolean | undefined;
+  /** Waits until the debtor's bank releases or rejects it. */
+  readonly review?: boolean | undefined;
+  /** Earliest settlement, whole seconds since the Unix epoch, within `recordTimeRange`. Absent or 0: none. */
+  readonly notBefore?: number | undefined;
+  /** The payment settles only in a block dated before this, in the same unit and range. Absent or 0: no such limit. */
+  readonly rejectAt?: number | undefined;
+}
+
+/**
+ * Offsets in a record. A time has 20 bits: its low 8 in a byte, and its high 12 above an account's index. That keeps a
+ * bundle entry at two chunks of the hash function.
+ */
+export const termsOffset = { flags: 34, notBefore: { low: 31, high: 16 }, rejectAt: { low: 35, high: 20 } } as const;
+/** The bits of an account's index. No account has all of them. */
+export const accountMask = 0xf_ffff;
+export const recordFlag = { type: 0x07, instant: 0x10, urgent: 0x20, review: 0x40, reserved: 0x88 } as const;
+
+const daySeconds = 86_400;
+
+/**
+ * Returns the times, seconds since the Unix epoch, that a record with this date, yyyymmdd, can hold: about six days on
+ * either side of its beginning. After Easter, a business day opens five days before its date.
+ */
+export function recordTimeRange(date: number): { readonly first: number; readonly last: number } {
+  // A record may hold any number as its date, and the result must still be a time after the epoch.
+  const year = Math.min(Math.max(Math.floor(date / 10_000), 1971), 9999);
+  const zero = Date.UTC(year, (Math.floor(date / 100) % 100) - 1, date % 100) / 1_000 - 6 * daySeconds;
+  return { first: zero + 1, last: zero + 0xf_ffff };
+}
+
+function encodeTime(date: number, seconds = 0): number {
+  if (seconds === 0) return 0;
+  const { first, last } = recordTimeRange(date);
+  if (Number.isInteger(seconds) && seconds >= first && seconds <= last) return seconds - first + 1;
+  throw new RangeError(`a record dated ${date} cannot hold the time ${seconds}`);
+}
+
+type TimeOffsets = (typeof termsOffset)["notBefore" | "rejectAt"];
+
+function writeTime(view: DataView, start: number, { low, high }: TimeOffsets, time: number): void {
+  view.setUint8(start + low, time);
+  view.setUint32(start + high, view.getUint32(start + high, true) | ((time >>> 8) << 20), true);
+}
+
+const readTime = (view: DataView, start: number, { low, high }: TimeOffsets): number =>
+  ((view.getUint32(start + high, true) >>> 20) << 8) | view.getUint8(start + low);
+
+/** Completes the record at byte `start`, after its other fields. Throws `RangeError` outside `recordTimeRange`. */
+export function writeTerms(view: DataView, start: number, date: number, terms: RecordTerms): void {
+  const type = terms.type ? recordTypes.indexOf(terms.type) : 0;
+  const flags = (terms.instant ? recordFlag.instant : 0) | (terms.urgent ? recordFlag.urgent : 0);
+  view.setUint8(start + termsOffset.flags, type | flags | (terms.review ? recordFlag.review : 0));
+  writeTime(view, start, termsOffset.notBefore, encodeTime(date, terms.notBefore));
+  writeTime(view, start, termsOffset.rejectAt, encodeTime(date, terms.rejectAt));
+}
+
+/** Returns undefined if all terms have their default. */
+export function readTerms(view: DataView, start: number, date: number): RecordTerms | undefined {
+  const flags = view.getUint8(start + termsOffset.flags);
+  const notBefore = readTime(view, start, termsOffset.notBefore);
+  const rejectAt = readTime(view, start, termsOffset.rejectAt);
+  if ((flags | notBefore | rejectAt) === 0) return undefined;
+  const terms: { -readonly [Field in keyof RecordTerms]: RecordTerms[Field] } = {};
+  if (flags & recordFlag.type) terms.type = recordTypes[flags & recordFlag.type];
+  if (flags & recordFlag.instant) terms.instant = true;
+  if (flags & recordFlag.urgent) terms.urgent = true;
+  if (flags & recordFlag.review) terms.review = true;
+  if (notBefore > 0) terms.notBefore = recordTimeRange(date).first + notBefore - 1;
+  if (rejectAt > 0) terms.rejectAt = recordTimeRange(date).first + rejectAt - 1;
+  return terms;
+}

@@ -1,0 +1,275 @@
+/** Runs random business days on the real ledger, and compares every block with `PendingModel` and with the bookings. */
+import assert from "node:assert/strict";
+import { createReader, createWriter, toHex } from "../../codec/binary-reader-writer.ts";
+import { entryHashesOf, messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
+import { idOf, pendingId } from "../../codec/pending-payment.ts";
+import { recordTypes } from "../../codec/record-types.ts";
+import { bookBlock } from "../bookings.ts";
+import { readChainReceipts, writeChainReceipts } from "../chain-receipts.ts";
+import { dateAt, dayMs } from "../duplicate-window.ts";
+import type { ActionDocument } from "../governance-transaction.ts";
+import { receiptOf } from "../receipt-codes.ts";
+import type { ExecutedBlock } from "../types.ts";
+import { batchOf, bundle, delegating, message, type PaymentFields, signAction, testChain } from "./chain.ts";
+import { type ModelDays, type ModelPayment, PendingModel } from "./pending-model.ts";
+
+const [euro, dollar] = [978, 840];
+const hourMs = 3_600_000;
+const institutions = delegating().institutions!.map((each) => ({
+  ...each,
+  delegate: { ...each.delegate!, decides: true },
+}));
+/** Only the euro has a calendar. */
+const accounts = institutions.flatMap(({ bic: institution }, bank) =>
+  [{ currency: "EUR" }, { currency: "EUR", name: "instant" }, { currency: "USD" }].map((account, i) => {
+    const settings = { confirmInstant: bank !== 1, queue: bank !== 2 && i !== 1 };
+    return { ...account, ...settings, institution, openingBalance: 1_000, debitCap: 200 * bank, perDayLimit: 5_000 };
+  }),
+);
+
+/** Weekdays but every twentieth day, closing at 17:00 UTC. */
+function calendarFrom(start: number, days: number): ModelDays {
+  const midnights = Array.from({ length: 2 * days + 200 }, (_, i) => start + i * dayMs);
+  const open = midnights.filter((at, i) => new Date(at).getUTCDay() % 6 !== 0 && i % 20 !== 19);
+  return open.map((at) => ({ date: dateAt(at), closesAt: at + 17 * hourMs }));
+}
+
+class BusinessDayRun {
+  /** How often each result occurred. */
+  readonly tally: Record<string, number> = {};
+  private readonly chain = testChain({ institutions, accounts });
+  /** Executes the same blocks, and is often restored from a snapshot. */
+  private readonly twin = testChain({ institutions, accounts });
+  private readonly model: PendingModel;
+  private readonly calendar: ModelDays;
+  private readonly booked = accounts.map(({ openingBalance }) => openingBalance);
+  private readonly issued = { EUR: 8_000, USD: 4_000 };
+  private recent: ModelPayment[] = [];
+  private time = this.chain.genesis.time;
+  private plannedAt = 0;
+  private serial = 0;
+  private seed: number;
+
+  constructor(seed: number, days: number) {
+    this.seed = seed;
+    this.calendar = calendarFrom(this.time, days);
+    const own = accounts.map((each, i) => {
+      return {
+        ...each,
+        bank: Math.floor(i / 3),
+        currency: each.currency === "EUR" ? euro : dollar,
+        balance: each.openingBalance,
+      };
+    });
+    this.model = new PendingModel(own, new Map([[euro, this.calendar]]), this.time);
+  }
+
+  private draw(below: number): number {
+    this.seed = (Math.imul(this.seed, 1_664_525) + 1_013_904_223) >>> 0;
+    return Math.floor((this.seed / 2 ** 32) * below);
+  }
+
+  private pick<Item>(items: readonly Item[]): Item {
+    return items[this.draw(items.length)] as Item;
+  }
+
+  private count(name: string): void {
+    this.tally[name] = (this.tally[name] ?? 0) + 1;
+  }
+
+  private drawPayment(sender: number) {
+    const kind = this.draw(3);
+    const currency = kind === 2 ? dollar : euro;
+    const type = recordTypes[this.pick([0, 0, 0, 0, 0, 0, 1, 2, 3, 4])];
+    const ahead = this.pick([0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 3, 12]) * dayMs;
+    const drawTime = () =>
+      this.draw(8) === 0 ? Math.floor((this.time + ahead + this.draw(9 * hourMs) - hourMs) / 1_000) : undefined;
+    return {
+      id: (this.draw(8) === 0 && this.pick(this.recent.filter((each) => each.sender === sender))?.id) || ++this.serial,
+      ...{ debtor: 3 * sender + kind, creditor: 3 * this.draw(4) + (kind === 2 ? 2 : this.draw(2)), currency, type },
+      ...{ amount: 1 + this.draw(this.pick([200, 1_800])), valueDate: dateAt(this.time + ahead) },
+      ...{ instant: this.draw(3) === 0, urgent: this.draw(6) === 0, notBefore: drawTime(), rejectAt: drawTime() },
+      review: this.draw(8) === 0,
+    };
+  }
+
+  /** Returns a record, and a function that gives it to the model once its pending id is known. */
+  private drawRecord(sender: number, expiry: number): [PaymentFields, (attempt: string, isBundle: boolean) => string] {
+    const asked = this.model.pending.filter(
+      ({ reason, creditor }) => reason === "held" && Math.floor(creditor / 3) === sender,
+    );
+    // Every fourth review is left to expire.
+    const reviews = this.model.pending.filter((each) => each.review && each.sender === sender && each.id % 4 > 0);
+    const target = this.pick(
+      this.pick([asked, asked, asked, reviews, this.draw(2) ? this.model.pending : this.recent]),
+    );
+    if (target) {
+      const type = this.pick(["accept", "accept", "reject", "cancel"] as const);
+      const { debtor, creditor, amount, currency, attempt } = target;
+      return [
+        { id: BigInt(`0x${attempt}`), type, debtor, creditor, amount, currency },
+        (_, isBundle) => this.model.decide(sender, attempt, type, isBundle),
+      ];
+    }
+    const fields = this.drawPayment(sender);
+    const pay = (attempt: string) => {
+      const payment = { ...fields, sender, expiry, attempt };
+      this.recent.push(payment);
+      return this.model.pay(payment);
+    };
+    return [fields, pay];
+  }
+
+  private drawMessage(): { readonly signed: PaymentMessage; readonly expected: readonly string[] } {
+    const from = { institution: this.draw(4), expiry: this.time + this.pick([7_000, 20_000, hourMs]) };
+    const records = Array.from({ length: 1 + this.draw(4) }, () => this.drawRecord(from.institution, from.expiry));
+    const entries = records.map(([fields]) => ({ ...fields, ...from, message: `m${++this.serial}` }));
+    const isBundle = this.draw(2) === 0;
+    const signed = isBundle ? bundle(this.chain, entries) : message(this.chain, `m${this.serial}`, entries, from);
+    const idAt = (i: number) =>
+      isBundle ? pendingId(entryHashesOf(signed).subarray(32 * i), 0) : pendingId(messageHash(signed.bytes), i);
+    return { signed, expected: records.map(([, apply], i) => apply(toHex(idAt(i)), isBundle)) };
+  }
+
+  /** Applies an action to the model, and returns it with whether it is to be granted. */
+  private drawAction(): readonly [ActionDocument, boolean] | undefined {
+    if (this.time - this.plannedAt > 30 * dayMs) {
+      this.plannedAt = this.time;
+      const days = this.calendar.filter(({ closesAt }) => closesAt > this.time).slice(0, 60);
+      return [{ kind: "set-calendar", currency: "EUR", days }, true];
+    }
+    const [index, choice, amount] = [this.draw(accounts.length), this.draw(40), this.draw(800)];
+    const { institution, currency, name } = accounts[index]!;
+    const [account, available] = [this.model.accounts[index]!, this.model.available(index)];
+    if (this.model.suspended.delete(account.bank)) return [{ kind: "resume-institution", bic: institution }, true];
+    if (choice === 0) {
+      this.model.suspended.add(account.bank);
+      return [{ kind: "suspend-institution", bic: institution }, true];
+    }
+    if (choice === 1) {
+      const isGranted = account.debitCap - amount <= available;
+      if (isGranted) account.debitCap = amount;
+      return [{ kind: "relimit", institution, currency, name, debitCap: amount }, isGranted];
+    }
+    if (choice > 4) return undefined;
+    const moved = choice === 2 ? amount : -amount;
+    if (available + moved >= 0) {
+      account.balance += moved;
+      this.issued[currency as "EUR" | "USD"] += moved;
+    }
+    return [{ kind: choice === 2 ? "fund" : "withdraw", institution, currency, name, amount }, available + moved >= 0];
+  }
+
+  /** Often lands exactly on a deadline or a day's close, or a millisecond before. */
+  private advance(): void {
+    const next = Math.min(this.model.today(euro).closesAt, ...this.model.pending.map(({ deadline }) => deadline));
+    const step = this.pick([
+      2_000,
+      2_000,
+      2_000,
+      this.draw(6 * hourMs),
+      Math.min(next - this.draw(2) - this.time, 6 * hourMs),
+    ]);
+    this.time += Math.max(step, 1);
+    this.recent = this.recent.filter(({ expiry }) => expiry > this.time - hourMs).slice(-30);
+  }
+
+  executeBlock(): void {
+    this.advance();
+    const closings = this.model.begin(this.time);
+    const drawn = Array.from({ length: this.plannedAt === 0 ? 0 : this.draw(4) }, () => this.drawMessage());
+    this.model.release();
+    const [action, granted = false] = this.drawAction() ?? [];
+    const governance = action ? [signAction(this.chain, action)] : [];
+    const block = [
+      drawn.map(({ signed }) => batchOf(signed)),
+      { governance },
+      { header: { time: this.time } },
+    ] as const;
+    const done = this.chain.execute(...block);
+    assert.equal(this.twin.execute(...block).root, done.root);
+    const nameOf = (code: number) => receiptOf(code)?.name;
+    assert.deepEqual(
+      done.messages.map(({ codes }) => Array.from(codes, nameOf)),
+      drawn.map(({ expected }) => expected),
+    );
+    assert.deepEqual(
+      Object.fromEntries(done.resolutions.map(({ payment, code }) => [toHex(idOf(payment)), nameOf(code)])),
+      this.model.ended,
+    );
+    assert.deepEqual(
+      done.closings.map(({ date, balances }) => ({ date, balances })),
+      closings,
+    );
+    assert.equal(done.governance[0]?.granted ?? false, granted, done.governance[0]?.reason);
+    this.checkBooks(
+      done,
+      drawn.map(({ signed }) => signed),
+      governance.map(({ bytes }) => bytes),
+    );
+    this.checkMoney();
+    for (const name of drawn.flatMap(({ expected }) => expected)) this.count(name);
+    for (const { payment, code } of done.resolutions) this.count(`${nameOf(payment.reason)}, then ${nameOf(code)}`);
+    if (this.draw(20) > 0) return;
+    this.twin.reopen();
+    this.count("restores");
+  }
+
+  private checkBooks(
+    done: ExecutedBlock,
+    signed: readonly PaymentMessage[],
+    transactions: readonly Uint8Array[],
+  ): void {
+    const out = createWriter();
+    writeChainReceipts(out, done);
+    const made = readChainReceipts(createReader(out.finish()))!;
+    for (const { currency, balances } of made.closings) {
+      for (const [account, balance] of balances) assert.equal(this.booked[account], balance);
+      this.count(`${currency} days`);
+    }
+    const messages = signed.map((each, i) => ({ signed: each, codes: done.messages[i]!.codes }));
+    const governance = transactions.map((transaction, i) => ({ transaction, granted: done.governance[i]!.granted }));
+    for (const { debit, credit, amount, record } of bookBlock(accounts, {
+      ...made,
+      height: done.height,
+      time: this.time,
+      messages,
+      governance,
+    })) {
+      if (debit !== "outside") this.booked[debit]! -= amount;
+      if (credit !== "outside") this.booked[credit]! += amount;
+      if (record) this.count(`booked ${record.type ?? "customer-transfer"}`);
+    }
+  }
+
+  /** What the accounts can spend and what the holds reserve add up to the money issued and the debit caps. */
+  private checkMoney(): void {
+    const { ledger } = this.twin;
+    const sums = { EUR: 0, USD: 0 };
+    for (const [i, { currency }] of accounts.entries()) {
+      const [{ balance, debitCap }, { held }] = [ledger.accounts.fields(i), ledger.pending.totals(i)];
+      assert.equal(balance, this.model.accounts[i]!.balance);
+      assert.equal(balance + debitCap - held, this.model.available(i));
+      assert.ok(balance + debitCap >= held);
+      sums[currency as "EUR" | "USD"] += balance - held + this.model.held(i);
+    }
+    assert.deepEqual(sums, this.issued);
+  }
+}
+
+/** Results that any run of some weeks must have had. */
+export const expectedResults = [
+  ...["settled", "timed-out", "refused-by-creditor"].map((result) => `held, then ${result}`),
+  ...["settled", "day-closed", "cancelled", "suspended", "reject-time"].map((result) => `queued, then ${result}`),
+  ...["settled", "cancelled", "insufficient-funds"].map((result) => `scheduled, then ${result}`),
+  ...["settled", "review-rejected", "review-expired"].map((result) => `under-review, then ${result}`),
+  ...recordTypes.slice(0, 4).map((type) => `booked ${type}`),
+  ...["delivered", "duplicate-pending", "duplicate-payment", "not-pending", "not-allowed", "day-limit", "restores"],
+];
+
+/** Runs until so many of the euro's days have closed. Returns how often each result occurred; throws at a difference. */
+export function runBusinessDays(seed: number, days: number): Readonly<Record<string, number>> {
+  const run = new BusinessDayRun(seed, days);
+  while ((run.tally["EUR days"] ?? 0) < days) run.executeBlock();
+  return run.tally;
+}

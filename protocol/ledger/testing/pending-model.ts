@@ -1,0 +1,208 @@
+/**
+ * A model of docs/reference/pending-payments.md that shares no code with the ledger: one list, searched whenever needed.
+ * It knows no bounds, no atomic messages and no delegate limits.
+ */
+import type { PaymentRecord } from "../../codec/payment-message.ts";
+import type { ReceiptName } from "../receipt-codes.ts";
+
+const day = 86_400_000;
+const startOf = (date: number) => Date.parse(String(date).replace(/(....)(..)(..)/, "$1-$2-$3"));
+const sum = (payments: readonly ModelPayment[]) => payments.reduce((total, { amount }) => total + amount, 0);
+
+export interface ModelAccount {
+  readonly bank: number;
+  readonly currency: number;
+  readonly perDayLimit: number;
+  readonly confirmInstant: boolean;
+  readonly queue: boolean;
+  balance: number;
+  debitCap: number;
+}
+
+export interface ModelPayment extends Omit<PaymentRecord, "uetr" | "reference" | "commitment"> {
+  /** Stands for its UETR. */
+  readonly id: number;
+  readonly sender: number;
+  readonly expiry: number;
+  /** Its pending id, hexadecimal. */
+  readonly attempt: string;
+}
+
+interface Waiting extends ModelPayment {
+  reason: ReceiptName;
+  deadline: number;
+}
+
+export type ModelDays = readonly { readonly date: number; readonly closesAt: number }[];
+
+export class PendingModel {
+  readonly accounts: ModelAccount[];
+  readonly suspended = new Set<number>();
+  /** By arrival. */
+  pending: Waiting[] = [];
+  /** Results of the payments that the current block ended, by attempt. */
+  ended: Record<string, string> = {};
+  private time: number;
+  private readonly calendars: ReadonlyMap<number, ModelDays>;
+  private readonly paid = new Set<string>();
+  /** The payments that count against today's limits. */
+  private counted: ModelPayment[] = [];
+
+  constructor(accounts: ModelAccount[], calendars: ReadonlyMap<number, ModelDays>, time: number) {
+    [this.accounts, this.calendars, this.time] = [accounts, calendars, time];
+  }
+
+  today(currency: number) {
+    const date = Number(new Date(this.time).toISOString().slice(0, 10).replaceAll("-", ""));
+    return (
+      this.calendars.get(currency)?.find(({ closesAt }) => closesAt > this.time) ?? {
+        date,
+        closesAt: startOf(date) + day,
+      }
+    );
+  }
+
+  held(account: number): number {
+    return sum(
+      this.pending.filter((each) => each.reason === "held" && each.debtor === account && each.creditor !== account),
+    );
+  }
+
+  available(account: number): number {
+    return this.accounts[account]!.balance + this.accounts[account]!.debitCap - this.held(account);
+  }
+
+  /** Returns the days that the block closes. */
+  begin(time: number) {
+    const closed = [...new Set(this.accounts.map(({ currency }) => currency))].filter(
+      (each) => this.today(each).closesAt <= time,
+    );
+    const closings = closed.map((currency) => ({
+      date: this.today(currency).date,
+      balances: this.accounts.flatMap((each, i) => (each.currency === currency ? [[i, each.balance]] : [])),
+    }));
+    this.counted = this.counted.filter(({ currency }) => !closed.includes(currency));
+    [this.time, this.ended] = [time, {}];
+    const due = this.pending.filter(({ deadline }) => deadline <= time);
+    for (const each of due.sort(
+      (a, b) => Number(b.reason === "held") - Number(a.reason === "held") || a.deadline - b.deadline,
+    ))
+      this.takeUp(each);
+    return closings;
+  }
+
+  private takeUp(due: Waiting): void {
+    const limit = due.review ? "review-expired" : "day-closed";
+    const late = due.deadline === 1_000 * (due.rejectAt ?? 0) ? "reject-time" : limit;
+    const result = due.reason === "scheduled" ? this.judge(due) : due.reason === "held" ? "timed-out" : late;
+    if (result === "settled" || result === "queued") this.counted.push(due);
+    if (result === "queued" || result === "scheduled")
+      Object.assign(due, { reason: result, deadline: this.deadline(due, result) });
+    else this.finish(due, result);
+  }
+
+  private opening({ valueDate, currency, notBefore = 0, instant, type }: ModelPayment): number {
+    const before = this.calendars.get(currency)?.findLast(({ date }) => date < valueDate)?.closesAt ?? 0;
+    return Math.max(1_000 * notBefore, startOf(valueDate) - 14 * 3_600_000, instant || type === "notice" ? 0 : before);
+  }
+
+  private deadline(payment: ModelPayment, reason: ReceiptName): number {
+    if (reason === "scheduled") return this.opening(payment);
+    const close = payment.review ? this.time + 7 * day : this.today(payment.currency).closesAt;
+    const limit = reason === "held" ? Math.min(payment.expiry, this.time + 60_000) : close;
+    return Math.min(limit, 1_000 * (payment.rejectAt ?? limit));
+  }
+
+  private judge(payment: ModelPayment): ReceiptName {
+    const { sender, debtor, creditor, amount, type, instant, rejectAt = Number.POSITIVE_INFINITY } = payment;
+    const [from, to, opening] = [this.accounts[debtor]!, this.accounts[creditor]!, this.opening(payment)];
+    const mayWait = !instant && type !== "notice" && type !== "liquidity-transfer";
+    const isShort = debtor !== creditor && this.available(debtor) < amount;
+    const isBehindUrgent = debtor !== creditor && this.queueOf(debtor).some(({ urgent }) => urgent);
+    const checks: readonly (readonly [boolean | undefined, ReceiptName])[] = [
+      [this.suspended.has(sender), "suspended"],
+      [payment.review && !mayWait, "not-allowed"],
+      [1_000 * rejectAt <= Math.max(this.time, opening), "reject-time"],
+      [opening > this.time + (mayWait ? 10 * day : 0), "future-date"],
+      [this.suspended.has(to.bank), "suspended"],
+      [type === "notice", "delivered"],
+      [type === "liquidity-transfer" && (to.bank !== sender || to === from), "not-allowed"],
+      [payment.review, "under-review"],
+      [opening > this.time, "scheduled"],
+      [sum(this.counted.filter((each) => each.debtor === debtor)) + amount > from.perDayLimit, "day-limit"],
+      [mayWait && from.queue && (isShort || isBehindUrgent), "queued"],
+      [isShort, "insufficient-funds"],
+      [instant && type === "customer-transfer" && to.confirmInstant, "held"],
+    ];
+    return checks.find(([applies]) => applies)?.[1] ?? "settled";
+  }
+
+  pay(payment: ModelPayment): ReceiptName {
+    const { sender, id } = payment;
+    if (this.paid.has(`${sender} ${id}`)) return "duplicate-payment";
+    if (this.pending.some((each) => each.sender === sender && each.id === id)) return "duplicate-pending";
+    const reason = this.judge(payment);
+    if (["settled", "held", "queued"].includes(reason)) this.counted.push(payment);
+    if (["scheduled", "held", "queued", "under-review"].includes(reason))
+      this.pending.push({ ...payment, reason, deadline: this.deadline(payment, reason) });
+    if (reason === "settled") this.book(payment);
+    if (reason === "delivered") this.paid.add(`${sender} ${id}`);
+    return reason;
+  }
+
+  decide(bank: number, attempt: string, verdict: "accept" | "reject" | "cancel", byDelegate: boolean): ReceiptName {
+    const payment = this.pending.find((each) => each.attempt === attempt);
+    if (this.suspended.has(bank)) return "suspended";
+    if (!payment) return "not-pending";
+    if (payment.review) return bank === payment.sender ? this.review(payment, verdict, byDelegate) : "not-the-owner";
+    if (bank !== this.accounts[verdict === "cancel" ? payment.debtor : payment.creditor]!.bank) return "not-the-owner";
+    if (payment.reason === "held" ? verdict === "cancel" : verdict !== "cancel") return "not-allowed";
+    const accept = this.suspended.has(payment.sender) ? "suspended" : "settled";
+    this.finish(payment, { accept, reject: "refused-by-creditor", cancel: "cancelled" }[verdict]);
+    return "applied";
+  }
+
+  private review(payment: Waiting, verdict: string, byDelegate: boolean): ReceiptName {
+    if (verdict === "cancel") return "not-allowed";
+    if (byDelegate) return "delegate-limit";
+    if (verdict === "reject") this.finish(payment, "review-rejected");
+    else this.takeUp(Object.assign(payment, { review: false, reason: "scheduled" }));
+    return "applied";
+  }
+
+  private book({ sender, id, debtor, creditor, amount }: ModelPayment): void {
+    this.paid.add(`${sender} ${id}`);
+    this.accounts[debtor]!.balance -= amount;
+    this.accounts[creditor]!.balance += amount;
+  }
+
+  private finish(payment: Waiting, result: string): void {
+    this.pending = this.pending.filter((each) => each !== payment);
+    this.ended[payment.attempt] = result;
+    if (result === "settled") this.book(payment);
+    else this.counted = this.counted.filter(({ attempt }) => attempt !== payment.attempt);
+  }
+
+  private queueOf(account: number): Waiting[] {
+    const own = this.pending.filter(({ reason, debtor }) => reason === "queued" && debtor === account);
+    return [...own.filter(({ urgent }) => urgent), ...own.filter(({ urgent }) => !urgent)];
+  }
+
+  /** Runs after the block's messages. */
+  release(): void {
+    const indexes = [...this.accounts.keys()];
+    for (const each of indexes.flatMap((i) => this.queueOf(i)))
+      if (this.suspended.has(each.sender) || this.suspended.has(this.accounts[each.creditor]!.bank))
+        this.finish(each, "suspended");
+    const chosen = indexes.map((i) => this.queueOf(i));
+    const isShort = (i: number) =>
+      this.available(i) + sum(chosen.flat().filter(({ creditor }) => creditor === i)) < sum(chosen[i]!);
+    for (let i = indexes.find(isShort); i !== undefined; i = indexes.find(isShort)) chosen[i]!.pop();
+    for (const each of chosen.flat()) this.finish(each, "settled");
+    for (const i of indexes)
+      for (const each of this.queueOf(i)) {
+        if (this.available(i) >= each.amount) this.finish(each, "settled");
+        else if (each.urgent) break;
+      }
+  }
+}

@@ -1,0 +1,54 @@
+/** The actions of governance transactions that concern netting groups. Amounts: minor units. */
+import { z } from "zod";
+import { amountSchema, cycleSchema, groupSchema, positionSchema, termsSchema, writerSchema } from "./group.ts";
+import { maxGroupMembers } from "./journal.ts";
+
+const { name: group, currency, agent, auditorKey } = groupSchema.shape;
+/** The last block time at which a signature counts, ms since the Unix epoch. */
+const expiresAt = z.int().positive();
+/** `currency` shows signers what the amounts mean. If present, it must be the group's. */
+const target = { group, currency: currency.optional() };
+/** `sequence`: the member's, from the state. An order expires within a day. */
+const order = { ...target, bic: positionSchema.shape.bic, sequence: z.int().nonnegative(), expiresAt };
+
+export const nettingActions = [
+  z.strictObject({ kind: z.literal("open-netting-group"), group, currency, agent, auditorKey, terms: termsSchema }),
+  /** Agent and auditor change at once, terms after the notice period. Members keep their indexes. Absent fields stay. */
+  z.strictObject({
+    kind: z.literal("change-netting-group"),
+    ...target,
+    agent: agent.optional(),
+    auditorKey: auditorKey.optional(),
+    terms: termsSchema.optional(),
+  }),
+  z.strictObject({ kind: z.literal("close-netting-group"), group }),
+  z.strictObject({ kind: z.literal("prefund-netting"), ...order, amount: amountSchema }),
+  /** Starts the notice period, or starts it again. Absent fields of a pending notice stay. */
+  z.strictObject({
+    kind: z.literal("give-netting-notice"),
+    ...order,
+    /** At most this much returns. */
+    withdraw: amountSchema.optional(),
+    writer: writerSchema.optional(),
+  }),
+  z.strictObject({
+    kind: z.literal("settle-cycle"),
+    ...cycleSchema.shape,
+    /**
+     * By member index. With a proof: of `headDigest`, by each member whose head moved. Without: of `cycleDigest`, by
+     * each member that is not retired. null for the others.
+     */
+    signatures: z.array(z.strictObject({ expiresAt, signature: z.base64() }).nullable()).max(maxGroupMembers),
+    proof: z.base64().length(256).optional(),
+  }),
+] as const;
+
+export type NettingAction = z.output<(typeof nettingActions)[number]>;
+export type NettingOrder = Extract<NettingAction, { sequence: number }>;
+export type SettleCycle = Extract<NettingAction, { kind: "settle-cycle" }>;
+
+const kinds: ReadonlySet<string> = new Set(nettingActions.map(({ shape }) => shape.kind.value));
+
+export const isNettingAction = (action: { readonly kind: string }): action is NettingAction => kinds.has(action.kind);
+export const isNettingOrder = (action: { readonly kind: string }): action is NettingOrder =>
+  action.kind === "prefund-netting" || action.kind === "give-netting-notice";

@@ -1,0 +1,51 @@
+/** Applies what has waited for the notice period. Each such change advances generations, which voids signatures. */
+import { fieldToHex, type GroupTerms, type NettingGroup, type NettingMember } from "./group.ts";
+
+/** Returns the index of a bank's main account in a currency. */
+export type AccountOf = (bic: string, currency: string) => number;
+
+const fenced = (member: NettingMember): NettingMember => ({ ...member, generation: member.generation + 1 });
+const retire = (member: NettingMember): NettingMember => ({ ...member, retired: true, balance: 0, notice: undefined });
+
+/** Returns the members under new terms, which list the present ones first. */
+export function membersUnder(
+  terms: GroupTerms,
+  group: Pick<NettingGroup, "members" | "currency">,
+  accountOf: AccountOf,
+): NettingMember[] {
+  const initial = { balance: 0, head: fieldToHex(0n), generation: 0, sequence: 0, notBefore: 0 };
+  return terms.members.map((next, index) => {
+    const present = group.members[index];
+    const kept = present ? fenced(present) : { ...initial, account: accountOf(next.bic, group.currency) };
+    const member = { ...kept, ...next, retired: undefined };
+    return next.retired ? retire(member) : member;
+  });
+}
+
+const isDue = (pending: { readonly maturesAt: number } | undefined, time: number) =>
+  pending !== undefined && pending.maturesAt <= time;
+
+function matureMember(member: NettingMember, time: number): NettingMember {
+  const { notice, ...rest } = member;
+  if (!notice || !isDue(notice, time)) return member;
+  return fenced({
+    ...rest,
+    balance: Math.max(0, rest.balance - notice.withdraw),
+    writer: notice.writer ?? rest.writer,
+  });
+}
+
+/** Returns the group at this block time, ms: the same object if nothing is due. */
+export function matureNotices(group: NettingGroup, time: number, accountOf: AccountOf): NettingGroup {
+  const noticed = group.members.some(({ notice }) => isDue(notice, time))
+    ? { ...group, members: group.members.map((member) => matureMember(member, time)) }
+    : group;
+  if (!isDue(group.change, time)) return noticed;
+  const { change, verifyingKey: _, ...kept } = noticed;
+  return change?.terms
+    ? { ...kept, ...change.terms, members: membersUnder(change.terms, kept, accountOf) }
+    : { ...kept, closedAt: time, members: kept.members.map(fenced).map(retire) };
+}
+
+/** Returns the group on a restored chain, where no earlier signature counts. */
+export const restoredGroup = (group: NettingGroup): NettingGroup => ({ ...group, members: group.members.map(fenced) });

@@ -1,13 +1,10 @@
-/**
- * Reads and validates the configuration of one validator process from a JSON file. Everything that all members must
- * agree on is chain state instead: see `docs/reference/parameters.md`.
- */
-import { createPublicKey } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { z } from "zod";
+import { hpkePublicKeyLength } from "../lib/keys/hpke.ts";
 import { parameterTable } from "../protocol/consensus/parameters.ts";
 import type { Parameters } from "../protocol/consensus/types.ts";
 import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/executed-key-capacity.ts";
+import { maxMembers } from "../protocol/ledger/seat-limits.ts";
 
 const host = z.string().min(1);
 const port = z.int().min(0).max(65_535);
@@ -51,6 +48,9 @@ const tls = z.strictObject({
   }),
 });
 
+/** The gateways, archivers and operator of every site connect to every validator. */
+const maxClients = 8 * maxMembers;
+
 export const rpcLimits = z
   .strictObject({
     privateBytes: z.int().min(0).max(3_145_728).default(3_145_728).meta({
@@ -70,11 +70,11 @@ export const rpcLimits = z
       .int()
       .min(1)
       .max(10_000)
-      .default(256)
-      .meta({ description: "Maximum client connections. One certificate may have at most a quarter of them." }),
-    watchers: z.int().min(1).max(10_000).default(512).meta({
+      .default(maxClients)
+      .meta({ description: "Maximum client connections. One certificate may have a quarter of them, and at most 64." }),
+    watchers: z.int().min(1).max(10_000).default(maxClients).meta({
       description:
-        "Maximum open WatchSettlements and WatchStatus calls together. One certificate may have at most a quarter of them.",
+        "Maximum open WatchSettlements and WatchStatus calls together. One certificate may have a quarter of them, and at most 128.",
     }),
   })
   .prefault({});
@@ -189,7 +189,7 @@ const configSchema = z.strictObject({
       }),
       auditorKey: z.string().max(4_096).optional().meta({
         description:
-          "The auditor's public RSA key (PEM), with which the trail's first key is encrypted. If unset, the first key is stored beside the trail, which is only good for trials.",
+          "The auditor's public HPKE key (base64), with which the trail's first key is encrypted. If unset, the first key is stored beside the trail, which is only good for trials.",
       }),
     })
     .prefault({})
@@ -235,15 +235,6 @@ export function isLoopback(address: string): boolean {
 
 const minTrailBytes = 16 << 20;
 
-/** Returns whether the text is a public RSA key (PEM). */
-function isAuditorKey(text: string): boolean {
-  try {
-    return !text.includes("PRIVATE KEY") && createPublicKey(text).asymmetricKeyType === "rsa";
-  } catch {
-    return false;
-  }
-}
-
 function validateAcrossFields(config: ValidatorConfig): string[] {
   const problems: string[] = [];
   if (!config.rpc.tls && !isLoopback(config.rpc.host))
@@ -256,8 +247,11 @@ function validateAcrossFields(config: ValidatorConfig): string[] {
     problems.push(
       `audit.bytes: ${config.audit.bytes} holds minutes. Use at least ${minTrailBytes}, or 0 for no trail.`,
     );
-  if (config.audit.auditorKey !== undefined && !isAuditorKey(config.audit.auditorKey))
-    problems.push("audit.auditorKey: it is no public RSA key in PEM. `swarm audit keys` makes one, trail.pub.");
+  if (
+    config.audit.auditorKey !== undefined &&
+    Buffer.from(config.audit.auditorKey, "base64").length !== hpkePublicKeyLength
+  )
+    problems.push("audit.auditorKey: it is no public HPKE key in base64. `swarm audit keys` makes one, trail.pub.");
   const { minTimeout, maxTimeout } = config.parameters;
   if (minTimeout !== undefined && maxTimeout !== undefined && minTimeout > maxTimeout)
     problems.push(`parameters.minTimeout: ${minTimeout} is above maxTimeout ${maxTimeout}. Lower it.`);

@@ -167,7 +167,6 @@ function signedMessage(chainId: string, id: string, payments: number): Uint8Arra
       creditor: 1,
       amount: 1,
       currency: 978,
-      purpose: 0,
       valueDate: dateAt(Date.now()),
       commitment: new Uint8Array(24),
     });
@@ -378,9 +377,9 @@ describe("four seats", () => {
       transitions().map((_, index) => (index % 2 === 0 ? "peer-unreachable" : "peer-reachable")),
     );
     const silences = Math.ceil(transitions().length / 2);
-    expect(await text(0, "/metrics")).toMatch(
-      new RegExp(`network_partition_events_total\\{.*peer="eu-north-0".*\\} ${silences}\n`),
-    );
+    await expect
+      .poll(() => text(0, "/metrics"))
+      .toMatch(new RegExp(`network_partition_events_total\\{.*peer="eu-north-0".*\\} ${silences}\n`));
 
     await start(3).logged("chain-started");
     await ready(3);
@@ -415,7 +414,7 @@ describe("four seats", () => {
   test("a restarted validator without peers still reports its height, which an alert compares", async () => {
     const seat = start(3);
     await seat.logged("chain-started");
-    expect(await text(3, "/metrics")).toMatch(/^consensus_height\{.*state="settled".*\} [1-9]/m);
+    await expect.poll(() => text(3, "/metrics")).toMatch(/^consensus_height\{.*state="settled".*\} [1-9]/m);
     seat.process.kill();
     expect(await seat.ended).toBe(0);
   });
@@ -439,7 +438,7 @@ describe("four seats", () => {
     const seat = start(2);
     expect(await seat.logged("volume-fault")).toMatchObject({ level: "fatal", fault: "outdated" });
     expect(await at(2).admin.getStatus({})).toMatchObject({ role: "retired", voting: false });
-    expect(await text(2, "/metrics")).toMatch(/^signing_record_outdated\{.*\} 1$/m);
+    await expect.poll(() => text(2, "/metrics")).toMatch(/^signing_record_outdated\{.*\} 1$/m);
     seat.process.kill();
     expect(await seat.ended).toBe(0);
   }, 30_000);

@@ -10,12 +10,15 @@ import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { ed25519Signer } from "../lib/keys/ed25519.ts";
+import { mlDsaSigner } from "../lib/keys/ml-dsa.ts";
+import { applyKeyExchangePolicy } from "../lib/net/key-exchange.ts";
 import packageJson from "../package.json" with { type: "json" };
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { blsSigner } from "../protocol/crypto/bls.ts";
 import { signChallenge } from "../protocol/crypto/peer-key-challenge.ts";
 import { memberSigners, type Signers } from "../protocol/crypto/quorum-certificate-verification.ts";
 import type { RestorePoint } from "../protocol/ledger/genesis.ts";
+import { possessionOf } from "../protocol/seals/seal.ts";
 import { createProcessTrail, type ProcessTrail } from "./audit-trail.ts";
 import {
   type Exit,
@@ -61,7 +64,7 @@ import { startRpc } from "./rpc/start-services.ts";
 import { lockVolume } from "./rpc/volume-lock.ts";
 import { suspectMarker } from "./storage/executed-key-file-tracker.ts";
 import { createNodeDisk } from "./storage/file-system-disk.ts";
-import { openIdentity } from "./storage/identity-key-store.ts";
+import { type Identity, openIdentity } from "./storage/identity-key-store.ts";
 import type { StorageFault } from "./storage/storage-errors.ts";
 import { openStore } from "./storage/store.ts";
 import type { Store } from "./storage/types.ts";
@@ -116,7 +119,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
     if (fault.kind === "outdated") metrics.set("signing_record_outdated", {}, 1);
   };
   if (opening.kind === "retired") retire(opening.fault);
-  const signers = memberSigners(blsSigner(identity.blsSecret), ed25519Signer(identity.peerSecret));
+  const signers = signersOf(identity);
   const own: OwnSeat = { seat: config.seat, blsKey: signers.bls.publicKey, peerKey: signers.peer.publicKey };
 
   const trail = createProcessTrail({
@@ -225,7 +228,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
   const host: Host = {
     seat: config.seat,
     region: config.region,
-    identity: { blsKey: own.blsKey, peerKey: own.peerKey, proofOfPossession: signers.bls.provePossession(own.peerKey) },
+    identity: { blsKey: own.blsKey, peerKey: own.peerKey, proofOfPossession: possessionOf(signers) },
     retired: () => retired,
     services: () => services,
     started: started.promise,
@@ -266,6 +269,9 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
   document = known;
   await start(checked.chain);
 }
+
+const signersOf = ({ blsSecret, peerSecret, sealSecret }: Identity): Signers =>
+  memberSigners(blsSigner(blsSecret), ed25519Signer(peerSecret), mlDsaSigner(sealSecret));
 
 interface StartChainOptions {
   readonly config: ValidatorConfig;
@@ -336,6 +342,11 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     () => clearInterval(reloading),
   );
   observeArchive(options.metrics, store, driver.services.status);
+  options.metrics.beforeScrape(() => {
+    const { age, gaps } = driver.services.seals!.status();
+    options.metrics.set("seal_age_seconds", {}, age / 1_000);
+    options.metrics.set("seal_gaps", {}, gaps);
+  });
   return driver.services;
 }
 
@@ -446,6 +457,7 @@ async function shutDown(log: Log, signal: string, closers: Closer[]): Promise<ne
 }
 
 export function main(composition: Composition = {}): void {
+  applyKeyExchangePolicy();
   // Otherwise V8 collects the whole heap several times as often, because a validator frees batches as fast as they come:
   // 4 % to 8 % more CPU time, for 10 to 15 MB less memory.
   setFlagsFromString("--heap-growing-percent=100");

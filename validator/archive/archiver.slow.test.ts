@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { concat } from "../../protocol/codec/binary-reader-writer.ts";
+import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { verifyRange } from "../../protocol/ledger/block-range.ts";
 import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
@@ -14,7 +15,7 @@ import { GetMessageResponse_State as State } from "../../protocol/proto/validato
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import { createClients } from "../rpc/testing/servers.ts";
 import { createBlobReader } from "./blobs.ts";
-import { type ArchiverSettings, archiverSchema, timelessClock } from "./config.ts";
+import { type ArchiverSettings, archiverSchema } from "./config.ts";
 import { archiveFolder, headKey } from "./head.ts";
 import { openDataKeys } from "./personal-data.ts";
 import { connectSource } from "./sources.ts";
@@ -82,7 +83,7 @@ test("every changed, missing or truncated object is named, and never read as not
   const keys = (await Array.fromAsync(store.list(""), ({ key }) => key)).filter(
     (key) => key !== headKey(chain.chainId, 0),
   );
-  expect(keys).toHaveLength(7);
+  expect(keys).toHaveLength(8);
   for (const key of keys) {
     const file = join(folder, key);
     const bytes = readFileSync(file);
@@ -94,6 +95,8 @@ test("every changed, missing or truncated object is named, and never read as not
       if (damaged) writeFileSync(file, damaged);
       else rmSync(file);
       if (key.startsWith("archive")) expect((await verify())?.faults).toEqual([expect.stringContaining(key)]);
+      // Payments are served without the genesis document.
+      if (key.includes("/genesis/")) continue;
       const archiver = await runArchiver({ ...settings, validators: [] });
       await archiver.sync().catch(() => {});
       await expect(expectServed(archiver, chain, paid)).rejects.toMatchObject({
@@ -223,6 +226,8 @@ test("a restored chain serves the earlier chain's payments up to the restored he
   const archiver = await runArchiver(settingsFor(restored.chain.genesis, [restored.url], folder));
   await archiver.sync();
   for (const each of paid) await expectServed(archiver, restored.chain, each);
+  const { range } = await archiver.client.getBlockRange({ fromHeight: 2n });
+  expect(verifyRange(range, [], restored.chain.anchor, timelessClock).kind).toBe("proven");
   expect(await archiver.client.getPayment(lost)).toMatchObject({ state: State.UNKNOWN });
   for (const each of [chain, restored.chain]) expect(await verify(each)).toMatchObject({ payments: 3, faults: [] });
 });

@@ -6,28 +6,22 @@ import { createMutex } from "../../lib/async/mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { parseTrustStore } from "../../lib/net/certificate-revocation.ts";
 import { pinToSite } from "../../lib/net/site-tls.ts";
+import { createSourceOrder } from "../../lib/net/source-order.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
+import { type FollowedChain, followedChainOf, timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import { mapConcurrently, type ObjectStore } from "../checkpoint/object-store.ts";
 import { archiveTrails } from "../checkpoint/trail-archive.ts";
 import { retryLater } from "../rpc/errors.ts";
 import type { Log } from "../rpc/logging.ts";
 import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.ts";
-import {
-  type ArchivedChain,
-  type ArchiverConfig,
-  type ArchiverSettings,
-  archivedChainOf,
-  archiverSchema,
-  timelessClock,
-} from "./config.ts";
+import { type ArchiverConfig, type ArchiverSettings, archiverSchema } from "./config.ts";
 import { erasePersonalData, removeExpired } from "./expiry.ts";
 import { headKey, loadHead } from "./head.ts";
 import { openDataKeys } from "./personal-data.ts";
 import type { RemoteSource } from "./remote-payloads.ts";
 import { readPems, startArchiveServer } from "./server.ts";
 import { type ArchiveSnapshot, checkTrust, openSnapshot } from "./snapshot.ts";
-import { createSourceOrder } from "./source-order.ts";
 import { type ArchiveSource, connectSource } from "./sources.ts";
 import { trimTrails } from "./trail-retention.ts";
 import { extendArchive, type WriterContext } from "./writer.ts";
@@ -67,7 +61,7 @@ export async function openArchiveStores({ destination, keys, trails }: ArchiverC
 }
 
 /** Keeps the newest snapshot that follows from the anchor. */
-function createSnapshots(blobs: BlobReader, chain: () => ArchivedChain) {
+function createSnapshots(blobs: BlobReader, chain: () => FollowedChain) {
   let snapshot: ArchiveSnapshot | undefined;
   let failure = retryLater(Code.Unavailable, "the archive has no block yet", retryMs);
   const loads = createMutex();
@@ -207,7 +201,7 @@ export async function startArchiver(
 ): Promise<Archiver> {
   const readSettings = () => archiverSchema.parse(typeof settings === "function" ? settings() : settings);
   let config = readSettings();
-  let chain = archivedChainOf(config);
+  let chain = followedChainOf(config);
   const stopping = new AbortController();
   const { signal } = stopping;
   const { trails, ...stores } = await openArchiveStores(config, signal);
@@ -224,7 +218,7 @@ export async function startArchiver(
   async function archiveBlocks(): Promise<void> {
     for (let isBehind = true; isBehind && !signal.aborted; ) {
       config = readSettings();
-      chain = archivedChainOf(config);
+      chain = followedChainOf(config);
       const pems = readPems(config);
       if (pems) server.renew(pems);
       await withSources(config, signal, async (sources, remote) => {

@@ -4,18 +4,24 @@ import { isZero, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { entryOffset } from "../../protocol/codec/payment-bundle.ts";
 import {
   creditBundle,
+  creditorOf,
+  entryHashesOf,
   messageHash,
   multipleInstitutions,
   recordLength,
   recordOffset,
   strideOf,
 } from "../../protocol/codec/payment-message.ts";
+import { idOf, pendingId, type Resolution } from "../../protocol/codec/pending-payment.ts";
+import { isVerdict, recordFlag, recordTypes } from "../../protocol/codec/record-types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { RangeBlock, RangeMessage } from "../../protocol/ledger/block-range-codec.ts";
 import { isInconclusiveCode, isUndecided } from "../../protocol/ledger/bundle-execution.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proven-directory.ts";
+import { isPending, isReceived, isRejection } from "../../protocol/ledger/receipt-codes.ts";
 import { rebuildOutcome } from "../driver/catch-up/outcome-verification.ts";
+import { recordBytes } from "../driver/queries/pending-queries.ts";
 import { institutionBit } from "./catalog.ts";
 import { indexEntryBytes, indexHashBytes, writeIndexHit } from "./key-index.ts";
 
@@ -58,19 +64,51 @@ export function* decidedPayments({ messages }: RangeBlock): Generator<DecidedPay
   }
 }
 
-export const paymentKeyOf = ({ record }: DecidedPayment, kind: keyof PaymentKeys): Uint8Array =>
+/** A receipt that names a payment: that of its message, or its resolution. */
+export interface PaymentReceipt extends Omit<DecidedPayment, "message" | "offset"> {
+  /** Present if the payment is or was pending. */
+  readonly id?: Uint8Array;
+  readonly resolution?: Resolution;
+}
+
+export function* paymentReceipts(block: RangeBlock): Generator<PaymentReceipt> {
+  for (const payment of decidedPayments(block))
+    yield isPending(payment.code) ? { ...payment, id: pendingIdOf(payment) } : payment;
+  let position = block.messages.reduce((sum, { codes }) => sum + codes.length, 0);
+  for (const resolution of block.resolutions) {
+    const { payment, code } = resolution;
+    const { sender, messageKey } = payment;
+    yield {
+      position: position++,
+      sender,
+      code,
+      messageKey,
+      record: recordBytes(payment),
+      id: idOf(payment),
+      resolution,
+    };
+  }
+}
+
+function pendingIdOf({ message: { signed }, offset }: DecidedPayment): Uint8Array {
+  if (signed.header.kind === creditBundle) return pendingId(entryHashesOf(signed).subarray(32 * offset), 0);
+  return pendingId(messageHash(signed.bytes, sha256), offset);
+}
+
+export const paymentKeyOf = ({ record }: PaymentReceipt, kind: keyof PaymentKeys): Uint8Array =>
   record.subarray(recordOffset[kind], recordOffset[kind] + 16);
 
-const keyKinds = { uetr: 1, reference: 2, message: 3 } as const;
+const keyKinds = { uetr: 1, reference: 2, message: 3, pending: 4 } as const;
 
 /** The sender is not part of the hash, so that receivers can search too. */
 export const indexHash = (kind: keyof typeof keyKinds, key: Uint8Array): Uint8Array =>
   sha256(Uint8Array.of(keyKinds[kind]), key).subarray(0, indexHashBytes);
 
-/** Returns a block's index entries: for each payment its UETR and second reference, and for each message its id. */
+/** Returns a block's index entries: for each payment its two keys and any pending id, and for each message its id. */
 export function indexEntriesOf(block: RangeBlock): Buffer {
   const entries = Buffer.alloc(
-    indexEntryBytes * block.messages.reduce((sum, { codes }) => sum + 3 * codes.length + 1, 0),
+    indexEntryBytes *
+      block.messages.reduce((sum, { codes }) => sum + 4 * codes.length + 1, 3 * block.resolutions.length),
   );
   let at = 0;
   const add = (kind: keyof typeof keyKinds, key: Uint8Array, sender: number, settled: boolean) => {
@@ -78,26 +116,31 @@ export function indexEntriesOf(block: RangeBlock): Buffer {
     writeIndexHit(entries, at, { height: block.height, sender, settled });
     at += indexEntryBytes;
   };
-  for (const payment of decidedPayments(block)) {
-    const { message, offset, sender, code, messageKey } = payment;
+  for (const payment of paymentReceipts(block)) {
+    const { sender, code, id } = payment;
     const reference = paymentKeyOf(payment, "reference");
-    add("uetr", paymentKeyOf(payment, "uetr"), sender, code === 0);
-    if (!isZero(reference)) add("reference", reference, sender, code === 0);
-    if (message.signed.header.kind === creditBundle) add("message", messageKey, sender, code === 0);
-    else if (offset === 0) add("message", messageKey, sender, message.codes.includes(0));
+    // A decision has no keys: its reference is a reason code, which thousands share.
+    if (isVerdict(recordTypes[payment.record[recordOffset.flags]! & recordFlag.type])) continue;
+    add("uetr", paymentKeyOf(payment, "uetr"), sender, isReceived(code));
+    if (!isZero(reference)) add("reference", reference, sender, isReceived(code));
+    if (id) add("pending", id, sender, !isPending(code));
+  }
+  for (const { message, offset, sender, code, messageKey } of decidedPayments(block)) {
+    if (message.signed.header.kind === creditBundle) add("message", messageKey, sender, !isRejection(code));
+    else if (offset === 0) add("message", messageKey, sender, !message.codes.every(isRejection));
   }
   for (const { signed, codes } of block.messages)
     if (signed.header.kind === creditBundle)
-      add("message", messageHash(signed.bytes, sha256), multipleInstitutions, codes.includes(0));
+      add("message", messageHash(signed.bytes, sha256), multipleInstitutions, !codes.every(isRejection));
   return entries.subarray(0, at);
 }
 
 /** Returns `HeightSpan.institutions` for these blocks. */
 export function institutionMask(blocks: readonly RangeBlock[], { owners }: ProvenDirectory): string {
   const involved = new Set<number>();
-  for (const { sender, code, record } of blocks.values().flatMap(decidedPayments)) {
+  for (const { sender, code, record, id } of blocks.values().flatMap(paymentReceipts)) {
     involved.add(sender);
-    if (code === 0) involved.add(owners[viewOf(record).getUint32(recordOffset.creditor, true)] ?? 0);
+    if (id || isReceived(code)) involved.add(owners[creditorOf(viewOf(record), 0)] ?? 0);
   }
   return involved
     .values()

@@ -1,14 +1,8 @@
 /** The archiver's configuration: one JSON file. It is read again for each round, except for stores, zone and ports. */
 
 import { z } from "zod";
-import { tryParseJson } from "../../lib/json.ts";
 import { siteTrustSchema } from "../../lib/net/site-tls.ts";
-import type { Digest } from "../../protocol/consensus/types.ts";
-import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { type Genesis, parseGenesis } from "../../protocol/ledger/genesis.ts";
-import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
-import { parseAnchor, type VerifierClock } from "../../protocol/ledger/trust-anchor.ts";
-import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
+import { maxIdentities } from "../../protocol/ledger/seat-limits.ts";
 import { destinationSchema } from "../checkpoint/config.ts";
 
 const path = z.string().min(1).max(4_096);
@@ -27,7 +21,7 @@ export const archiverSchema = z.strictObject({
   /** Without validators the archive is only served. */
   validators: z
     .array(z.strictObject({ identity: z.string().min(1).max(253), url: z.url({ protocol: /^https?$/ }) }))
-    .max(256),
+    .max(maxIdentities),
   /** Where the private payloads of this site's institutions are fetched if its own validators lack them. */
   otherSites: z
     .strictObject({
@@ -68,26 +62,3 @@ export const archiverSchema = z.strictObject({
 
 export type ArchiverConfig = z.output<typeof archiverSchema>;
 export type ArchiverSettings = z.input<typeof archiverSchema>;
-
-export interface ArchivedChain {
-  readonly genesis: Genesis;
-  readonly chainId: Digest;
-  /** The newest validator set that is trusted without the store. */
-  readonly anchor: TrustAnchor;
-}
-
-/** Throws if the genesis document is invalid, or the anchor is not of its chain. */
-export function archivedChainOf(config: Pick<ArchiverConfig, "genesis" | "anchor">): ArchivedChain {
-  const parsed = parseGenesis(tryParseJson(config.genesis));
-  if (parsed.kind === "refused") throw new Error(parsed.reasons.join("; "));
-  const { genesis, chainId } = parsed;
-  const recent = parseAnchor(tryParseJson(config.anchor));
-  if (config.anchor !== "" && recent?.config.chainId !== chainId) throw new Error("anchor: it is not of this chain");
-  return { genesis, chainId, anchor: { ...genesisAnchor(genesis, chainId, signatureChecks), ...recent } };
-}
-
-/**
- * The archiver does not let its anchor expire: it would stop, and validators would run out of space. Each reader
- * checks the age of its own anchor.
- */
-export const timelessClock: VerifierClock = { now: Number.MAX_SAFE_INTEGER, trustingPeriod: Number.POSITIVE_INFINITY };

@@ -45,7 +45,7 @@ export async function removeExpired(blobs: BlobReader, chainId: string, head: Ar
   const { store } = blobs;
   if (head.from === 1 || !head.directory) return;
   for (const chain of [...head.earlierChains, chainId])
-    for (const kind of ["blocks", "private"])
+    for (const kind of ["blocks", "private", "seals"])
       await removeBelow(store, `${archiveFolder(chain)}/${kind}`, head.from, maxRemovals);
   const { sequence, ref } = await segmentAt({ blobs, head }, head.from);
   if (!ref.key.startsWith(archiveFolder(chainId))) return;

@@ -23,6 +23,17 @@ export interface ArchiveHead {
   readonly directory?: { readonly ref: BlobRef; readonly path: string } | undefined;
   /** JSON list of handovers from genesis, hexadecimal. */
   readonly handovers?: BlobRef | undefined;
+  /** The newest seal: the last height under its root, and its blobs (`seals.ts`). */
+  readonly seal?:
+    | {
+        readonly height: number;
+        readonly root: BlobRef;
+        readonly directory: BlobRef;
+        readonly links: BlobRef | undefined;
+        /** Block time since which the newest seal has not followed from the links, ms. */
+        readonly gapSince?: number;
+      }
+    | undefined;
   /** The index covers the heights up to `indexed`. */
   readonly index?: IndexRef | undefined;
   readonly indexed: number;
@@ -32,6 +43,8 @@ export interface ArchiveHead {
   readonly expiredBefore: string;
   /** Chains that this one was restored from, whose objects it continues to use. */
   readonly earlierChains: readonly string[];
+  /** Genesis documents of those chains and of this one, oldest first. */
+  readonly geneses: readonly BlobRef[];
 }
 
 export const emptyHead: ArchiveHead = {
@@ -45,6 +58,7 @@ export const emptyHead: ArchiveHead = {
   garbage: [],
   expiredBefore: "",
   earlierChains: [],
+  geneses: [],
 };
 
 export const archiveFolder = (chainId: string): string => `archive/v1/${chainId}`;

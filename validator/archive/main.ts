@@ -6,10 +6,12 @@ import { createServer } from "node:http";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { z } from "zod";
+import { applyKeyExchangePolicy } from "../../lib/net/key-exchange.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
+import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
 import { createLog } from "../rpc/logging.ts";
 import { openArchiveStores, startArchiver } from "./archiver.ts";
-import { archivedChainOf, archiverSchema } from "./config.ts";
+import { archiverSchema } from "./config.ts";
 import { resetIndex } from "./writer.ts";
 
 const help = `archiver [reindex] --config FILE
@@ -22,6 +24,7 @@ docs/operations/archive.md describes FILE.
 `;
 
 async function main(): Promise<number> {
+  applyKeyExchangePolicy();
   const { values, positionals } = parseArgs({
     options: { config: { type: "string" }, help: { type: "boolean", short: "h" } },
     allowPositionals: true,
@@ -35,7 +38,7 @@ async function main(): Promise<number> {
   if (command === "reindex") {
     const config = archiverSchema.parse(settings());
     const { blobs, unlocked } = await openArchiveStores(config);
-    await resetIndex(blobs.store, unlocked, archivedChainOf(config).chainId);
+    await resetIndex(blobs.store, unlocked, followedChainOf(config).chainId);
     return 0;
   }
   // By default V8 lets the heap grow to four times what is live.

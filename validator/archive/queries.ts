@@ -3,6 +3,7 @@
 import { Code } from "@connectrpc/connect";
 import { bytesEqual, matchesAt } from "../../protocol/codec/binary-reader-writer.ts";
 import {
+  commitmentLength,
   entryLength,
   multipleInstitutions,
   readRecord,
@@ -16,25 +17,32 @@ import {
   privateLeaf,
 } from "../../protocol/codec/private-payload.ts";
 import { height as toHeight, zeroDigest } from "../../protocol/consensus/types.ts";
+import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
+import { payloadReaders } from "../../protocol/ledger/block-outcome.ts";
 import { receiptsOf } from "../../protocol/ledger/block-range.ts";
-import { encodeRange, type RangeBlock } from "../../protocol/ledger/block-range-codec.ts";
+import { encodeRange, hasReceipts, type RangeBlock } from "../../protocol/ledger/block-range-codec.ts";
 import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
+import { noChainReceipts } from "../../protocol/ledger/chain-receipts.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
+import { isPending, isReceived, isRejection, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { receiptLeaves, receiptsRoot } from "../../protocol/ledger/receipt-tree.ts";
 import { checkPaths, encodeProof } from "../../protocol/ledger/settlement-proof.ts";
 import {
   encodeHandover,
   type Handover,
-  maxHandovers,
+  newestHandovers,
   type ReceiptProof,
 } from "../../protocol/ledger/settlement-proof-codec.ts";
 import { mapConcurrently } from "../checkpoint/object-store.ts";
 import { findOutcome } from "../driver/queries/payment-queries.ts";
+import { stateWhenResolved } from "../driver/queries/pending-queries.ts";
 import type { SettledBlock } from "../driver/service-interfaces.ts";
 import {
   BlockPrunedError,
   type MessageState,
+  type PaymentState,
+  type PendingState,
   type PrivateResult,
   type ProofResult,
   type RangeQuery,
@@ -44,9 +52,8 @@ import {
 import { retryLater } from "../rpc/errors.ts";
 import { withheld } from "../rpc/payload-redaction.ts";
 import { ArchiveDamageError } from "./blobs.ts";
-import { blockOutcomes, type DecidedPayment, decidedPayments, indexHash } from "./block-contents.ts";
+import { blockOutcomes, indexHash, type PaymentReceipt, paymentReceipts } from "./block-contents.ts";
 import { type HeightSpan, mayInvolve, walkCatalog } from "./catalog.ts";
-import type { ArchivedChain } from "./config.ts";
 import { searchIndex } from "./key-index.ts";
 import { type DataKeys, dataOwner, readPrivateChunk } from "./personal-data.ts";
 import { type ArchiveSnapshot, segmentAt } from "./snapshot.ts";
@@ -100,7 +107,9 @@ export async function findArchivedMessage(
       .flatMap((message) => (institution === multipleInstitutions ? [message] : outcomesOf(message)))
       .find(
         (each) =>
-          each.institution === institution && each.settled > 0 === settled && bytesEqual(each.messageKey, messageKey),
+          each.institution === institution &&
+          each.codes.every(isRejection) !== settled &&
+          bytesEqual(each.messageKey, messageKey),
       ),
   );
   if (!found) return { kind: "unknown" };
@@ -110,28 +119,57 @@ export async function findArchivedMessage(
 
 /** Prefers a payment that settled, then one with the UETR. */
 export async function findArchivedPayment(snapshot: ArchiveSnapshot, query: ReceivedQuery, receiver?: number) {
-  const isTheirs = ({ sender, record }: DecidedPayment) =>
+  const isTheirs = ({ sender, record }: PaymentReceipt) =>
     sender === (query.sender ?? sender) &&
     (receiver === undefined || snapshot.directory.owners[readRecord(record, 0).creditor] === receiver);
   const found = await mapConcurrently(["uetr", "reference"] as const, async (kind) => {
     const key = query[kind];
     if (!key) return undefined;
     return search(snapshot, indexHash(kind, key), query.sender, (block, settled) =>
-      decidedPayments(block).find(
-        (each) =>
-          (each.code === 0) === settled && matchesAt(each.record, recordOffset[kind], key, 16) && isTheirs(each),
+      pickReceipt(
+        paymentReceipts(block)
+          .filter((each) => isReceived(each.code) === settled && matchesAt(each.record, recordOffset[kind], key, 16))
+          // The copy of a pending payment says nothing about it.
+          .filter((each) => isTheirs(each) && each.code !== receiptCode("duplicate-pending"))
+          .toArray(),
       ),
     );
   });
-  const best = found.find((each) => each?.code === 0) ?? found.find((each) => each !== undefined);
-  return best && { ...best, kind: "settled" as const, height: toHeight(best.block.height) };
+  const known = found.filter((each) => each !== undefined);
+  const best = known.find(({ code }) => isReceived(code)) ?? known.find(({ code }) => isPending(code)) ?? known[0];
+  return best && { ...best, height: toHeight(best.block.height), state: stateOf(best, best.block.height) };
+}
+
+/** Of one block's receipts with a key, returns the one that leaves a payment pending, or else the last. */
+function pickReceipt(receipts: readonly PaymentReceipt[]): PaymentReceipt | undefined {
+  const newest = receipts.findLast(({ code }) => isPending(code));
+  const isOpen = newest && !receipts.some(({ resolution, id }) => resolution && bytesEqual(id!, newest.id!));
+  return isOpen ? newest : receipts.at(-1);
+}
+
+function stateOf({ code, messageKey, record, resolution }: PaymentReceipt, height: number): PaymentState {
+  if (resolution) return stateWhenResolved(resolution, height);
+  if (isPending(code)) return { kind: "pending", messageKey, record };
+  return { kind: "settled", height: toHeight(height), code, messageKey, record };
+}
+
+export async function findArchivedPending(snapshot: ArchiveSnapshot, id: Uint8Array): Promise<PendingState> {
+  const found = await search(snapshot, indexHash("pending", id), undefined, (block, isResolved) =>
+    paymentReceipts(block).find((each) => each.id && isPending(each.code) !== isResolved && bytesEqual(each.id, id)),
+  );
+  if (!found?.resolution) return { kind: found ? "pending" : "unknown" };
+  return { kind: "resolved", height: found.block.height, code: found.code, reasonCode: found.resolution.reasonCode };
 }
 
 /** Returns the handovers for a reader who trusts the set of epoch `from`. */
 function handoversFrom({ handovers, newest }: ArchiveSnapshot, from: number): readonly Handover[] {
-  return handovers
-    .filter(({ header }) => header.epoch > from && header.epoch < newest.header.epoch)
-    .slice(-maxHandovers);
+  return newestHandovers(handovers.filter(({ header }) => header.epoch > from && header.epoch < newest.header.epoch));
+}
+
+/** Links a block to the newest archived header; undefined if it is not archived. */
+export async function proveArchivedBlock(snapshot: ArchiveSnapshot, height: number, from: number) {
+  if (height < snapshot.head.from || height > snapshot.head.height) return undefined;
+  return { ...(await snapshot.proofAt(height)), handovers: handoversFrom(snapshot, from) };
 }
 
 /** Links a receipt to the newest archived header. */
@@ -161,19 +199,25 @@ export async function proveArchived(
 /** Returns the rest of the stored range with this height, under the newest archived header. */
 export async function readArchivedRange(
   snapshot: ArchiveSnapshot,
-  { genesis }: ArchivedChain,
-  { first, fromEpoch, knownDirectory }: RangeQuery,
+  { genesis }: FollowedChain,
+  { first, fromEpoch, knownDirectory, withEarlierGeneses }: RangeQuery,
 ): Promise<RangeResult | undefined> {
   const { head, blobs, directory, directoryRef, directoryPath } = snapshot;
   const start = (genesis.restored?.height ?? 0) + 1;
-  if (first < Math.max(start, head.from)) throw new BlockPrunedError(Math.max(start, head.from));
+  // Blocks from before a restore are served too. The very first range verifies only with the earlier genesis documents.
+  if (first === 1 && start > 1 && !withEarlierGeneses) throw new BlockPrunedError(Math.max(start, head.from));
+  if (first < head.from) throw new BlockPrunedError(head.from);
   if (first > head.height) return undefined;
   const { range } = await segmentAt(snapshot, first);
+  const earlier = withEarlierGeneses ? head.geneses.slice(0, -1) : [];
+  const earlierGeneses = await Promise.all(earlier.map((ref) => blobs.bytes(ref)));
+  const document = first === start ? encodeGenesis(genesis) : first === 1 ? earlierGeneses[0] : undefined;
   return {
+    earlierGeneses,
     range: encodeRange({
       first,
       last: range.last,
-      genesis: first === start ? encodeGenesis(genesis) : new Uint8Array(0),
+      genesis: document ?? new Uint8Array(0),
       blocks: (await snapshot.blocksOf(range)).filter(({ height }) => height >= first),
       firstPath: (await snapshot.proofAt(first)).history.era,
       proof: await snapshot.proofAt(range.last),
@@ -205,15 +249,23 @@ export async function* archivedSettlements(
       block: zeroDigest,
       receiptsRoot: root,
       messages: blockOutcomes(block, directory),
+      resolutions: block.resolutions,
     };
   };
   const isWanted = (span: HeightSpan) => span.last >= from && mayInvolve(span, institution);
   for await (const { ranges } of walkCatalog(blobs, head.catalog, isWanted))
     for (const range of ranges.filter(isWanted))
       for (const block of await snapshot.blocksOf(range))
-        if (block.height >= from && block.height < head.height) yield toSettled(block);
+        if (block.height >= from && block.height < head.height && hasReceipts({ ...block, closings: [] }))
+          yield toSettled(block);
   yield toSettled(
-    (await snapshot.blockAt(head.height)) ?? { height: head.height, time: head.time, messages: [], governance: [] },
+    (await snapshot.blockAt(head.height)) ?? {
+      height: head.height,
+      time: head.time,
+      messages: [],
+      governance: [],
+      ...noChainReceipts,
+    },
   );
 }
 
@@ -228,11 +280,12 @@ export async function readArchivedPrivate(
   const outcomes = block ? cachedOutcomes(block, snapshot) : [];
   const found = findOutcome(outcomes, { name });
   if (!block || !found) return { kind: "none", reason: `the archive has no such message at height ${height}` };
-  const { institution, creditors, payments } = found.outcome;
-  const owner = dataOwner(block.time, institution, snapshot.directory);
-  if (owner < snapshot.head.expiredBefore) return { kind: "erased", institution, creditors };
+  const { institution, codes, payments } = found.outcome;
   const at = outcomes.indexOf(found.message);
   const whole = block.messages[at]!.signed;
+  const creditors = payloadReaders(whole, codes, found.entry, (account) => snapshot.directory.owners[account] ?? -1);
+  const owner = dataOwner(block.time, institution, snapshot.directory);
+  if (owner < snapshot.head.expiredBefore) return { kind: "erased", institution, creditors };
   const offset = found.entry ?? 0;
   const records = whole.records.subarray(offset * entryLength);
   const signed = found.entry === undefined ? whole.bytes : records.subarray(0, entryLength);
@@ -253,7 +306,12 @@ export async function readArchivedPrivate(
       const isWithheld = item.content.length === 0 && bytesEqual(item.salt, withheld.salt);
       if (
         !isWithheld &&
-        !matchesAt(records, items.length * recordLength + recordOffset.commitment, privateLeaf(item, sha256), 24)
+        !matchesAt(
+          records,
+          items.length * recordLength + recordOffset.commitment,
+          privateLeaf(item, sha256),
+          commitmentLength,
+        )
       )
         throw new ArchiveDamageError(chunk.ref.key, "does not match its payment's commitment");
       if (items.push(item) === payments)

@@ -2,11 +2,13 @@
  * Fetches the private payloads of this site's own banks from other sites' validators: those that only validators of
  * another residency zone hold, such as New York's deliveries from the EU, and those that the own validators missed.
  */
+
 import { setMaxListeners } from "node:events";
 import { type Client, Code, ConnectError } from "@connectrpc/connect";
 import { matchesAt, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
+  commitmentLength,
   creditBundle,
   entryLength,
   messageHash,
@@ -17,6 +19,7 @@ import { decodePrivatePayload, privateLeaf } from "../../protocol/codec/private-
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { RangeBlock } from "../../protocol/ledger/block-range-codec.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proven-directory.ts";
+import { isPending, isReceived } from "../../protocol/ledger/receipt-codes.ts";
 import type { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { mapConcurrently } from "../checkpoint/object-store.ts";
 import { withheld } from "../rpc/payload-redaction.ts";
@@ -80,7 +83,8 @@ export async function fetchFromOtherSites(
 ): Promise<{ readonly missing: number; readonly failures: readonly string[] }> {
   const isOwnBank = (index = -1) => institutions.includes(directory.institutions[index]?.bic ?? "");
   const isOwn = ({ sender, code, record }: DecidedPayment) =>
-    isOwnBank(sender) || (code === 0 && isOwnBank(directory.owners[readRecord(record, 0).creditor]));
+    isOwnBank(sender) ||
+    ((isReceived(code) || isPending(code)) && isOwnBank(directory.owners[readRecord(record, 0).creditor]));
   const wanted = new Set(uses.flatMap(servedParts).filter(({ payments }) => payments.some(isOwn)));
   let writing: Promise<void> = Promise.resolve();
   const waitMs = maxWaitMs - wanted.values().reduce((age, { block }) => Math.max(age, Date.now() - block.time), 0);
@@ -95,7 +99,8 @@ export async function fetchFromOtherSites(
     const items = decodePrivatePayload(content);
     if (items.kind === "refused" || items.value.length !== payments.length) return false;
     const isForged = (payment: DecidedPayment, at: number) =>
-      isOwn(payment) && !matchesAt(payment.record, recordOffset.commitment, privateLeaf(items.value[at]!, sha256), 24);
+      isOwn(payment) &&
+      !matchesAt(payment.record, recordOffset.commitment, privateLeaf(items.value[at]!, sha256), commitmentLength);
     if (payments.some(isForged)) return false;
     if (!wanted.delete(part)) return true;
     if (wanted.size === 0) complete.abort();

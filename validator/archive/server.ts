@@ -4,7 +4,9 @@ import { readFileSync } from "node:fs";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
+import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { receiptsOf } from "../../protocol/ledger/block-range.ts";
+import { isPending, isReceived } from "../../protocol/ledger/receipt-codes.ts";
 import { proveReceipt } from "../../protocol/ledger/settlement-proof.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { mapConcurrently, storeConcurrency } from "../checkpoint/object-store.ts";
@@ -20,20 +22,23 @@ import { type ReadServices, routeReads } from "../rpc/settlement-service.ts";
 import { createWatchers } from "../rpc/stream-limits.ts";
 import type { Vault } from "../storage/private-payload-encryption.ts";
 import { ArchiveDamageError, createLoader } from "./blobs.ts";
-import type { ArchivedChain, ArchiverConfig } from "./config.ts";
+import type { ArchiverConfig } from "./config.ts";
 import type { DataKeys } from "./personal-data.ts";
 import {
   archivedSettlements,
   findArchivedMessage,
   findArchivedPayment,
+  findArchivedPending,
   proveArchived,
+  proveArchivedBlock,
   readArchivedPrivate,
   readArchivedRange,
 } from "./queries.ts";
+import { sealArchivedBlock } from "./seals.ts";
 import type { ArchiveSnapshot } from "./snapshot.ts";
 
 export interface ServedArchive {
-  readonly chain: ArchivedChain;
+  readonly chain: FollowedChain;
   readonly keys: DataKeys;
   /** Returns the newest trusted snapshot. Throws the reason while there is none. */
   readonly current: () => ArchiveSnapshot;
@@ -79,25 +84,27 @@ function createReadServices(archive: ServedArchive): ReadServices {
     horizon: () => current().head,
     status: () => ({ settledHeight: current().head.height }),
     message: (...query) => read((snapshot) => findArchivedMessage(snapshot, ...query)),
-    payment: async (sender, keys) => (await find({ ...keys, sender })) ?? { kind: "unknown" },
-    received: (receiver, query) => find(query, receiver).then((state) => state && { sender: state.sender, state }),
+    payment: async (sender, keys) => (await find({ ...keys, sender }))?.state ?? { kind: "unknown" },
+    received: (receiver, query) =>
+      find(query, receiver).then((found) => found && { sender: found.sender, state: found.state }),
     pending: async (_, payments) => payments.map(() => false),
-    async paidAt(sender, payments, signal) {
-      const heights: number[] = [];
-      while (heights.length < payments.length) {
-        if (signal?.aborted) throw callerGone();
-        const found = await mapConcurrently(payments.slice(heights.length, heights.length + storeConcurrency), (keys) =>
-          find({ ...keys, sender }),
-        );
-        heights.push(...found.map((each) => (each?.code === 0 ? each.height : 0)));
-      }
-      return heights;
-    },
+    paidAt: (sender, payments, signal) =>
+      lookUpAll(payments, signal, async (keys) => {
+        const found = await find({ ...keys, sender });
+        if (!found) return { height: 0 };
+        return {
+          height: isReceived(found.code) ? found.height : 0,
+          pendingId: isPending(found.code) ? found.id : undefined,
+        };
+      }),
+    findPending: (ids, signal) => lookUpAll(ids, signal, (id) => read((snapshot) => findArchivedPending(snapshot, id))),
     async proof(sender, uetr, from = 0) {
       const found = await find({ sender, uetr });
       const receipt = found && proveReceipt({ ...receiptsOf(found.block), position: found.position });
       return read((snapshot) => proveArchived(snapshot, receipt, from));
     },
+    seals: { cover: (...query) => read((snapshot) => sealArchivedBlock(snapshot, chain, ...query)) },
+    refreshBlockProof: ({ height }, from) => read((snapshot) => proveArchivedBlock(snapshot, height, from)),
     refreshProof: (...query) => read((snapshot) => proveArchived(snapshot, ...query)),
     async privatePayload(name, height) {
       if (height === undefined) throw invalid("height", "is required by the archive");
@@ -112,6 +119,19 @@ function createReadServices(archive: ServedArchive): ReadServices {
       }
     },
   };
+}
+
+async function lookUpAll<Key, Result>(
+  keys: readonly Key[],
+  signal: AbortSignal | undefined,
+  find: (key: Key) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  while (results.length < keys.length) {
+    if (signal?.aborted) throw callerGone();
+    results.push(...(await mapConcurrently(keys.slice(results.length, results.length + storeConcurrency), find)));
+  }
+  return results;
 }
 
 /** Reads the PEM files that a configuration names. */
@@ -158,7 +178,7 @@ export function startArchiveServer(config: ArchiverConfig, archive: ServedArchiv
         return false;
       }
     },
-    maxRequestBytes: (method) => (method === "RefreshProof" || method === "FindPayments" ? 1 << 20 : 4 << 10),
+    maxRequestBytes: (method) => (method === "RefreshProof" || method.startsWith("Find") ? 1 << 20 : 4 << 10),
     shed() {},
     routes(router) {
       routeReads(router, {

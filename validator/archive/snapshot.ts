@@ -36,6 +36,8 @@ export interface ArchiveSnapshot {
   readonly handovers: readonly Handover[];
   /** Returns the proof of a kept height under the newest header. */
   proofAt(height: number): Promise<RangeProof>;
+  /** Returns the history leaf of a kept height. */
+  leafAt(height: number): Promise<Uint8Array>;
   blocksOf(span: HeightSpan): Promise<readonly RangeBlock[]>;
   /** Returns undefined for a block without receipts, and for one that is not kept. */
   blockAt(height: number): Promise<RangeBlock | undefined>;
@@ -108,7 +110,7 @@ async function proveEra(stored: Stored, era: number, newest: Awaited<ReturnType<
   const proofAt = (height: number) => ({ ...newest.proof, history: { ...outer, era: pathOf(indexInEra(height)) } });
   if (checkStateProof(leaves.subarray(-32), segment.last, proofAt(segment.last)) !== undefined)
     throw unproven(segment.leaves);
-  const leavesOf = ({ first, last }: HeightSpan) =>
+  const leavesOf = ({ first, last }: Pick<HeightSpan, "first" | "last">) =>
     leaves.subarray(32 * (first - segment.leavesFrom), 32 * (last + 1 - segment.leavesFrom));
   return { proofAt, leavesOf };
 }
@@ -150,6 +152,7 @@ export async function openSnapshot(blobs: BlobReader, head: ArchiveHead): Promis
     directoryPath,
     handovers: texts.flatMap((text) => decodeHandover(hexToBytes(text)) ?? []),
     proofAt: async (height) => (await eraAt(height)).proofAt(height),
+    leafAt: async (height) => (await eraAt(height)).leavesOf({ first: height, last: height }),
     blocksOf,
     async blockAt(height) {
       if (height < head.from || height > head.height) return undefined;

@@ -10,6 +10,7 @@ import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
+import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { type ProvenRange, verifyRange } from "../../protocol/ledger/block-range.ts";
 import { maxRangeBytes } from "../../protocol/ledger/block-range-codec.ts";
@@ -25,12 +26,13 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type TrailSource, trailReaderOf } from "../checkpoint/validator-checkpoint-reader.ts";
 import { decidedPayments } from "./block-contents.ts";
-import { type ArchiverConfig, timelessClock } from "./config.ts";
+import type { ArchiverConfig } from "./config.ts";
 import { dataOwner, type PrivateWriter } from "./personal-data.ts";
 import { fetchFromOtherSites, type OtherSites, type RemoteSource } from "./remote-payloads.ts";
+import { hasAlteredSignature } from "./second-signatures.ts";
 
 export interface ArchiveSource extends TrailSource {
-  readonly settlement: Pick<Client<typeof SettlementService>, "getBlockRange">;
+  readonly settlement: Pick<Client<typeof SettlementService>, "getBlockRange" | "getSeal">;
   readonly admin: Pick<Client<typeof AdminService>, "readPrivatePayloads" | "reportArchive">;
 }
 
@@ -132,8 +134,9 @@ export async function fetchNextRange(
       const response = await settlement.getBlockRange(request, { timeoutMs });
       if (response.range.length === 0) continue;
       const checked = checkResponse(response, state, anchor);
-      if (typeof checked !== "string") return checked;
-      reasons.push(`${name}: ${checked}`);
+      if (typeof checked === "string") reasons.push(`${name}: ${checked}`);
+      else if (await hasAlteredSignature(checked.range.blocks)) reasons.push(`${name}: a second signature is invalid`);
+      else return checked;
     } catch (error) {
       const { code, metadata, rawMessage } = ConnectError.from(error);
       const kept = Number(metadata.get("kept-from"));

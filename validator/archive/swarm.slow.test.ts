@@ -4,6 +4,7 @@ import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { verifyRange } from "../../protocol/ledger/block-range.ts";
 import { bookRange } from "../../protocol/ledger/bookings.ts";
@@ -12,7 +13,6 @@ import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
 import { createSwarm } from "../driver/testing/swarm.ts";
 import { allSettled } from "../driver/testing/swarm-helpers.ts";
 import { createClients } from "../rpc/testing/servers.ts";
-import { timelessClock } from "./config.ts";
 import { runArchiver, settingsFor, temporaryFolder } from "./testing/archive-fixture.ts";
 import { serveSwarm } from "./testing/served-swarm.ts";
 

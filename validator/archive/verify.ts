@@ -1,6 +1,7 @@
 /** Reads a whole archive, and names every object that is changed, missing or truncated. */
 
-import { countRejected } from "../../protocol/ledger/receipt-tree.ts";
+import type { RangeBlock } from "../../protocol/ledger/block-range-codec.ts";
+import { countUnsettled } from "../../protocol/ledger/receipt-tree.ts";
 import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
 import type { VerifierClock } from "../../protocol/ledger/trust-anchor.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency } from "../checkpoint/object-store.ts";
@@ -8,6 +9,7 @@ import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.t
 import { walkCatalog } from "./catalog.ts";
 import { loadHead } from "./head.ts";
 import { checkIndex } from "./key-index.ts";
+import { checkSealObjects } from "./seals.ts";
 import { checkTrust, openSnapshot } from "./snapshot.ts";
 
 export interface ArchiveVerdict {
@@ -26,6 +28,10 @@ export interface ArchiveVerification {
   readonly clock: VerifierClock;
   readonly onProgress?: (height: number, last: number) => void;
 }
+
+const countSettled = ({ messages, resolutions }: RangeBlock): number =>
+  messages.reduce((sum, { codes }) => sum + codes.length - countUnsettled(codes), 0) +
+  resolutions.filter(({ code }) => code === 0).length;
 
 const maxFaults = 1_000;
 /** Attempts to read the index while a running archiver replaces parts of it. */
@@ -50,6 +56,8 @@ export async function verifyArchive({
   if (!snapshot) return faults.size > 0 ? { from: 0, height: 0, payments: 0, faults: [...faults] } : undefined;
   const untrusted = checkTrust(snapshot, anchor, clock);
   if (untrusted !== undefined) faults.add(`the newest header is not trusted: ${untrusted}`);
+  for (const ref of head.geneses) await blobs.raw(ref).catch(note);
+  await checkSealObjects(snapshot).catch(note);
   let payments = 0;
   let next = head.from;
   for await (const segment of walkCatalog(blobs, head.catalog, ({ last }) => last >= head.from, note)) {
@@ -57,8 +65,7 @@ export async function verifyArchive({
       if (range.first !== next && faults.size === 0)
         faults.add(`blocks ${next} to ${range.first - 1} are in no object`);
       next = range.last + 1;
-      for (const { messages } of (await snapshot.blocksOf(range).catch(note)) ?? [])
-        for (const { codes } of messages) payments += codes.length - countRejected(codes);
+      for (const block of (await snapshot.blocksOf(range).catch(note)) ?? []) payments += countSettled(block);
     }
     const others = [segment.leaves, segment.proof, ...segment.privates.map(({ ref }) => ref)];
     while (others.length > 0)

@@ -4,22 +4,30 @@ import { utcDayOf } from "../../lib/utc-day.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { rootFromPath } from "../../protocol/codec/merkle.ts";
+import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { type BlockRange, encodeRangeProof, eraPathLength } from "../../protocol/ledger/block-range-codec.ts";
+import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
 import { eraEndOf, indexInEra } from "../../protocol/ledger/receipt-history-tree.ts";
-import { encodeHandover, type Handover } from "../../protocol/ledger/settlement-proof-codec.ts";
+import { encodeHandover, type Handover, newestHandovers } from "../../protocol/ledger/settlement-proof-codec.ts";
 import { fingerprintOf } from "../../protocol/ledger/trust-anchor.ts";
-import { genesisAnchor, parseHandoverSet, trustedSetOf } from "../../protocol/ledger/validator-set-handover.ts";
+import {
+  genesisAnchor,
+  parseHandoverSet,
+  selectHandoverPath,
+  trustedSetOf,
+} from "../../protocol/ledger/validator-set-handover.ts";
 import type { ObjectStore } from "../checkpoint/object-store.ts";
 import { ArchiveDamageError, type BlobReader, createPack, uniqueKey } from "./blobs.ts";
 import { indexEntriesOf, institutionMask } from "./block-contents.ts";
 import { appendToCatalog, clipSpans, joinSpans, type Segment } from "./catalog.ts";
-import type { ArchivedChain, ArchiverConfig } from "./config.ts";
+import type { ArchiverConfig } from "./config.ts";
 import { findHeightsAt, removeBelow } from "./expiry.ts";
 import { type ArchiveHead, archiveFolder, commitHead, emptyHead, loadHead } from "./head.ts";
 import { extendIndex } from "./key-index.ts";
 import { createPrivateWriter, type DataKeys } from "./personal-data.ts";
 import type { OtherSites } from "./remote-payloads.ts";
+import { archiveSeal } from "./seals.ts";
 import { type ArchiveSnapshot, openSnapshot, segmentAt } from "./snapshot.ts";
 import {
   type ArchiveSource,
@@ -31,7 +39,7 @@ import {
 } from "./sources.ts";
 
 export interface WriterContext {
-  readonly chain: ArchivedChain;
+  readonly chain: FollowedChain;
   readonly config: Pick<ArchiverConfig, "zone" | "zones" | "retentionDays" | "personalData">;
   readonly blobs: BlobReader;
   /** The destination without Object Lock. */
@@ -52,7 +60,11 @@ export async function extendArchive(context: WriterContext): Promise<boolean> {
   const { chain, blobs, unlocked } = context;
   const before = await loadHead(blobs.store, chain.chainId);
   if (!before) {
-    await commitHead(blobs.store, chain.chainId, await firstHead(context));
+    const first = await firstHead(context);
+    const pack = createPack(uniqueKey(`${archiveFolder(chain.chainId)}/genesis`, first.height));
+    const geneses = [...first.geneses, pack.add(encodeGenesis(chain.genesis))];
+    await pack.write(blobs.store);
+    await commitHead(blobs.store, chain.chainId, { ...first, geneses });
     return true;
   }
   const next = { ...before, sequence: before.sequence + 1, garbage: [] };
@@ -87,11 +99,12 @@ async function firstHead({ chain, blobs, onProblem }: WriterContext): Promise<Ar
     indexed: Math.min(earlier.indexed, height),
     catalog: clipSpans(earlier.catalog, height),
     earlierChains: [...earlier.earlierChains, chainId],
+    geneses: earlier.geneses,
   };
 }
 
 function followerStateOf(
-  { genesis, chainId }: ArchivedChain,
+  { genesis, chainId }: FollowedChain,
   height: number,
   snapshot: ArchiveSnapshot | undefined,
 ): FollowerState {
@@ -162,8 +175,20 @@ async function appendSegment(
     ...(await storeChainState(context, head, state, fetched)),
   };
   // Fails if the new blocks do not continue the stored ones, as after a fork.
-  await (await openSnapshot(blobs, extended))?.proofAt(Math.max(head.from, head.height));
-  return { head: extended, isBehind: !isCaughtUp(newest) };
+  const next = await openSnapshot(blobs, extended);
+  await next?.proofAt(Math.max(head.from, head.height));
+  const seal = next && isCaughtUp(newest) ? await nextSeal(context, next) : head.seal;
+  return { head: { ...extended, seal }, isBehind: !isCaughtUp(newest) };
+}
+
+/** A missing or damaged seal does not stop new blocks. */
+function nextSeal({ chain, sources, onProblem }: WriterContext, snapshot: ArchiveSnapshot) {
+  return archiveSeal(chain, sources, snapshot).catch((error: unknown) => {
+    if (!(error instanceof ArchiveDamageError)) throw error;
+    onProblem(error.message);
+    // The next commit fetches all links again.
+    return undefined;
+  });
 }
 
 /** Returns the beginning of `Segment.leaves` for a segment that starts with this range. */
@@ -213,10 +238,15 @@ async function storeChainState(
 }
 
 /** An epoch ends every few hours, mostly with the same members. Only the handovers that change keys or powers stay. */
-function thinHandovers({ genesis, chainId }: ArchivedChain, handovers: readonly Handover[]): readonly Handover[] {
+function thinHandovers({ genesis, chainId }: FollowedChain, handovers: readonly Handover[]): readonly Handover[] {
   const first = genesisAnchor(genesis, chainId, signatureChecks);
   const keys = handovers.map((each) => fingerprintOf(trustedSetOf(parseHandoverSet(each)!, each.header).config));
-  return handovers.filter((_, i) => keys[i] !== (keys[i - 1] ?? fingerprintOf(first.config)));
+  const changes = handovers.filter((_, i) => keys[i] !== (keys[i - 1] ?? fingerprintOf(first.config)));
+  // Of those too old for a proof only the trust path from genesis stays, because a rollout adds one for each seat.
+  const recent = newestHandovers(changes);
+  const older = changes.slice(0, -recent.length).map((each) => () => each);
+  const path = recent[0] && selectHandoverPath(first.config, older, recent[0]);
+  return path ? [...path, ...recent] : changes;
 }
 
 /** Indexes from the store, so that rebuilding is the same as writing. A damaged index does not stop new blocks. */

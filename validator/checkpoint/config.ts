@@ -1,6 +1,7 @@
 /** The configuration of the checkpoint program: one JSON file, validated before anything starts. */
 import { readFileSync } from "node:fs";
 import { z } from "zod";
+import { maxMembers } from "../../protocol/ledger/seat-limits.ts";
 import { parseAnchor } from "../../protocol/ledger/trust-anchor.ts";
 
 const path = z.string().min(1).max(4_096);
@@ -42,7 +43,7 @@ const schema = z.strictObject({
   /** Validators to ask. Each identity on a seat has an audit trail of its own. */
   validators: z
     .array(z.strictObject({ identity: z.string().min(1).max(253), url: z.url({ protocol: /^https?$/ }) }))
-    .max(256)
+    .max(maxMembers)
     .default([]),
   /** Client certificate for the validators, as paths of PEM files. */
   tls: z.strictObject({ cert: path, key: path, ca: path }).optional(),
@@ -71,7 +72,7 @@ const schema = z.strictObject({
   /** SHA-256 of the manifest, hexadecimal. */
   manifestDigest: hash.optional(),
   /** State to restore to the validators: its height and root (hexadecimal), and the signed recovery statement (JSON). */
-  restore: z.strictObject({ height: z.int().min(1), stateRoot: hash, recovery: z.string().max(65_536) }).optional(),
+  restore: z.strictObject({ height: z.int().min(1), stateRoot: hash, recovery: z.string().max(1 << 20) }).optional(),
   /** Timeout for requests to validators, ms. Each received checkpoint part extends it by one second. */
   timeout: z.int().min(1_000).max(86_400_000).default(3_600_000),
 });

@@ -5,6 +5,7 @@
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { pino } from "pino";
+import { applyKeyExchangePolicy } from "../../lib/net/key-exchange.ts";
 import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { catchStoreError, runBackup, runPruning, runTrailArchival, runVerification } from "./backup-run.ts";
 import { type CheckpointConfig, readConfig } from "./config.ts";
@@ -76,6 +77,7 @@ function openClients(config: CheckpointConfig, signal: AbortSignal) {
 }
 
 async function main(): Promise<number> {
+  applyKeyExchangePolicy();
   const command = commands[positionals[0] ?? ""];
   if (values.help || !command || values.config === undefined) {
     process.stderr.write(help);

@@ -142,6 +142,7 @@ const isolatedNetwork: Network = {
   self: "scratch",
   setPeers: () => {},
   broadcast: () => {},
+  send: () => {},
   request: noAnswer,
   requestAt: noAnswer,
   onBroadcast: () => {},

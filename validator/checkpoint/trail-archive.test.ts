@@ -1,11 +1,10 @@
-/** Audit trails of real volumes are stored repeatedly while they grow, and verified in the store. */
-import { generateKeyPairSync } from "node:crypto";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { trailPublicKey } from "../../lib/keys/trail-key.ts";
 import { createRandom } from "../../lib/random.ts";
 import { type TrailVerdict, verifyTrail } from "../../protocol/audit/trail-verification.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
@@ -27,8 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(root, { recursive: true, force: true }));
 
-const { publicKey } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
-const auditorKey = publicKey.export({ type: "spki", format: "pem" }).toString();
+const auditorKey = await trailPublicKey(Buffer.alloc(32, 1));
 
 async function open(volume: string): Promise<Store> {
   const folder = join(root, volume);

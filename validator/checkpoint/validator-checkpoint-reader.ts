@@ -18,6 +18,7 @@ export interface SourceHead {
   readonly block: Block;
   readonly finalization: Certificate;
   readonly handovers: readonly Uint8Array[];
+  readonly seal?: Uint8Array;
   readonly lastFinalization: Certificate;
   readonly replayTo: number;
 }
@@ -171,6 +172,7 @@ function decodeHead(head: CheckpointHead, identity: string): SourcePart {
     block: block.value,
     finalization: finalization.value,
     handovers,
+    seal: head.seal,
     lastFinalization: lastFinalization.value,
     replayTo: Number(head.replayTo),
   };

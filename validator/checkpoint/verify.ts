@@ -146,6 +146,8 @@ export async function verifyStoredCheckpoint(
     if (read.kind === "failed") return read;
     handovers.push(read.bytes);
   }
+  const seal = manifest.seal && (await readChunk(store, manifest.seal));
+  if (seal?.kind === "failed") return seal;
   const proof = await readBlock(store, manifest);
   if (proof.kind === "failed") return proof;
   const finalization = decodeCertificate(bytesOf(manifest.certificate));

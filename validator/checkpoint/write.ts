@@ -12,13 +12,15 @@ import {
   encodeManifest,
   type Manifest,
   manifestKey,
+  maxChunkBytes,
   sha256Hex,
 } from "../../protocol/checkpoint/manifest.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeBlock, encodeHeader } from "../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { type Block, height as toHeight } from "../../protocol/consensus/types.ts";
-import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
+import { type TrustedSet, trustedSetOf } from "../../protocol/ledger/validator-set-handover.ts";
+import { decodeSeals, verifySeals } from "../../protocol/seals/seal.ts";
 import { type CheckpointPart, importCheckpoint } from "../driver/catch-up/checkpoint-verification.ts";
 import { encodeHandovers } from "../driver/catch-up/handover-transfer.ts";
 import type { Store } from "../storage/types.ts";
@@ -115,6 +117,10 @@ export async function writeCheckpoint(options: WriteOptions): Promise<WrittenChe
       body: await chunks.write(encodeBlock(head.block).body),
       genesis: await chunks.write(head.genesis),
       handovers,
+      ...(head.seal &&
+        isValidSeal(head.seal, trustedSetOf(checked.ledger.state.set, header)) && {
+          seal: await chunks.write(head.seal),
+        }),
       ...content.written,
       replay: {
         to: head.replayTo,
@@ -127,6 +133,12 @@ export async function writeCheckpoint(options: WriteOptions): Promise<WrittenChe
   } finally {
     await stream.return?.();
   }
+}
+
+/** A backup does not fail for lack of a seal. */
+function isValidSeal(bytes: Uint8Array, trusted: TrustedSet): boolean {
+  const seals = bytes.length <= maxChunkBytes ? decodeSeals(bytes) : undefined;
+  return seals?.length === 1 && verifySeals(trusted, seals).kind === "trusted";
 }
 
 /** Reads back the chunks that were written, whose digests are given, then writes the manifest and reads it back. */

@@ -27,7 +27,7 @@ function createTestLogger() {
   const trail = { logRecord: (record: AuditRecord) => logged.push(record) };
   const clock = { now: () => ({ monotonic: 0, wall: 0 }) };
   const membership = () => ({ seatOf: () => undefined });
-  const state = () => ({ config: { epoch: 0 }, finalized: { view: 0 }, view: 1 });
+  const state = () => ({ config: { epoch: 0, members: [] }, finalized: { view: 0 }, view: 1 });
   const options = { clock, store: { trail }, membership, state } as unknown as AuditLoggerOptions;
   return { auditLogger: createAuditLogger(options), logged };
 }

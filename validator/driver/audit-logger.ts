@@ -4,12 +4,14 @@
  * durable with the vote that relies on it. No peer can flood the trail: beyond a small quota its messages are logged
  * only if this validator relies on them, and otherwise counted.
  */
+
 import type { AuditRecord } from "../../protocol/audit/record.ts";
 import { createActionRecord } from "../../protocol/audit/record.ts";
 import type { Batch } from "../../protocol/codec/batch.ts";
 import { copyWords, toHex, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
 import { messageHeaderLength, strideOf } from "../../protocol/codec/payment-message.ts";
+import { usesAggregators } from "../../protocol/consensus/aggregators.ts";
 import { lateViews } from "../../protocol/consensus/parameters.ts";
 import { earlyViews, type State } from "../../protocol/consensus/state.ts";
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
@@ -140,12 +142,14 @@ export function createAuditLogger({ clock, store: { trail }, membership, state }
 function createQuotas({ membership, state }: Pick<AuditLoggerOptions, "membership" | "state">) {
   const quotas = new Map<number | undefined, { bytes: number; view: number }>();
   return (from: PeerName): { bytes: number } => {
-    const [seat, { view }] = [membership().seatOf(from), state()];
+    const [seat, { view, config }] = [membership().seatOf(from), state()];
     const quota = quotas.get(seat) ?? { bytes: maxQuotaBytes, view };
     quotas.set(seat, quota);
     // Views count from 1 in each epoch.
     const views = view < quota.view ? view : view - quota.view;
-    quota.bytes = Math.min(maxQuotaBytes, quota.bytes + (views * quotaBytesPerView) / (seat === undefined ? 4 : 1));
+    // The only member of a region may be an aggregator in every view, and publishes several certificates in each.
+    const perView = quotaBytesPerView * (usesAggregators(config) ? 3 : 1);
+    quota.bytes = Math.min(maxQuotaBytes, quota.bytes + (views * perView) / (seat === undefined ? 4 : 1));
     quota.view = view;
     return quota;
   };

@@ -79,7 +79,7 @@ test.each<[string, number, (swarm: Swarm) => void]>([
       for (const node of nodes) node.syncDelay = 1_000;
     },
   ],
-  ["a clock is 30 s fast", 5_000, ({ nodes }) => nodes[2]!.clock.stepWall(30_000)],
+  ["a clock is 30 s fast", 2_000, ({ nodes }) => nodes[2]!.clock.stepWall(30_000)],
   ["a clock is an hour slow", 5_000, ({ nodes }) => nodes[2]!.clock.stepWall(-3_600_000)],
   [
     "one clock is fast and another slow",

@@ -26,6 +26,7 @@ import type { DriverContext, DriverOptions } from "./options.ts";
 import { publishedAddresses } from "./peer-addresses.ts";
 import { createPeers, type Peers } from "./peer-connections.ts";
 import { createQueryLayer, type QueryLayer } from "./queries/query-layer.ts";
+import { createSealer } from "./seals/sealer.ts";
 import type { ValidatorServices } from "./service-interfaces.ts";
 import { createSigning } from "./signing/consensus-messaging.ts";
 
@@ -60,12 +61,17 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     },
   });
   const mempool: Mempool = createMempool({ ...context, ...signing, answers: () => answers, catchUp: () => catchUp });
+  const sealing = { ...context, ...signing, hasStopped: () => stopped, settled: (): number => settlement.height };
+  const sealer = options.signers.seal && (await createSealer(sealing));
   const execution: Execution = await createExecution({
     ...context,
     ...signing,
     ...mempool,
     advanceEpoch: (closing, executed) => beginNextEpoch({ ...components, peers }, closing, executed),
-    onExecuted: () => answers.status.changed(),
+    onExecuted({ header }) {
+      sealer?.executed(header);
+      answers.status.changed();
+    },
   });
   signing.voting.checkProtocolSupport(ledger());
   const { executor, replayed, settlement } = execution;
@@ -74,7 +80,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   core.replace(withHeldBatches(recovered, mempool.batches));
   auditLogger.logRecovered(core.state, signingGuard);
   const target = () => catchUp.blocks.target;
-  const answers: QueryLayer = createQueryLayer({ ...context, ...signing, ...mempool, ...execution, target });
+  const answers: QueryLayer = createQueryLayer({ ...context, ...signing, ...mempool, ...execution, target, sealer });
   const components = { ...context, ...signing, ...mempool, ...execution, ...answers };
   const commits = createCommits(components);
   const catchUp: CatchUp = createCatchUp({ ...components, commit: commits.commit, peers: () => peers });
@@ -108,7 +114,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     redial: peers.dial,
     async stop() {
       stopped = true;
-      for (const part of [core, signing, mempool, executor, settlement, answers.status]) part.stop();
+      for (const part of [core, signing, mempool, executor, settlement, answers.status, sealer]) part?.stop();
       await catchUp.stop();
     },
   };

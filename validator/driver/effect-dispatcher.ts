@@ -44,7 +44,7 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
         options.staleStateCheck.certified(effect.certificate);
         return commits.storeCertificate(effect.certificate);
       case "broadcast":
-        return outbox.send(effect.message);
+        return outbox.send(effect.message, effect.to);
       case "set-timer":
         return timers.set(effect.timer, effect.view, effect.milliseconds);
       case "clear-timer":

@@ -169,7 +169,7 @@ test("a learner executes to the same root and never votes; a peer that the chain
   // The next epoch begins, in which one of the two is no longer a learner.
   const only = swarm.governance(0, {
     kind: "set-learners",
-    learners: [{ id: "learner-0", peerKey: swarm.nodes[4]!.name }],
+    remove: [{ id: "learner-1" }],
   });
   expect(await swarm.driver(1).services.submitGovernance(only.bytes)).toMatchObject({ kind: "accepted" });
   await swarm.until(() => [0, 1, 2, 3, 4].every((i) => swarm.status(i).epoch >= 1), 20_000);
@@ -234,8 +234,8 @@ test("seventeen members vote with BLS keys, and with peer keys once one has left
   });
   await swarm.startAll();
   await submitUntilSettled(swarm, 0, "a");
-  const members = swarm.chain.genesis.members.slice(0, 16);
-  await swarm.driver(0).services.submitGovernance(swarm.governance(0, { kind: "set-members", members }).bytes);
+  const remove = swarm.chain.genesis.members.slice(16).map(({ id }) => id);
+  await swarm.driver(0).services.submitGovernance(swarm.governance(0, { kind: "set-members", remove }).bytes);
   await swarm.until(() => swarm.status(0).epoch === 1, 20_000);
   await submitUntilSettled(swarm, 0, "b");
   expect([...seen]).toEqual(["epoch 0: 96 bytes", "epoch 1: 64 bytes"]);

@@ -1,9 +1,11 @@
 /** The part of the executed state that the driver reads between two blocks. */
+
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
+import { businessDayAt } from "../../protocol/ledger/business-days.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
-import { dayOf } from "../../protocol/ledger/transfers.ts";
+import { calendarOf, dayOf } from "../../protocol/ledger/open-days.ts";
 import type { AccountStates, Directory, DirectoryInstitution, Horizon } from "./service-interfaces.ts";
 
 export interface ChainView {
@@ -59,11 +61,13 @@ export function createChainView(
         bic,
         key,
         certificateSubject,
+        ...(institution.lei && { lei: institution.lei }),
         suspended,
         reachableParties,
         keys,
         delegate: delegate && {
           key: hexToBytes(delegate.key),
+          decides: delegate.decides === true,
           limits: delegate.limits.map(({ currency, perPaymentLimit }) => {
             return { currency, payment: BigInt(perPaymentLimit) };
           }),
@@ -105,15 +109,28 @@ function directoryOf({ state, accounts }: SettlementLedger, institutions: readon
     chainId: state.chainId,
     institutions,
     accounts: Array.from({ length: accounts.count }, (_, index) => {
-      const { institution, currency, balance, debitCap } = accounts.committed(index);
+      const {
+        institution,
+        currency,
+        balance,
+        debitCap,
+        confirmInstant = false,
+        queue = false,
+      } = accounts.committed(index);
       return {
         index,
         institution,
         currency: currencyByNumber(currency)?.code ?? "",
         balance: BigInt(balance),
         debitCap: BigInt(debitCap),
+        confirmInstant,
+        queue,
+        ...labelOf(state, index),
       };
     }),
+    nettingMembers:
+      state.netting?.flatMap((group) => group.members.flatMap(({ bic, writer }) => (writer ? bic : []))) ?? [],
+    calendars: state.calendars,
     zones: state.zones,
     expiryWindow: state.expiryWindow,
     duplicateWindow: state.duplicateWindow,
@@ -122,7 +139,16 @@ function directoryOf({ state, accounts }: SettlementLedger, institutions: readon
   };
 }
 
-function accountsOf({ accounts, executed }: SettlementLedger, institution: number, time: number): AccountStates {
+function labelOf({ accountLabels }: SettlementLedger["state"], index: number) {
+  const { name = "", iban = "" } = accountLabels[index] ?? {};
+  return { name, iban };
+}
+
+function accountsOf(
+  { accounts, executed, state, pending }: SettlementLedger,
+  institution: number,
+  time: number,
+): AccountStates {
   const limit = (amount: number) => (Number.isFinite(amount) ? BigInt(amount) : undefined);
   const own = Array.from({ length: accounts.count }, (_, index) => ({ index, ...accounts.committed(index) }));
   return {
@@ -137,7 +163,11 @@ function accountsOf({ accounts, executed }: SettlementLedger, institution: numbe
         debitCap: BigInt(debitCap),
         paymentLimit: limit(perPaymentLimit),
         dayLimit: limit(perDayLimit),
-        paidToday: BigInt(day === dayOf(time) ? dayTotal : 0),
+        paidToday: BigInt(day === dayOf(time, calendarOf(state.calendars, currency)) ? dayTotal : 0),
+        businessDate: businessDayAt(calendarOf(state.calendars, currency), time).date,
+        ...pending.totals(index),
+        held: BigInt(pending.totals(index).held),
+        ...labelOf(state, index),
       })),
   };
 }

@@ -49,7 +49,7 @@ function controlGossip(swarm: Swarm) {
     voteOf,
     send(to: readonly number[], message: Gossip): void {
       isScripted = true;
-      for (const seat of to) nodes[byzantine]!.port.send(nodes[seat]!.name, encodeGossip(message));
+      for (const seat of to) nodes[byzantine]!.port.send([nodes[seat]!.name], encodeGossip(message));
       isScripted = false;
     },
     /** Waits for these members' votes, and returns their certificate with the Byzantine member's vote. */

@@ -24,7 +24,11 @@ export type StreamProtocol =
   | "fetch-blocks"
   | "fetch-checkpoint"
   | "fetch-signed"
-  | "fetch-leaves";
+  | "fetch-leaves"
+  | "fetch-payload"
+  | "fetch-outcome"
+  | "fetch-seal-share"
+  | "fetch-seals";
 
 export interface PeerAddress {
   readonly peer: PeerName;
@@ -57,6 +61,8 @@ export interface Network {
    * the message is published on gossipsub; otherwise the network may use direct streams.
    */
   broadcast(bytes: Uint8Array, path?: "gossip"): void;
+  /** Sends a message to these peers on direct streams. They receive it like a broadcast. It never blocks. */
+  send(peers: readonly PeerName[], bytes: Uint8Array): void;
   /** Sends one request on the long-lived stream to the peer and returns the answer. */
   request(peer: PeerName, protocol: StreamProtocol, bytes: Uint8Array, timeoutMs: number): Promise<Reply>;
   /** Sends one request to the peer at a multiaddress, allowed or not, over a connection used for nothing else. */

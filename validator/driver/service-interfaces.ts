@@ -4,6 +4,7 @@
  * pino. `main.ts` provides identity and genesis, because a driver exists only once its chain does.
  */
 
+import type { PendingPayment, Resolution } from "../../protocol/codec/pending-payment.ts";
 import type {
   Block,
   Certificate,
@@ -14,13 +15,19 @@ import type {
   Observation,
   VoteKind,
 } from "../../protocol/consensus/types.ts";
+import type { RangeProof } from "../../protocol/ledger/block-range-codec.ts";
 import type { CertifiedComponents } from "../../protocol/ledger/chain-report-verification.ts";
+import type { ChainState } from "../../protocol/ledger/chain-state.ts";
 import type { FinalityProof } from "../../protocol/ledger/finality-proof.ts";
+import type { Standing } from "../../protocol/ledger/leader-reputation.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
+import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/pending-table.ts";
 import type { DirectoryProof } from "../../protocol/ledger/proven-directory.ts";
 import type { Proof } from "../../protocol/ledger/settlement-proof-codec.ts";
 import type { Site } from "../../protocol/ledger/site.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
+import type { NettingGroup } from "../../protocol/netting/group.ts";
+import type { SealedBlock, SealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
 import type { ArchiveProgress, ArchiveReport } from "../storage/archive-progress.ts";
 import type { ShadowState } from "./execution/divergence-detector.ts";
@@ -41,6 +48,8 @@ export interface SettledBlock {
   /** 32 bytes, equal on all honest validators. */
   readonly receiptsRoot: Uint8Array;
   readonly messages: readonly MessageOutcome[];
+  /** Absent: none. */
+  readonly resolutions?: readonly Resolution[];
 }
 
 export type GovernanceResult =
@@ -67,7 +76,13 @@ export type MessageState =
 
 export type PaymentState =
   | { readonly kind: "unknown" }
-  | { readonly kind: "pending"; readonly messageKey: Uint8Array; readonly record: Uint8Array }
+  /** With `pending` it is held, queued or scheduled; without, it waits for a block. */
+  | {
+      readonly kind: "pending";
+      readonly messageKey: Uint8Array;
+      readonly record: Uint8Array;
+      readonly pending?: PendingPayment;
+    }
   | { readonly kind: "ordered"; readonly height: Height; readonly messageKey: Uint8Array; readonly record: Uint8Array }
   | {
       readonly kind: "settled";
@@ -77,7 +92,24 @@ export type PaymentState =
       readonly messageKey: Uint8Array;
       /** The 80-byte record; empty, and the message key zeros, if its block is not kept here. */
       readonly record: Uint8Array;
+      /** Present if a resolution ended it. */
+      readonly pending?: PendingPayment;
+      readonly reasonCode?: string;
     };
+
+export type PendingState =
+  | { readonly kind: "unknown" }
+  /** `payment` is absent once a block that is not settled yet has ended it. */
+  | { readonly kind: "pending"; readonly payment?: PendingPayment }
+  | ({ readonly kind: "resolved"; readonly height: number } & Pick<Resolution, "code" | "reasonCode">);
+
+/** What became of a payment with either of two keys. */
+export interface KeyUse {
+  /** The block that paid it; 0 if none within the horizon did. */
+  readonly height: number;
+  /** Present while it is held, queued or scheduled. */
+  readonly pendingId?: Uint8Array | undefined;
+}
 
 /** The blocks whose settled messages and payments a validator finds. Times are ms since the Unix epoch. */
 export interface Horizon {
@@ -111,12 +143,22 @@ export interface RangeQuery {
   readonly fromEpoch: number;
   /** Leaf of the directory that the reader has; empty if none. */
   readonly knownDirectory: Uint8Array;
+  readonly withEarlierGeneses?: boolean;
+  /** Asks for proven balances instead of a range. */
+  readonly balances?: boolean;
 }
 
 /** Canonical bytes (docs/reference/formats.md, Block range). */
 export interface RangeResult extends DirectoryProof {
   readonly range: Uint8Array;
   readonly handovers: Uint8Array[];
+  /** Only the archive has them. */
+  readonly earlierGeneses?: Uint8Array[];
+}
+
+/** Canonical bytes (docs/reference/formats.md, Proven balances). */
+export interface BalancesResult extends Pick<RangeResult, "handovers"> {
+  readonly balances: Uint8Array;
 }
 
 export type PrivateResult =
@@ -129,7 +171,7 @@ export type PrivateResult =
       readonly zone?: string | undefined;
       /** The signed message itself, header and records. */
       readonly signed: Uint8Array;
-      /** Institution that may read the payload: the one that sent the message, or one that it credited. */
+      /** Institution that may read the payload: the one that sent the message, or one that it pays or may yet pay. */
       readonly institution: number;
       readonly creditors: readonly number[];
     }
@@ -143,6 +185,7 @@ export interface DirectoryInstitution {
   readonly key: Uint8Array;
   /** Distinguished name of its client certificate, e.g. `CN=gateway,O=Bank A,C=DE`; "" if none is registered. */
   readonly certificateSubject: string;
+  readonly lei?: string;
   readonly suspended: boolean;
   /** Agents for which the institution sends and receives payments (`partySchema`). */
   readonly reachableParties: readonly string[];
@@ -156,9 +199,18 @@ export interface DirectoryDelegate {
   readonly key: Uint8Array;
   /** Limit of a payment in minor units, by currency (ISO 4217 alphabetic). Other currencies are not allowed. */
   readonly limits: readonly { readonly currency: string; readonly payment: bigint }[];
+  readonly decides?: boolean;
 }
 
-export interface DirectoryAccount {
+/** As in `accountSchema`; "" or absent if the account has none. */
+interface AccountLabel {
+  readonly name?: string;
+  readonly iban?: string;
+}
+
+export interface DirectoryAccount extends AccountLabel {
+  readonly confirmInstant?: boolean;
+  readonly queue?: boolean;
   readonly index: number;
   readonly institution: number;
   /** ISO 4217 alphabetic code. */
@@ -169,7 +221,7 @@ export interface DirectoryAccount {
 }
 
 /** An account and the limits on what may still be paid from it. Amounts are in minor units. */
-export interface AccountState {
+export interface AccountState extends AccountLabel {
   readonly index: number;
   /** ISO 4217 alphabetic code. */
   readonly currency: string;
@@ -179,8 +231,12 @@ export interface AccountState {
   /** Undefined if there is no limit. */
   readonly paymentLimit: bigint | undefined;
   readonly dayLimit: bigint | undefined;
-  /** Sum paid on the day (UTC) of the block. */
+  /** Sum paid, held or queued on the block's business day, whose date is yyyymmdd. */
   readonly paidToday: bigint;
+  readonly businessDate: number;
+  readonly held: bigint;
+  readonly queued: bigint;
+  readonly queuedPayments: number;
 }
 
 /** An institution's accounts after the newest executed block. */
@@ -197,6 +253,9 @@ export interface Directory {
   /** Position i holds the institution with index i. The same applies to accounts. */
   readonly institutions: readonly DirectoryInstitution[];
   readonly accounts: readonly DirectoryAccount[];
+  /** BICs of the banks that have a netting writer. */
+  readonly nettingMembers?: readonly string[];
+  readonly calendars?: ChainState["calendars"];
   readonly zones: readonly string[];
   /** Milliseconds of block time. */
   readonly expiryWindow: number;
@@ -254,6 +313,8 @@ export interface ValidatorStatus {
   /** Payments settled since genesis. */
   readonly settledPayments: number;
   readonly degradedRegions: readonly string[];
+  /** Leader reputation of the seats that are demoted or lack the full score. */
+  readonly standings: readonly Standing[];
   /** Each residency zone that has members, with the reason why it cannot sign; "" if it can. */
   readonly zones: readonly { readonly name: string; readonly outage: string }[];
   readonly peers: readonly PeerState[];
@@ -311,6 +372,8 @@ export type BackupPart =
       readonly genesis: Uint8Array;
       /** The final block that names the checkpoint's height and root. */
       readonly proof: { readonly block: Block; readonly finalization: Certificate };
+      /** The newest seal, encoded; empty if there is none. */
+      readonly seal: Uint8Array;
       /** Handovers from genesis to the validator set of the proof's epoch. */
       readonly handovers: readonly Uint8Array[];
       /** Makes the last of the blocks final, which names the root at `replayTo`. */
@@ -366,8 +429,13 @@ export interface ValidatorServices {
   payment(institution: number, keys: PaymentKeys): Promise<PaymentState>;
   /** Like `payment`, for its receiver. Undefined if there is none, or once `signal` aborts. */
   received(institution: number, query: ReceivedQuery, signal: AbortSignal): Promise<ReceivedPayment | undefined>;
-  /** Returns for each payment the height of the block that paid one with either key; 0 if none within the horizon did. */
-  paidAt(institution: number, payments: readonly PaymentKeys[]): Promise<readonly number[]>;
+  paidAt(institution: number, payments: readonly PaymentKeys[]): Promise<readonly KeyUse[]>;
+  findPending(ids: readonly Uint8Array[]): Promise<readonly PendingState[]>;
+  /** Returns pending payments from settled blocks, as `PendingTable.list` does. */
+  listPending(
+    institution: number,
+    page: { readonly from: Arrival; readonly count: number; readonly filter: PendingFilter },
+  ): readonly PendingPayment[];
   /** Returns for each payment whether a held message that may still execute has either key. Partial once `signal` aborts. */
   pending(institution: number, payments: readonly PaymentKeys[], signal: AbortSignal): Promise<readonly boolean[]>;
   horizon(): Horizon;
@@ -375,10 +443,17 @@ export interface ValidatorServices {
   proof(institution: number, uetr: Uint8Array, fromEpoch?: number): Promise<ProofResult>;
   /** Returns a saved proof with a path to a recent root, also when the payment's block is no longer kept. */
   refreshProof(saved: Proof, fromEpoch: number): Promise<ProofResult>;
+  /** The same for a whole block; undefined if there is no such path here. */
+  refreshBlockProof(
+    saved: Pick<Proof, "height" | "history">,
+    fromEpoch: number,
+  ): Promise<(RangeProof & Pick<Proof, "handovers">) | undefined>;
+  /** Absent if this process has no seal key. */
+  readonly seals?: SealServices | undefined;
   /** `height`: height of the block that has the message. Without it only recent blocks are searched. */
   privatePayload(messageHash: Uint8Array, height?: Height): Promise<PrivateResult>;
   /** Undefined if the first block cannot be proven yet. Rejects with `BlockPrunedError` if a block is not kept. */
-  blockRange(query: RangeQuery): Promise<RangeResult | undefined>;
+  blockRange(query: RangeQuery): Promise<RangeResult | BalancesResult | undefined>;
   /** Yields the whole private payloads that are kept here, by messageHash. */
   privatePayloads(
     wanted: readonly { readonly height: number; readonly message: Uint8Array }[],
@@ -389,6 +464,8 @@ export interface ValidatorServices {
   /** Returns the same array until the sites change. */
   sites(): readonly Site[] | undefined;
   accounts(institution: number): AccountStates;
+  /** Returns the groups after the newest settled block (time in ms); undefined if memory does not reach it. */
+  netting(): { chainId: string; groups: readonly NettingGroup[]; height: number; time: number } | undefined;
   /** Returns counters without I/O. */
   status(): ValidatorStatus;
   /**
@@ -477,6 +554,15 @@ export type DriverEvent =
       readonly payments: number;
     }
   | { readonly kind: "block-executed"; readonly height: number; readonly settled: number; readonly rejected: number }
+  /** Follows each executed block, with the state after it. */
+  | {
+      readonly kind: "pending-payments";
+      readonly counts: PendingTable["counts"];
+      readonly resolutions: readonly Resolution[];
+      readonly calendars: ChainState["calendars"];
+    }
+  /** `missing`: messages with waiting payments whose private payload this validator should have, and has not. */
+  | { readonly kind: "retained-payloads"; readonly bytes: number; readonly missing: number }
   | { readonly kind: "block-settled"; readonly height: number }
   /** A message accepted here settled, `milliseconds` after its acceptance. */
   | { readonly kind: "message-settled"; readonly payments: number; readonly milliseconds: number }
@@ -520,3 +606,13 @@ export type DriverEvent =
 
 /** Receives every event. Must not throw and must not call back into the driver. */
 export type Observer = (event: DriverEvent) => void;
+
+/** `fromEpoch`: the epoch of the validator set that the reader trusts. */
+export interface SealServices {
+  /** Returns the newest seal with the directory under its root; undefined if there is none since the start. */
+  newest(fromEpoch: number): (SealedRoot & { readonly directory: Record<"leaf" | "bytes", Uint8Array> }) | undefined;
+  /** Links a block to the newest seal, given its current path; undefined if no seal covers it yet. */
+  cover(proof: Pick<Proof, "height" | "history">, fromEpoch: number): Promise<SealedBlock | undefined>;
+  /** `age`: block time since the newest seal, ms. `gaps`: breaks in the chain of seals within the trusting period. */
+  status(): { readonly age: number; readonly gaps: number };
+}

@@ -47,6 +47,7 @@ function classify(error: unknown): DialFailure | undefined {
   const { name, code, errors, message = "" } = error as NodeJS.ErrnoException & Partial<AggregateError>;
   if (errors) return errors.map(classify).find(Boolean);
   if (name === "UnexpectedPeerError" || /unexpected peer/i.test(message)) return "WrongKey";
+  if (/alert handshake failure/.test(message)) return "NoHybridKeyExchange";
   if (code === "ENOTFOUND" || code === "EAI_AGAIN") return "NoSuchName";
   if (code === "ECONNREFUSED") return "Refused";
   return ["ENETUNREACH", "EHOSTUNREACH", "EADDRNOTAVAIL"].includes(code ?? "") ? "NoRoute" : undefined;

@@ -49,6 +49,16 @@ export function nextDelay(
 }
 
 /**
+ * Returns the time over which the first dials of so many new peers are spread, ms. Handshakes that begin together share
+ * the CPU, and in a large swarm would all miss their deadline.
+ */
+const firstDialSpreadMs = (peers: number): number => Math.min(10_000, 1_000 * Math.max(0, peers - 8));
+
+/** Returns a wait with jitter, ms. A slow handshake suggests overload, which prompt retries would sustain. */
+const redialWaitMs = (delay: number, handshakeMs: number): number =>
+  delay + Math.random() * (delay / 2 + 2 * handshakeMs);
+
+/**
  * Tries one address after the other until one connects. Each has its own time, or one that swallows everything would
  * use up that of the next. Returns whether the peer answered at any.
  */
@@ -86,6 +96,7 @@ export function createDialer(options: DialerOptions): Dialer {
     if (target.dialling) return;
     const state = options.state(target.peer.peer);
     if (state === "ready") return;
+    const began = performance.now();
     let answered = false;
     if (state === "none" && !options.banned(target.peer.peer)) {
       target.dialling = true;
@@ -94,15 +105,14 @@ export function createDialer(options: DialerOptions): Dialer {
     }
     // A dial follows even after success, because the other side may still refuse, and each refusal adds to the wait.
     if (targets.get(target.peer.peer) !== target) return;
-    const jitter = 1 + Math.random() / 2;
-    schedule(target, target.delay * jitter);
+    schedule(target, redialWaitMs(target.delay, answered ? performance.now() - began : 0));
     target.delay = nextDelay(target.delay, answered, limits);
   }
 
-  function startDialling(target: Target): void {
+  function startDialling(target: Target, spreadMs = 0): void {
     target.delay = limits.redialMs;
     target.failures = new Map();
-    schedule(target, grace(target));
+    schedule(target, grace(target) + Math.random() * spreadMs);
   }
 
   return {
@@ -113,12 +123,13 @@ export function createDialer(options: DialerOptions): Dialer {
         clearTimeout(target.timer);
         targets.delete(name);
       }
+      const spreadMs = firstDialSpreadMs(wanted.size - targets.size);
       for (const peer of wanted.values()) {
         const known = targets.get(peer.peer);
         const isSame = known?.peer.addresses.join() === peer.addresses.join();
         const target = known ?? { peer, delay: 0, timer: undefined, dialling: false, failures: new Map() };
         targets.set(peer.peer, Object.assign(target, { peer }));
-        if (!isSame) startDialling(target);
+        if (!isSame) startDialling(target, spreadMs);
       }
     },
     lost(peer) {

@@ -21,6 +21,10 @@ const protocols: readonly Frame["protocol"][] = [
   "fetch-checkpoint",
   "fetch-signed",
   "fetch-leaves",
+  "fetch-payload",
+  "fetch-outcome",
+  "fetch-seal-share",
+  "fetch-seals",
 ];
 
 export interface Frame {

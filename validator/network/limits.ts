@@ -10,7 +10,7 @@ export interface NetworkLimits {
   readonly queuedBytes: number;
   /** Interval between pings of a peer, idle or busy. */
   readonly pingIntervalMs: number;
-  /** Time without any bytes from a peer after which it is disconnected. */
+  /** Time without any bytes from a peer after which it is disconnected, if it also owes two pings an answer. */
   readonly unreachableAfterMs: number;
   /** First and longest wait between dials of one peer. Up to half of the wait is added at random. */
   readonly redialMs: number;
@@ -29,7 +29,7 @@ export interface NetworkLimits {
 
 export const defaultNetworkLimits: NetworkLimits = {
   frameBytes: 8 * 1024 * 1024,
-  gossipBytes: 256 * 1024,
+  gossipBytes: 352 * 1024,
   requestsInFlight: 256,
   queuedBytes: 32 * 1024 * 1024,
   pingIntervalMs: 1_000,
@@ -43,3 +43,10 @@ export const defaultNetworkLimits: NetworkLimits = {
   forgiveOneAfterMs: 10_000,
   banMs: 10_000,
 };
+
+/** Responsive members that are pinged in one interval, and as many learners. More peers take turns. */
+export const maxPingsPerInterval = 32;
+
+/** Returns by how many ms taking turns among so many peers lengthens the default interval between two pings of one. */
+export const pingSpreadMs = (peers: number): number =>
+  Math.max(0, Math.ceil(peers / maxPingsPerInterval) - 1) * defaultNetworkLimits.pingIntervalMs;

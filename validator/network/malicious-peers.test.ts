@@ -242,9 +242,9 @@ describe("a listed peer's gossip", () => {
     async (gossipOnly) => {
       const [a, b] = [await startHost({ gossipOnly, limits: { gossipBytes: 600_000 } }), await startHost()];
       await connectAll([a, b]);
-      expect(() => b.broadcast(new Uint8Array(256 * 1024 + 1))).toThrow("at most");
+      expect(() => b.broadcast(new Uint8Array(352 * 1024 + 1))).toThrow("at most");
       const atB = createInbox(b);
-      a.broadcast(new Uint8Array(300_000));
+      a.broadcast(new Uint8Array(400_000));
       await expect.poll(() => b.stats().penalties + atB.all.length).toBeGreaterThan(0);
       expect(b.stats().penalties).toBe(1);
       a.broadcast(Buffer.from("small"));

@@ -6,7 +6,7 @@ import type { PeerName } from "../driver/io-interfaces.ts";
 
 /** Longest list that a peer may send, bytes. No swarm has that many members. */
 const maxListBytes = 64 * 1024;
-/** Maximum names read from a list. A swarm has at most 100 seats, with a few learners each. */
+/** Maximum names read from a list. A swarm has at most 256 seats, with two learners each. */
 const maxNames = 1_000;
 /** Longest name, characters. A base58 multihash has 46 to 52. */
 const maxNameLength = 128;

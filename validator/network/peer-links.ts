@@ -2,6 +2,7 @@
  * Manages the links to peers. Takes connections and streams as the library reports them, and reports peers that come
  * and go, and their messages. A link is ready once requests and gossip work both ways.
  */
+
 import { performance } from "node:perf_hooks";
 import type { Connection, Stream } from "@libp2p/interface";
 import type { Network, PeerName } from "../driver/io-interfaces.ts";
@@ -12,6 +13,7 @@ import type { NetworkLimits } from "./limits.ts";
 import { skipUnobservedEvents } from "./muxer.ts";
 import type { Connectivity } from "./peer-connectivity-graph.ts";
 import { bulkProtocol, createSession, type Session, type StreamCounters, urgentProtocol } from "./peer-session.ts";
+import { selectPings } from "./ping-schedule.ts";
 import type { PeerStats } from "./stats.ts";
 
 interface Link {
@@ -25,6 +27,8 @@ interface Link {
   /** True once requests and gossip work both ways and the peer was reported as connected. */
   ready: boolean;
   roundTrip: number | undefined;
+  pingedAt: number;
+  unanswered: number;
   keyAskedAt: number;
   /** True once the peer's sender key came over this connection, which shows that both sides accepted it. */
   keyed: boolean;
@@ -61,6 +65,8 @@ const disconnectedState = {
   session: undefined,
   ready: false,
   keyed: false,
+  pingedAt: 0,
+  unanswered: 0,
 };
 
 export function createLinks(options: LinksOptions) {
@@ -207,7 +213,7 @@ export function createLinks(options: LinksOptions) {
   function faultOf(link: Link, connection: Connection, now: number): string | undefined {
     const { session, ready, connectedAt } = link;
     if (!session || !ready) return now - connectedAt > limits.dialTimeoutMs ? "no session" : undefined;
-    if (now - session.lastReceivedAt > limits.unreachableAfterMs) return "silent";
+    if (unansweredPings(link) >= 2 && now - session.lastReceivedAt > limits.unreachableAfterMs) return "silent";
     // A gossip stream that was reset is opened again only on a new connection.
     return isGossipReady(link.name, connection) ? undefined : "no gossip stream";
   }
@@ -238,8 +244,8 @@ export function createLinks(options: LinksOptions) {
       for (const link of [...links.values()]) {
         const fault = link.connection && faultOf(link, link.connection, now);
         if (fault !== undefined) disconnect(link.name, fault);
-        else if (link.ready) link.session?.ping();
       }
+      pingInTurns(links.values(), admission, now);
     },
     stats(name: PeerName): PeerStats {
       const { counters, ready, session, roundTrip } = linkTo(name);
@@ -254,6 +260,21 @@ export function createLinks(options: LinksOptions) {
       };
     },
   };
+}
+
+const unansweredPings = ({ session, pingedAt, unanswered }: Link): number =>
+  session && session.lastReceivedAt < pingedAt ? unanswered : 0;
+
+/** Learners take their own turns, so that a rollout does not slow down the detection of failed members. */
+function pingInTurns(links: Iterable<Link>, { allowed }: Admission, now: number): void {
+  const ready = [...links].filter((link) => link.ready);
+  for (const link of ready) link.unanswered = unansweredPings(link);
+  const groups = Map.groupBy(ready, ({ name }) => allowed.get(name)?.learner);
+  for (const link of groups.values().flatMap(selectPings)) {
+    link.pingedAt = now;
+    link.unanswered += 1;
+    link.session?.ping();
+  }
 }
 
 /**

@@ -50,6 +50,20 @@ describe("members", () => {
     expect(a.stats().gossip).toMatchObject({ messagesOut: 0, directOut: 2, directFailed: 0 });
   });
 
+  test("a message for some peers goes to them alone, and is relayed if none of them is connected", async () => {
+    const [a, b, c] = await connected(3, { banMs: 60_000 });
+    const atC = createInbox(c);
+    a.send([c.self], bytesOf("direct"));
+    expect(await atC.next("direct")).toBe(a.self);
+    const cut = peerEvent(a, c.self, "relayed");
+    for (let i = 0; i < 5; i += 1) c.penalize(a.self, "a test cuts the link");
+    await cut;
+    a.send([b.self, c.self], bytesOf("one is enough"));
+    a.send([c.self], bytesOf("around"));
+    expect(await atC.next("around")).toBe(a.self);
+    expect(a.stats().gossip).toMatchObject({ messagesOut: 1, directOut: 2 });
+  });
+
   test("a message finds its way around a link that is down, still under its sender's name", async () => {
     const [a, b, c] = await connected(3, { banMs: 60_000 });
     // A relays only once it has B's list of links, which can arrive after the cut.

@@ -169,7 +169,7 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
       }
       dialer.setPeers([...allowed.values()]);
     },
-    broadcast: createBroadcast({ gossipOnly, gossip, links: links.all, reach, limits, counters }),
+    ...createBroadcast({ gossipOnly, gossip, links: links.all, reach, limits, counters }),
     async request(name, protocol, bytes, timeoutMs) {
       const link = links.all.get(name);
       if (!link?.ready || !link.session) return failed("unreachable", "not connected");

@@ -178,7 +178,7 @@ export function createSession(urgentStream: Stream, bulkStream: Stream, options:
     }
     serving += 1;
     servingBytes += payload.length;
-    const isLarge = protocol === "fetch-batches" || protocol === "fetch-checkpoint" || protocol === "fetch-leaves";
+    const isLarge = !["batch", "fetch-blocks", "fetch-signed"].includes(protocol);
     // While the peer does not read, no large answer is made for it.
     const answer = async () =>
       open && (!isLarge || bulk.queuedBytes <= limits.queuedBytes / 2)

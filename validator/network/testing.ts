@@ -1,8 +1,11 @@
 /** Hosts on this machine for the tests of this folder, and a peer that sends raw bytes. */
+
+import nodeTls from "node:tls";
 import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
 import { identify } from "@libp2p/identify";
 import type { PrivateKey, Stream } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
+import { tls } from "@libp2p/tls";
 import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p, type Libp2p } from "libp2p";
@@ -134,4 +137,25 @@ export async function startRawPeer(): Promise<RawPeer> {
 export function waitForClose(stream: Stream): Promise<void> {
   if (stream.status !== "open") return Promise.resolve();
   return new Promise((resolve) => stream.addEventListener("close", () => resolve(), { once: true }));
+}
+
+/** Starts a peer with libp2p's own TLS, which offers the process's default groups. Until `stopAll` that is only X25519. */
+export async function startClassicalPeer() {
+  const groups = nodeTls.DEFAULT_ECDH_CURVE;
+  nodeTls.DEFAULT_ECDH_CURVE = "X25519";
+  const host = await createLibp2p({
+    addresses: { listen: ["/ip4/127.0.0.1/tcp/0"] },
+    transports: [tcp()],
+    connectionEncrypters: [tls()],
+    streamMuxers: [yamux(muxerOptions)],
+  });
+  closers.push(async () => {
+    nodeTls.DEFAULT_ECDH_CURVE = groups;
+    await host.stop();
+  });
+  const addresses = host.getMultiaddrs().map((address) => String(address).split("/p2p/")[0]!);
+  return {
+    address: { peer: host.peerId.toString(), addresses },
+    dial: (to: RunningNetwork) => host.dial(multiaddr(`${to.addresses[0]}/p2p/${to.self}`)),
+  };
 }

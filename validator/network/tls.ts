@@ -13,8 +13,9 @@ import type {
   StreamMuxerFactory,
 } from "@libp2p/interface";
 import { type TLSComponents, tls } from "@libp2p/tls";
-import { encodeSignatureData, toMessageStream, verifyPeerCertificate } from "@libp2p/tls/utils";
+import { encodeSignatureData, toMessageStream, toNodeDuplex, verifyPeerCertificate } from "@libp2p/tls/utils";
 import { Extension, PemConverter, X509CertificateGenerator } from "@peculiar/x509";
+import { hybridOnly } from "../../lib/net/key-exchange.ts";
 import { skipUnobservedEvents } from "./muxer.ts";
 
 /** Maximum bytes that TLS buffers before the muxer has to wait. An urgent frame waits behind at most this much. */
@@ -29,12 +30,10 @@ export function directTls(
   onHandshake: (peer: string) => void = () => {},
 ): (components: TLSComponents) => ConnectionEncrypter {
   return (components) => {
-    const plain = tls()(components);
     const certificate = createCertificate(components.privateKey);
 
     async function secure<Stream extends MessageStream>(
       connection: Stream,
-      socket: Socket,
       isServer: boolean,
       options?: SecureConnectionOptions,
     ): Promise<Secured> {
@@ -42,15 +41,18 @@ export function directTls(
       let muxer: StreamMuxerFactory | undefined;
       const settings = {
         ...(await certificate),
-        minVersion: "TLSv1.3",
+        ...hybridOnly,
         maxVersion: "TLSv1.3",
         // Certificates are self-signed, and `verifyPeerCertificate` checks the peer's.
         rejectUnauthorized: false,
         highWaterMark: writeAheadBytes,
         ALPNProtocols: [...muxers.keys(), noMuxer],
       } as const;
+      const tcp = socketOf(connection);
+      // Not the library's encrypter, which would accept a classical key exchange.
+      const socket = tcp ?? toNodeDuplex(connection);
       // The socket's timer no longer sees incoming data. Pings monitor the connection instead.
-      socket.setTimeout(0);
+      tcp?.setTimeout(0);
       const secured = isServer
         ? new TLSSocket(socket, {
             ...settings,
@@ -98,19 +100,11 @@ export function directTls(
     }
 
     return {
-      protocol: plain.protocol,
-      async secureInbound(connection, options) {
-        const socket = socketOf(connection);
-        return socket
-          ? await secure(connection, socket, true, options)
-          : await plain.secureInbound(connection, options);
-      },
+      protocol: tls()(components).protocol,
+      secureInbound: (connection, options) => secure(connection, true, options),
       async secureOutbound(connection, options) {
         if (options?.remotePeer) onHandshake(options.remotePeer.toString());
-        const socket = socketOf(connection);
-        return socket
-          ? await secure(connection, socket, false, options)
-          : await plain.secureOutbound(connection, options);
+        return await secure(connection, false, options);
       },
     };
   };

@@ -107,6 +107,7 @@ function partMessage(part: BackupPart): NonNullable<MessageInitShape<typeof Chec
         proof: encodeBlock(proof.block),
         finalization: encodeCertificate(proof.finalization),
         handovers: [...handovers],
+        seal: part.seal,
         lastFinalization: encodeCertificate(finalization),
         replayTo: BigInt(replayTo),
       };

@@ -1,5 +1,7 @@
 /** Passes every event of the driver to the metrics, the log and the settlement statistics. */
+
 import type { VoteKind } from "../../protocol/consensus/types.ts";
+import { receiptOf } from "../../protocol/ledger/receipt-codes.ts";
 import type { DriverEvent, Observer } from "../driver/service-interfaces.ts";
 import { describeStatement } from "../signing/signing-record.ts";
 import type { Recovered, Store } from "../storage/types.ts";
@@ -127,7 +129,10 @@ function observeConsensus(
   log: Log,
 ): void {
   switch (event.kind) {
+    case "vote-fallback":
+      return metrics.count("consensus_vote_fallbacks_total", {});
     case "entered-view":
+      if (event.aggregates) metrics.count("consensus_aggregated_views_total", {});
       metrics.set("consensus_blocks_in_memory", {}, event.blocks);
       metrics.set("consensus_clock_offset_seconds", {}, (event.clockOffset ?? Number.NaN) / 1000);
       return metrics.set("consensus_view", {}, event.view);
@@ -212,7 +217,10 @@ function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): vo
   }
 }
 
-type ProgressEvent = Extract<DriverEvent, { kind: `batch-${string}` | `block-${string}` | "queue" | "history" }>;
+type ProgressEvent = Extract<
+  DriverEvent,
+  { kind: `batch-${string}` | `block-${string}` | "queue" | "history" | "pending-payments" | "retained-payloads" }
+>;
 
 /** Counts batches and blocks, which are too frequent for the log. */
 function observeProgress(event: ProgressEvent, metrics: Metrics): void {
@@ -236,11 +244,30 @@ function observeProgress(event: ProgressEvent, metrics: Metrics): void {
       return metrics.count("ledger_payments_total", { result: "rejected" }, event.rejected);
     case "block-settled":
       return metrics.set("consensus_height", { state: "settled" }, event.height);
+    case "pending-payments":
+      return observePending(event, metrics);
+    case "retained-payloads":
+      metrics.set("storage_retained_payload_bytes", {}, event.bytes);
+      return metrics.set("storage_missing_payloads", {}, event.missing);
     case "history":
       metrics.set("storage_history_height", {}, event.from);
       return metrics.set("storage_history_bytes", {}, event.bytes);
     default:
       event satisfies never;
+  }
+}
+
+function observePending(
+  { counts, resolutions, calendars }: Extract<DriverEvent, { kind: "pending-payments" }>,
+  metrics: Metrics,
+): void {
+  for (const [reason, count] of Object.entries(counts)) metrics.set("ledger_pending_payments", { reason }, count);
+  for (const { code } of resolutions)
+    metrics.count("ledger_resolutions_total", { result: receiptOf(code)?.name ?? "" });
+  for (const [currency, days] of Object.entries(calendars)) {
+    const last = days.at(-1);
+    if (last && last.height === undefined)
+      metrics.set("ledger_calendar_end_timestamp_seconds", { currency }, last.closesAt / 1000);
   }
 }
 

@@ -12,6 +12,7 @@ import { finalityDocument } from "../../protocol/ledger/finality-proof.ts";
 import { createFairSemaphore } from "./concurrency-limit.ts";
 import { type Host, statusWithoutChain } from "./host-process-interface.ts";
 import type { Metrics } from "./metrics.ts";
+import { publishReputation } from "./reputation-metrics.ts";
 
 export interface HealthServer {
   readonly port: number;
@@ -97,6 +98,7 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
 }
 
 function publishStatusMetrics({ metrics, process }: HealthOptions): void {
+  publishReputation(metrics, () => process.services()?.status());
   /** Zones with a series. One that loses its last member must not stay at 1. */
   const published = new Set<string>();
   metrics.beforeScrape(() => {

@@ -12,7 +12,7 @@ export interface PublicIdentity {
   readonly blsKey: Uint8Array;
   /** ed25519, 32 bytes. */
   readonly peerKey: Uint8Array;
-  /** BLS signature, 96 bytes (`docs/reference/formats.md`, kind `possession`). */
+  /** BLS signature and seal key, 129 bytes (`docs/reference/formats.md`, kind `possession`). */
   readonly proofOfPossession: Uint8Array;
 }
 

@@ -24,6 +24,7 @@ import { parseTrustStore } from "../../lib/net/certificate-revocation.ts";
 import { coalesceUnreadChunks } from "../../lib/net/coalesce-unread-chunks.ts";
 import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { enforceKeepalive } from "../../lib/net/http2-keepalive.ts";
+import { explainKeyExchangeFailure } from "../../lib/net/key-exchange.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
 import { isLoopback, type ValidatorConfig } from "../config.ts";
 import { type Caller, callerKey, partyOf } from "./authorization.ts";
@@ -84,6 +85,8 @@ const sessionLimits = { maxSessionMemory: 64, maxSessionRejectedStreams: 10_000 
 
 /** Maximum fraction of all connections for one caller. */
 const maxCertificateFraction = 1 / 4;
+/** The room for the clients of many sites must not let one caller cause more work. */
+const maxCallerConnections = 64;
 
 /** Interval at which connections without new calls follow a change of sites, ms. */
 const sitesCheckMs = 250;
@@ -147,7 +150,10 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     sockets.add(socket);
     socket.once("close", () => sockets.delete(socket));
   });
-  const maxPerCertificate = Math.ceil(options.limits.connections * maxCertificateFraction);
+  const maxPerCertificate = Math.min(
+    maxCallerConnections,
+    Math.ceil(options.limits.connections * maxCertificateFraction),
+  );
   function admits(session: ServerHttp2Session): boolean {
     session.on("error", (error) => logRefusal(error.message));
     const client = callers.authenticate(session);
@@ -169,7 +175,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     session.once("close", () => sessions.delete(session));
     return true;
   }
-  server.on("tlsClientError", (error: Error) => logRefusal(error.message));
+  server.on("tlsClientError", (error: Error) => logRefusal(explainKeyExchangeFailure(error) ?? error.message));
   server.on("sessionError", (error) => logRefusal(error.message));
   metrics.beforeScrape(() => metrics.set("rpc_connections", {}, sessions.size));
   metrics.beforeScrape(() => metrics.set("ingress_in_flight_bytes", {}, budget.used()));

@@ -68,6 +68,15 @@ afterAll(() => server.rpc.close());
 
 const as = (issued: Partial<Issued>) => createClients(server.url, { ca: authority.cert, ...issued });
 
+test("a bank reads only its own netting groups, and an unknown state is not an empty list", async () => {
+  vi.spyOn(script.services, "netting").mockReturnValue(undefined);
+  await expect(as(gateway).settlement.getNetting({})).rejects.toMatchObject({ code: Code.Unavailable });
+  const groups = [{ name: "retail", members: [{ account: 0 }] }] as never;
+  vi.spyOn(script.services, "netting").mockReturnValue({ chainId: "00", groups, height: 1, time: 1 });
+  const responses = await Promise.all([bankA, bankB, gateway].map((each) => as(each).settlement.getNetting({})));
+  expect(responses.map((response) => response.groups.includes("retail"))).toEqual([true, false, true]);
+});
+
 /** Opens more connections with these certificates than one caller may have, so that one is refused. */
 async function connectTooOften(callers: readonly Issued[]): Promise<readonly ClientHttp2Session[]> {
   const tls = callers.map((issued) => ({ ca: authority.cert, ...issued }));

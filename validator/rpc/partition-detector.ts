@@ -1,4 +1,5 @@
 /** Turns connections and round trips of members into partition events, one for each silence beyond a bound. */
+import { pingSpreadMs } from "../network/limits.ts";
 
 type ReachabilityChange = {
   readonly kind: "unreachable" | "reachable";
@@ -36,8 +37,9 @@ export function createReachability(options: {
     },
     check: (now) => {
       const changes: ReachabilityChange[] = [];
+      const boundMs = options.unreachableAfterMs + pingSpreadMs(members.size);
       for (const [seat, member] of members) {
-        if (member.unreachable || now - member.lastContactMs <= options.unreachableAfterMs) continue;
+        if (member.unreachable || now - member.lastContactMs <= boundMs) continue;
         members.set(seat, { ...member, unreachable: true });
         changes.push({ kind: "unreachable", seat, silentMs: now - member.lastContactMs });
       }

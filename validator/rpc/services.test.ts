@@ -264,7 +264,7 @@ describe("bounds", () => {
     const { admin, settlement } = await start();
     const errors = await Promise.all([
       errorOf(settlement.getPrivate({ messages: [new Uint8Array(8_192)] })),
-      errorOf(admin.submitGovernance({ transaction: new Uint8Array(70_000) })),
+      errorOf(admin.submitGovernance({ transaction: new Uint8Array(240_000) })),
     ]);
     expect(errors.map(({ code }) => code)).toEqual([Code.InvalidArgument, Code.InvalidArgument]);
   });
@@ -357,6 +357,7 @@ describe("administration", () => {
       finalizedHeight: 5n,
       settledHeight: 4n,
       settledPayments: 1_000n,
+      standings: [{ seat: "two", score: 20, reason: "slow", demoted: true }],
       degradedRegions: ["us-east"],
       peers: [{ seat: "two", connected: false, rttMs: 1.5 }],
       settlementP50: 5,

@@ -4,14 +4,17 @@ import { createConnectTransport } from "@connectrpc/connect-node";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
-import { multipleInstitutions } from "../../protocol/codec/payment-message.ts";
+import { multipleInstitutions, resolutionLength } from "../../protocol/codec/payment-message.ts";
+import { readPending } from "../../protocol/codec/pending-payment.ts";
 import { bytesOf, someDigest } from "../../protocol/codec/testing/arbitraries.ts";
 import { epoch, height, view } from "../../protocol/consensus/types.ts";
 import { entryOutcomeLength, outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
-import { receiptCode, receiptTable } from "../../protocol/ledger/receipt-codes.ts";
+import { isReceived, receiptCode, receiptTable } from "../../protocol/ledger/receipt-codes.ts";
 import { SettledBlockSchema, SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { encodeResolutionFields } from "./resolution-encoding.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";
 import { scriptedHost, scriptedServices, startTestServer } from "./testing/servers.ts";
+import { pendingMessage } from "./to-proto.ts";
 
 const institution = fc.oneof(fc.nat(3), fc.nat(0xff_ffff));
 const entry = fc.record({
@@ -27,7 +30,7 @@ const bundle = fc.array(entry, { minLength: 1, maxLength: 8 }).map((entries) => 
     viewOf(outcomes).setUint32(entryOutcomeLength * i, each.institution, true);
     viewOf(outcomes).setUint32(
       entryOutcomeLength * i + 4,
-      each.code === 0 ? each.creditor : multipleInstitutions,
+      isReceived(each.code) || each.code === receiptCode("held") ? each.creditor : multipleInstitutions,
       true,
     );
   }
@@ -63,6 +66,21 @@ test("a bundle's entries are encoded like the messages that they stand for, in t
     );
     expect(fromBinary(SettledBlockSchema, encoded!)).toEqual(fromBinary(SettledBlockSchema, objects!));
     expect(encoded).toEqual(objects);
+  });
+  fc.assert(property);
+});
+
+test("resolutions are encoded as the library encodes them", () => {
+  const payment = fc.tuple(bytesOf(resolutionLength), fc.maxSafeNat(), fc.maxSafeNat()).map(([bytes, time, at]) => {
+    const read = readPending(bytes);
+    return { ...read, time, deadline: at, origin: { ...read.origin, height: Math.floor(at / 2) } };
+  });
+  const resolution = fc.record({ payment, code: fc.nat(40), reasonCode: fc.constantFrom("", "AC04") });
+  const property = fc.property(fc.array(resolution), (all) => {
+    const resolutions = all.map((each) => ({ ...each, payment: pendingMessage(each.payment) }));
+    expect(encodeResolutionFields(all)).toEqual(
+      toBinary(SettledBlockSchema, create(SettledBlockSchema, { resolutions })),
+    );
   });
   fc.assert(property);
 });

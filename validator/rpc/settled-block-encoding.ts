@@ -2,10 +2,12 @@
  * Converts settled blocks for the streams that report them. A block may have thousands of bundle entries. As objects of
  * the protobuf library they would cost a validator ten times as much, so they are encoded in place.
  */
+
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { copyWords, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import { multipleInstitutions } from "../../protocol/codec/payment-message.ts";
+import type { Resolution } from "../../protocol/codec/pending-payment.ts";
 import {
   entryOutcomeLength,
   isInconclusiveCode,
@@ -13,9 +15,11 @@ import {
   outcomeOffset,
   outcomesOf,
 } from "../../protocol/ledger/bundle-execution.ts";
+import { isRejection, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import { MessageOutcomeSchema, SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { SettledBlock } from "../driver/service-interfaces.ts";
+import { encodeResolutionFields } from "./resolution-encoding.ts";
 import { bytesOf, outcomeMessage } from "./to-proto.ts";
 
 /**
@@ -34,9 +38,10 @@ export function settledBlockMessage(
     block: bytesOf(block.block),
     receiptsRoot: block.receiptsRoot,
   };
-  const isWanted = ({ institution, creditors }: MessageOutcome) =>
-    wanted === undefined || wanted.has(institution) || creditors.some((each) => wanted.has(each));
-  if (!block.messages.some(({ entries }) => entries))
+  const resolutions = (block.resolutions ?? []).filter((each) => !wanted || concerns(each, wanted));
+  const isWanted = ({ institution, creditors, asked = [] }: MessageOutcome) =>
+    wanted === undefined || wanted.has(institution) || [...creditors, ...asked].some((each) => wanted.has(each));
+  if (resolutions.length === 0 && !block.messages.some(({ entries }) => entries))
     return { ...head, messages: block.messages.flatMap(outcomesOf).filter(isWanted).map(outcomeMessage) };
   const encoded = create(SettledBlockSchema, head);
   // The library writes a field that it does not know as a tag and its data, which may go on with further fields.
@@ -46,8 +51,22 @@ export function settledBlockMessage(
     const data = entries ? encodeEntries(entries, codes, wanted).subarray(1) : encodeMessage(message);
     return data.length > 0 ? [{ no: messagesField, wireType: WireType.LengthDelimited, data }] : [];
   });
+  if (resolutions.length > 0) {
+    const data = encodeResolutionFields(resolutions).subarray(1);
+    encoded.$unknown.push({
+      no: SettledBlockSchema.field.resolutions.number,
+      wireType: WireType.LengthDelimited,
+      data,
+    });
+  }
   return encoded;
 }
+
+const held = receiptCode("held");
+
+/** The receiver has not heard of a payment that was only queued or scheduled. */
+const concerns = ({ payment: { sender, receiver, reason }, code }: Resolution, wanted: ReadonlySet<number>) =>
+  wanted.has(sender) || (wanted.has(receiver) && (code === 0 || reason === held));
 
 /** Encodes the outcome of a message as the data of a field: its length and its bytes. */
 function encodeMessage(message: MessageOutcome): Uint8Array {
@@ -65,8 +84,24 @@ const settledTag = tagOf("settled", WireType.Varint);
 const rejectedTag = tagOf("rejected", WireType.Varint);
 const reasonsTag = tagOf("reasons", WireType.LengthDelimited);
 const creditorsTag = tagOf("creditors", WireType.LengthDelimited);
+const askedTag = tagOf("asked", WireType.LengthDelimited);
 /** Maximum size of an encoded entry. Below 128 bytes, its length takes one byte. */
 const maxEntryBytes = 96;
+
+/** Writes the counts and reasons of one record from byte `start` on. Returns where they end. */
+function writeCode(out: Uint8Array, start: number, code: number): number {
+  let at = start;
+  if (code === 0 || isRejection(code)) {
+    out[at++] = code === 0 ? settledTag : rejectedTag;
+    out[at++] = 1;
+  }
+  if (code !== 0) {
+    out[at++] = reasonsTag;
+    out[at++] = 1;
+    out[at++] = code;
+  }
+  return at;
+}
 
 /** Encodes each entry's outcome as one of a block's messages, as the library would, omitting fields that are zero. */
 function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: ReadonlySet<number> | undefined): Uint8Array {
@@ -99,15 +134,9 @@ function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: ReadonlyS
     }
     writeHash(messageKeyTag, entryStart + outcomeOffset.messageKey);
     writeHash(messageTag, entryStart + outcomeOffset.name);
-    out[at++] = code === 0 ? settledTag : rejectedTag;
-    out[at++] = 1;
-    if (code !== 0) {
-      out[at++] = reasonsTag;
-      out[at++] = 1;
-      out[at++] = code;
-    }
+    at = writeCode(out, at, code);
     if (creditor !== multipleInstitutions) {
-      out[at] = creditorsTag;
+      out[at] = code === held ? askedTag : creditorsTag;
       const length = at + 1;
       at += 2;
       writeVarint(creditor);

@@ -13,21 +13,26 @@ import {
   parseMessage,
   recordLength,
 } from "../../protocol/codec/payment-message.ts";
+import { secondPartLength } from "../../protocol/codec/signature.ts";
 import { height as toHeight } from "../../protocol/consensus/types.ts";
 import { readEntryOutcome } from "../../protocol/ledger/bundle-execution.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
-import { checkPaths, decodeProof } from "../../protocol/ledger/settlement-proof.ts";
 import {
   HorizonSchema,
   SubmitResponse_Outcome as Outcome,
+  PendingStatus_State,
   SettlementService,
   GetMessageResponse_State as State,
   type SubmitResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { encodeSealedRoot } from "../../protocol/seals/sealed-proof.ts";
+import type { SealServices } from "../driver/service-interfaces.ts";
 import {
   BlockPrunedError,
   type Directory,
+  type KeyUse,
   type MessageState,
+  type PendingState,
   type PrivateResult,
   type SettledBlock,
   type SubmitResult,
@@ -41,9 +46,16 @@ import type { Middleware } from "./middleware.ts";
 import { redactPayload } from "./payload-redaction.ts";
 import type { Telemetry } from "./payment-tracing.ts";
 import type { AuditPrivateAccess } from "./private-access-audit.ts";
+import { refreshBlock, refreshPayment } from "./refresh-proof.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";
 import type { Watchers } from "./stream-limits.ts";
-import { accountsMessage, directoryMessage, messageStateMessage, paymentStateMessage } from "./to-proto.ts";
+import {
+  accountsMessage,
+  directoryMessage,
+  messageStateMessage,
+  paymentStateMessage,
+  pendingMessage,
+} from "./to-proto.ts";
 
 /** The queries that validators and archivers both answer. */
 export interface ReadServices
@@ -56,12 +68,15 @@ export interface ReadServices
     | "horizon"
     | "proof"
     | "refreshProof"
+    | "refreshBlockProof"
     | "privatePayload"
     | "blockRange"
   > {
+  readonly seals?: (Pick<SealServices, "cover"> & Partial<SealServices>) | undefined;
   /** May leave out blocks that have nothing for `institution`. */
   settlements(fromHeight: number, signal: AbortSignal, institution?: number): AsyncIterable<SettledBlock>;
-  paidAt(institution: number, payments: readonly PaymentKeys[], signal?: AbortSignal): Promise<readonly number[]>;
+  paidAt(institution: number, payments: readonly PaymentKeys[], signal?: AbortSignal): Promise<readonly KeyUse[]>;
+  findPending(ids: readonly Uint8Array[], signal?: AbortSignal): Promise<readonly PendingState[]>;
   /** With the institution of each account, in either form. */
   directory(): Subjects & (Pick<Directory, "accounts"> | { readonly owners: ArrayLike<number> });
   status(): Pick<ValidatorStatus, "settledHeight">;
@@ -90,7 +105,7 @@ export interface ReadOptions {
 }
 
 /** Largest payment message in bytes (`docs/reference/formats.md`). */
-export const maxPaymentMessageBytes = messageHeaderLength + maxMessagePayments * recordLength;
+export const maxPaymentMessageBytes = messageHeaderLength + maxMessagePayments * recordLength + secondPartLength;
 /** Largest answer with private payloads in bytes, unless a single one is larger. */
 const maxPrivateResponseBytes = 4 << 20;
 /** Stands for every institution in `WatchSettlements`. */
@@ -112,7 +127,8 @@ function createAccessChecks({ services, gateways, operators }: ReadOptions) {
   const mayRead = async (context: HandlerContext, institution: number, messageKey: Uint8Array): Promise<boolean> => {
     if (isOperator(context) || actsFor(context, [institution])) return true;
     const state = await services().message(institution, messageKey);
-    return state.kind === "settled" && state.outcome !== undefined && actsFor(context, state.outcome.creditors);
+    const { creditors = [], asked = [] } = (state.kind === "settled" && state.outcome) || {};
+    return actsFor(context, [...creditors, ...asked]);
   };
   /** Returns a bundle's state to callers that may submit it. For others it does not exist. */
   const readBundle = async (context: HandlerContext, hash: Uint8Array): Promise<MessageState> => {
@@ -126,6 +142,7 @@ function createAccessChecks({ services, gateways, operators }: ReadOptions) {
   /** Returns a payment's state. Throws PERMISSION_DENIED if the caller may not read its message. */
   const readPayment = async (context: HandlerContext, institution: number, keys: PaymentKeys) => {
     const state = await services().payment(institution, keys);
+    if ("pending" in state && state.pending && actsFor(context, [state.pending.receiver])) return state;
     if (!(await mayRead(context, institution, state.kind === "unknown" ? new Uint8Array(32) : state.messageKey)))
       throw forbidden("read this payment");
     return state;
@@ -168,6 +185,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
   );
 
   routeReads(router, options);
+  routeListPending(router, options);
 
   router.rpc(
     SettlementService.method.getDirectory,
@@ -225,6 +243,7 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
   );
 
   routeLookups(router, options);
+  routeFindPending(router, options);
   routeProofs(router, options);
   routePrivatePayloads(router, options);
   routeRanges(router, options);
@@ -261,24 +280,17 @@ function routePrivatePayloads(router: ConnectRouter, options: ReadOptions): void
   );
 }
 
-function routeRanges(
-  router: ConnectRouter,
-  { services, calls, readers, operators, gateways, archivers = [] }: ReadOptions,
-): void {
+function routeRanges(router: ConnectRouter, options: ReadOptions): void {
+  const { services, calls } = options;
   router.rpc(
     SettlementService.method.getBlockRange,
-    calls.unary(async ({ fromHeight, fromEpoch, knownDirectory }, context) => {
-      const caller = context.values.get(callerKey);
-      if (
-        !mayOperate(caller, [...readers, ...operators, ...gateways]) &&
-        archiverZoneOf(caller, archivers) === undefined
-      )
-        throw forbidden("read block ranges");
+    calls.unary(async ({ fromHeight, fromEpoch, knownDirectory, withEarlierGeneses, balances }, context) => {
+      requireRangeReader(options, context);
       requireProtobuf(context);
       if (fromHeight === 0n) throw invalid("from_height", "must be at least 1");
       const query = { first: safeNumber("from_height", fromHeight), fromEpoch: safeNumber("from_epoch", fromEpoch) };
       try {
-        return (await services().blockRange({ ...query, knownDirectory })) ?? {};
+        return (await services().blockRange({ ...query, knownDirectory, withEarlierGeneses, balances })) ?? {};
       } catch (error) {
         throw error instanceof BlockPrunedError ? outOfRange(error) : error;
       }
@@ -338,10 +350,70 @@ function routeLookups(router: ConnectRouter, options: ReadOptions): void {
         // In this order, a payment that is executed meanwhile is found by one of the two searches.
         const pending = withPending ? [...(await services().pending(institution, payments, context.signal))] : [];
         if (context.signal.aborted) throw callerGone();
-        const heights = await services().paidAt(institution, payments, context.signal);
-        return { heights: heights.map(BigInt), pending, settledHeight: BigInt(services().status().settledHeight) };
+        const uses = await services().paidAt(institution, payments, context.signal);
+        return {
+          heights: uses.map(({ height }) => BigInt(height)),
+          pending: pending.map((waits, i) => waits || uses[i]?.pendingId !== undefined),
+          pendingIds: uses.some((use) => use.pendingId) ? uses.map((use) => use.pendingId ?? new Uint8Array(0)) : [],
+          settledHeight: BigInt(services().status().settledHeight),
+        };
       }),
     ),
+  );
+}
+
+/** An id cannot be guessed, so a caller that has one may read its result. Only the parties get the payment. */
+function routeFindPending(router: ConnectRouter, options: ReadOptions): void {
+  const { services, calls } = options;
+  const { actsFor, isOperator } = createAccessChecks(options);
+  const toStatus = (context: HandlerContext, found: PendingState) => {
+    if (found.kind === "unknown") return { state: PendingStatus_State.UNKNOWN };
+    if (found.kind === "resolved")
+      return {
+        state: PendingStatus_State.RESOLVED,
+        height: BigInt(found.height),
+        code: found.code,
+        reasonCode: found.reasonCode,
+      };
+    const { payment } = found;
+    const isParty = payment && (isOperator(context) || actsFor(context, [payment.sender, payment.receiver]));
+    return { state: PendingStatus_State.PENDING, ...(isParty && { payment: pendingMessage(payment) }) };
+  };
+  router.rpc(
+    SettlementService.method.findPending,
+    calls.unary(({ ids }, context) =>
+      withHorizon(services, async () => {
+        if (ids.length > maxMessagePayments) throw invalid("ids", `must be at most ${maxMessagePayments}`);
+        for (const id of ids) requireLength("ids", id, 16);
+        const settledHeight = BigInt(services().status().settledHeight);
+        const found = await services().findPending(ids, context.signal);
+        return { statuses: found.map((each) => toStatus(context, each)), settledHeight };
+      }),
+    ),
+  );
+}
+
+const maxPageSize = 1_000;
+
+function routeListPending(router: ConnectRouter, options: SettlementOptions): void {
+  const { services, calls } = options;
+  const { actsFor, isOperator } = createAccessChecks(options);
+  router.rpc(
+    SettlementService.method.listPending,
+    calls.unary(({ institution, pageToken, pageSize, toDecide, underReview }, context) => {
+      if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read these payments");
+      if (!/^(\d{1,16}\.\d{1,6})?$/.test(pageToken)) throw invalid("page_token", "is not that of an earlier page");
+      const [height = 0, position = 0] = pageToken.split(".").map(Number);
+      const size = Math.min(pageSize || maxPageSize, maxPageSize);
+      const filter = underReview ? "under-review" : toDecide ? "to-decide" : "all";
+      const found = services().listPending(institution, { from: { height, position }, count: size + 1, filter });
+      const next = found[size];
+      return {
+        payments: found.slice(0, size).map(pendingMessage),
+        nextPageToken: next ? `${next.origin.height}.${next.position}` : "",
+        settledHeight: BigInt(services().status().settledHeight),
+      };
+    }),
   );
 }
 
@@ -368,6 +440,15 @@ function parseKeyPairs(keys: Uint8Array): readonly PaymentKeys[] {
   return Array.from({ length: keys.length / 32 }, (_, i) => ({ uetr: keyAt(32 * i), reference: keyAt(32 * i + 16) }));
 }
 
+function requireRangeReader(
+  { readers, operators, gateways, archivers = [] }: ReadOptions,
+  context: HandlerContext,
+): void {
+  const caller = context.values.get(callerKey);
+  if (!mayOperate(caller, [...readers, ...operators, ...gateways]) && archiverZoneOf(caller, archivers) === undefined)
+    throw forbidden("read block ranges");
+}
+
 function routeProofs(router: ConnectRouter, options: ReadOptions): void {
   const { services } = options;
   const { unary } = options.calls;
@@ -389,13 +470,21 @@ function routeProofs(router: ConnectRouter, options: ReadOptions): void {
   router.rpc(
     SettlementService.method.refreshProof,
     unary(async (request) => {
-      const saved = decodeProof(request.proof);
-      if (saved.kind === "refused") throw invalid("proof", saved.error.reason);
-      const broken = checkPaths(saved.value);
-      if (broken !== undefined) throw invalid("proof", broken);
-      const proof = await services().refreshProof(saved.value, safeNumber("from_epoch", request.fromEpoch));
-      if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
-      return { proof: proof.bytes };
+      const query = { ...request, from: safeNumber("from_epoch", request.fromEpoch) };
+      const height = safeNumber("height", request.height);
+      return height === 0 ? refreshPayment(services(), query) : refreshBlock(services(), query, height);
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.getSeal,
+    unary(({ fromEpoch, knownDirectory }, context) => {
+      requireProtobuf(context);
+      if (knownDirectory.length > 0) requireRangeReader(options, context);
+      const root = services().seals?.newest?.(safeNumber("from_epoch", fromEpoch));
+      if (!root) return {};
+      const isKnown = knownDirectory.length === 0 || Buffer.compare(knownDirectory, root.directory.leaf) === 0;
+      return { sealedRoot: encodeSealedRoot(root), ...(!isKnown && { directory: root.directory.bytes }) };
     }),
   );
 }

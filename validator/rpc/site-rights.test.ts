@@ -77,18 +77,23 @@ const limited: Readonly<Record<string, object>> = {
   getPayment: { uetr },
   getReceivedPayment: { uetr },
   findPayments: {},
+  listPending: {},
   getProof: { uetr },
   getPrivate: { messages: [new Uint8Array(32).fill(2)] },
   getAccounts: {},
 };
 const open = [
   "refreshProof",
+  "getSeal",
+  "findPending",
   "getDirectory",
   "getStatus",
   "watchStatus",
   "getIdentity",
   "getChainReport",
   "submitGovernance",
+  "getNetting",
+  "submitNetting",
 ];
 
 test.each(["CN=operator", "C=DE, O=Bank A, CN=gateway"])(
@@ -99,7 +104,7 @@ test.each(["CN=operator", "C=DE, O=Bank A, CN=gateway"])(
     for (const { localName } of [...SettlementService.methods, ...AdminService.methods]) {
       const request = limited[localName] ?? { transaction: Uint8Array.of(1, 2) };
       const outcomes = await Promise.all(clients.map((client) => outcomeOf(Object(client)[localName](request))));
-      const allowed = localName === "refreshProof" ? "InvalidArgument" : "ok";
+      const allowed = ["refreshProof", "submitNetting"].includes(localName) ? "InvalidArgument" : "ok";
       const denied = localName === "getPrivate" ? "NotFound" : "PermissionDenied";
       const expected = open.includes(localName)
         ? [allowed, allowed]

@@ -1,5 +1,6 @@
 /** Serves all services of one validator on one port. */
 
+import { maxGovernanceBytes } from "../../protocol/codec/block.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import type { ValidatorConfig } from "../config.ts";
 import { type AdminOptions, routeAdmin } from "./admin-service.ts";
@@ -13,6 +14,7 @@ import { shedSubmission } from "./load-shedding.ts";
 import type { Log } from "./logging.ts";
 import type { Metrics } from "./metrics.ts";
 import { createMiddleware } from "./middleware.ts";
+import { routeNetting } from "./netting-service.ts";
 import type { Telemetry } from "./payment-tracing.ts";
 import { createPrivateAccessAudit } from "./private-access-audit.ts";
 import { maxPaymentMessageBytes, routeSettlement } from "./settlement-service.ts";
@@ -33,7 +35,6 @@ export interface RpcOptions {
 /** Bytes that field tags, lengths and a traceparent add to a submission. */
 const framingBytes = 1_024;
 const maxGenesisBytes = 8 << 20;
-const maxGovernanceBytes = 64 << 10;
 const maxStatePartBytes = (1 << 20) + 1_024;
 const defaultMaxRequestBytes = 4 << 10;
 
@@ -54,8 +55,10 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     ReadPrivatePayloads: 4 << 20,
     ReportArchive: 4 << 20,
     FindPayments: 32 * maxMessagePayments + framingBytes,
+    FindPending: 18 * maxMessagePayments + framingBytes,
     ProvideGenesis: maxGenesisBytes,
     SubmitGovernance: maxGovernanceBytes,
+    SubmitNetting: 128 << 10,
     ProvideState: maxStatePartBytes,
   };
   return startRpcServer({
@@ -83,6 +86,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
         auditAccess,
         ...roles,
       });
+      routeNetting(router, { services: () => requireServices(host), calls, ...roles });
       routeArchive(router, { host, calls, readers: archivers }, auditAccess);
       routeBackup(router, { host, calls, readers: [...operators, ...backups] }, archivers);
       const { settlementLatency, release } = options;

@@ -16,6 +16,8 @@ export interface Watchers {
 
 /** Maximum fraction of all slots for one caller. */
 const maxCertificateFraction = 1 / 4;
+/** The room for the clients of many sites must not let one caller cause more work. */
+const maxCallerStreams = 128;
 /** Maximum unread messages of one caller, including bundle entries: those of two of the largest blocks. */
 const maxUnreadMessages = 1 << 17;
 
@@ -30,7 +32,7 @@ export function createWatchers(limit: number): Watchers {
       if (open.size >= limit) throw retryLater(Code.ResourceExhausted, `${limit} watchers are open already`, 1_000);
       // A site's share shrinks with the free slots, so that several sites together cannot take them all.
       const share = siteOf(caller) ? (limit - open.size + own.length) * maxCertificateFraction : maxPerCertificate;
-      if (own.length >= share)
+      if (own.length >= share || own.length >= maxCallerStreams)
         throw retryLater(Code.ResourceExhausted, `${own.length} of your watchers are open already`, 1_000);
       const slot = { ...caller };
       open.add(slot);

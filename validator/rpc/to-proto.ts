@@ -1,8 +1,11 @@
 /** Converts the driver's values to protobuf messages. */
+
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { encodeHeader } from "../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
+import { idOf, type PendingPayment } from "../../protocol/codec/pending-payment.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
+import { countRejected } from "../../protocol/ledger/receipt-tree.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import {
   type GetAccountsResponseSchema,
@@ -12,8 +15,10 @@ import {
   type GetPaymentResponseSchema,
   type GetStatusResponseSchema,
   type MessageOutcomeSchema,
+  type PendingPaymentSchema,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { recordBytes } from "../driver/queries/pending-queries.ts";
 import type {
   AccountStates,
   ChainReport,
@@ -28,16 +33,32 @@ export function bytesOf(digest: Digest): Uint8Array {
 }
 
 export function outcomeMessage(outcome: MessageOutcome): MessageInitShape<typeof MessageOutcomeSchema> {
-  const rejected = outcome.payments - outcome.settled;
+  const isAllSettled = outcome.settled === outcome.payments;
   return {
     institution: outcome.institution,
     messageKey: outcome.messageKey,
     message: outcome.messageHash,
     settled: outcome.settled,
-    rejected,
-    // If nothing was rejected, the count says as much as a thousand zero bytes.
-    reasons: rejected === 0 ? new Uint8Array() : outcome.codes,
+    rejected: isAllSettled ? 0 : countRejected(outcome.codes),
+    // If all settled, the count says as much as a thousand zero bytes.
+    reasons: isAllSettled ? new Uint8Array() : outcome.codes,
     creditors: [...outcome.creditors],
+    asked: [...(outcome.asked ?? [])],
+  };
+}
+
+export function pendingMessage(payment: PendingPayment): MessageInitShape<typeof PendingPaymentSchema> {
+  const { sender, receiver, messageKey, origin, reason } = payment;
+  const numbers = { height: BigInt(origin.height), deadline: BigInt(payment.deadline), time: BigInt(payment.time) };
+  return {
+    id: idOf(payment),
+    record: recordBytes(payment),
+    sender,
+    receiver,
+    messageKey,
+    reason,
+    ...origin,
+    ...numbers,
   };
 }
 
@@ -62,10 +83,20 @@ export function messageStateMessage(state: MessageState): MessageInitShape<typeo
 export function paymentStateMessage(state: PaymentState): MessageInitShape<typeof GetPaymentResponseSchema> {
   if (state.kind === "unknown") return { state: State.UNKNOWN };
   const { messageKey, record } = state;
-  if (state.kind === "pending") return { state: State.PENDING, messageKey, record };
+  const pending = state.kind !== "ordered" && state.pending && { pending: pendingMessage(state.pending) };
+  if (state.kind === "pending")
+    return { state: State.PENDING, reason: state.pending?.reason ?? 0, messageKey, record, ...pending };
   const height = BigInt(state.height);
   if (state.kind === "ordered") return { state: State.ORDERED, height, messageKey, record };
-  return { state: State.SETTLED, height, reason: state.code, messageKey, record };
+  return {
+    state: State.SETTLED,
+    height,
+    reason: state.code,
+    reasonCode: state.reasonCode ?? "",
+    messageKey,
+    record,
+    ...pending,
+  };
 }
 
 export function directoryMessage(directory: Directory): MessageInitShape<typeof GetDirectoryResponseSchema> {
@@ -75,10 +106,21 @@ export function directoryMessage(directory: Directory): MessageInitShape<typeof 
     institutions: directory.institutions.map(({ delegate, ...institution }) => ({
       ...institution,
       reachableParties: [...institution.reachableParties],
-      ...(delegate && { delegate: { key: delegate.key, limits: [...delegate.limits] } }),
+      ...(delegate && { delegate: { ...delegate, limits: [...delegate.limits] } }),
     })),
-    accounts: directory.accounts.map(({ index, institution, currency }) => ({ index, institution, currency })),
+    accounts: directory.accounts.map(({ balance: _, debitCap: __, ...account }) => account),
+    calendars: Object.entries(directory.calendars ?? {})
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([currency, days]) => ({
+        currency,
+        days: days.map(({ date, closesAt, height = 0 }) => ({
+          date,
+          closesAt: BigInt(closesAt),
+          height: BigInt(height),
+        })),
+      })),
     zones: [...directory.zones],
+    nettingMembers: [...new Set(directory.nettingMembers)],
     expiryWindow: BigInt(directory.expiryWindow),
     duplicateWindow: BigInt(directory.duplicateWindow),
     members: directory.members.map((member) => ({ ...member, power: BigInt(member.power), zones: [...member.zones] })),
@@ -94,6 +136,7 @@ export function accountsMessage(states: AccountStates): MessageInitShape<typeof 
     time: BigInt(time),
     accounts: accounts.map(({ paymentLimit, dayLimit, ...account }) => ({
       ...account,
+      available: account.balance + account.debitCap - account.held,
       ...(paymentLimit !== undefined && { paymentLimit }),
       ...(dayLimit !== undefined && { dayLimit }),
     })),
@@ -148,6 +191,7 @@ export function statusMessage(
     notReady: status.notReady,
     queuedPayments: status.queuedPayments,
     settledPayments: BigInt(status.settledPayments),
+    standings: status.standings.map(({ id, ...standing }) => ({ seat: id, ...standing })),
     degradedRegions: [...status.degradedRegions],
     zones: [...status.zones],
     peers: status.peers.map((peer) => ({ ...peer, dialErrors: [...(peer.dialErrors ?? [])] })),

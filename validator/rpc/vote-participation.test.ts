@@ -54,3 +54,12 @@ test("an epoch brings its own members and counts its views anew", () => {
   expect(track({ kind: "epoch", epoch: 1, powers: [1, 1], others: ["cyd"] })).toEqual([]);
   expect([enters(1), enters(1 + evaluationDelayViews)].flatMap(track)).toEqual([{ member: "cyd", outcome: "missed" }]);
 });
+
+test("with aggregators, a member misses only views whose votes this validator collects", () => {
+  const track = createParticipationTracker(["b"]);
+  const closed = Array.from({ length: 40 }, (_, i) => {
+    const event = { kind: "entered-view", view: i + 1, leader: 0, blocks: 0, aggregates: i === 5 };
+    return track({ kind: "consensus", event } as DriverEvent);
+  });
+  expect(closed.flat()).toEqual([{ member: "b", outcome: "missed" }]);
+});

@@ -1,7 +1,7 @@
 /**
  * Derives each other member's participation in each view from its votes, because a member cannot itself report whether
  * it voted in time. A view is evaluated some views later, so that votes from distant regions still count. Memory is
- * bounded by a fixed number of views.
+ * bounded by a fixed number of views. With aggregators, only the views in which this validator is one are evaluated.
  */
 import type { DriverEvent } from "../driver/service-interfaces.ts";
 
@@ -23,9 +23,13 @@ export function createParticipationTracker(expected: readonly string[]): (event:
   /** Votes by member, in each view that is not evaluated yet. */
   const views = new Map<number, Map<string, Exclude<ViewOutcome, "missed">>>();
 
-  function enter(view: number): readonly MemberView[] {
+  function enter(view: number, aggregates: boolean | undefined): readonly MemberView[] {
+    const before = newest;
     newest = Math.max(newest, view);
-    if (!views.has(view)) views.set(view, new Map());
+    // Views that this validator skipped, or whose votes go elsewhere, hold only the few votes that were sent to all.
+    if (aggregates !== undefined) for (const each of views.keys()) if (each > before && each < view) views.delete(each);
+    if (aggregates === false) views.delete(view);
+    else if (!views.has(view)) views.set(view, new Map());
     const closed: MemberView[] = [];
     for (const [past, votes] of views) {
       if (past > newest - evaluationDelayViews) continue;
@@ -48,7 +52,7 @@ export function createParticipationTracker(expected: readonly string[]): (event:
         return [];
       }
       case "consensus":
-        return event.event.kind === "entered-view" ? enter(event.event.view) : [];
+        return event.event.kind === "entered-view" ? enter(event.event.view, event.event.aggregates) : [];
       case "epoch":
         // Views count from 1 again.
         views.clear();

@@ -4,6 +4,7 @@
  * (docs/internals/double-sign-protection.md).
  */
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import { concat } from "../../protocol/codec/binary-reader-writer.ts";
 import type {
   Ballot,
   Block,
@@ -20,6 +21,7 @@ import type { BlsSigner, MemberKeys } from "../../protocol/crypto/bls.ts";
 import { signProposal, verifyProposal } from "../../protocol/crypto/proposal-verification.ts";
 import type { Signers } from "../../protocol/crypto/quorum-certificate-verification.ts";
 import { signAttestation } from "../../protocol/crypto/zone-certificate.ts";
+import { sealDigest } from "../../protocol/seals/seal.ts";
 import {
   evaluateStatement,
   type Floor,
@@ -60,6 +62,8 @@ export interface SigningGuard {
   reveal: BlsSigner["signReveal"];
   /** Attests a zone's batch, which contradicts nothing; undefined if the guard is closed. */
   attest(chainId: Digest, batch: Digest): Uint8Array | undefined;
+  /** Returns the seal's public key and its signature of a settled header; undefined if the guard is closed. */
+  seal(header: Block["header"]): Uint8Array | undefined;
   /** Refuses everything below the newest final block from now on. */
   finalized(floor: Floor): void;
   isOver(statement: Statement): boolean;
@@ -86,7 +90,7 @@ const proposalOf = ({ block: { hash, header } }: Omit<Proposal, "signature">): S
 const anyRules = { isAdmissibleInBlock: () => true };
 
 export function createSigningGuard(signers: Signers, log: DurableStatements): SigningGuard {
-  const { bls, peer } = signers;
+  const { bls, peer, seal } = signers;
   const newest = log.finalized?.block.header;
   let record = restoreSigningRecord(newest, [...log.ballots, ...log.proposals.map(proposalOf)]);
   /** The part of the record that is durable. A statement's signature is asked for only once it is. */
@@ -127,6 +131,7 @@ export function createSigningGuard(signers: Signers, log: DurableStatements): Si
       }),
     reveal: bls.signReveal,
     attest: (chainId, batch) => (closed ? undefined : signAttestation(peer, chainId, batch)),
+    seal: (header) => (closed || !seal ? undefined : concat(seal.publicKey, seal.sign(sealDigest(header)))),
     finalized(floor) {
       record = withFinalized(record, floor);
       durable = withFinalized(durable, floor);

@@ -20,12 +20,15 @@ export function createByzantineNetwork(
 ): Network {
   const { names } = environment;
   const encoded = (message: Gossip | Uint8Array) => (message instanceof Uint8Array ? message : encodeGossip(message));
+  /** Recipients of the driver's message that the strategy is handling; undefined for all. */
+  let recipients: readonly PeerName[] | undefined;
+  const deliver = (bytes: Uint8Array) => (recipients ? port.send(recipients, bytes) : port.broadcast(bytes));
   const { onSend, onReceive, onRequest, refuse, onReply } = strategy.misbehave({
     ...environment,
-    broadcast: (message) => port.broadcast(encoded(message)),
+    broadcast: (message) => deliver(encoded(message)),
     send(to, message) {
       const name = names[to];
-      if (name !== undefined) port.send(name, encoded(message));
+      if (name !== undefined) port.send([name], encoded(message));
     },
     push(to, batch) {
       const name = names[to];
@@ -33,13 +36,17 @@ export function createByzantineNetwork(
     },
   });
   const seatOf = (name: PeerName) => names.indexOf(name) as SeatIndex;
+  function send(peers: readonly PeerName[] | undefined, bytes: Uint8Array): void {
+    const decoded = decodeGossip(bytes);
+    recipients = peers;
+    if (onSend && decoded.kind === "ok") onSend(decoded.value, bytes);
+    else deliver(bytes);
+    recipients = undefined;
+  }
   return {
     ...port,
-    broadcast(bytes) {
-      const decoded = decodeGossip(bytes);
-      if (onSend && decoded.kind === "ok") onSend(decoded.value, bytes);
-      else port.broadcast(bytes);
-    },
+    send,
+    broadcast: (bytes) => send(undefined, bytes),
     onBroadcast: (handler) =>
       port.onBroadcast((from, bytes) => {
         const decoded = onReceive && decodeGossip(bytes);

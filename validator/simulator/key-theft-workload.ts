@@ -83,7 +83,7 @@ function requestsOfThief({ swarm }: HostileWorld, node: number): readonly (() =>
       : { kind: "rotate-institution", bic, currentKey, key: keyNamed("next"), overlapSeconds: 86_400 };
   const ofOperator = (): ActionDocument =>
     random() < 0.3
-      ? { kind: "set-seats", site: "site-1", members: [] }
+      ? { kind: "set-seats", site: "site-1", remove: [swarm.chain.genesis.members[1]?.id ?? ""] }
       : { kind: "set-site-profile", site: "site-1", profile: { protocolVersion: 2 + epoch } };
   return [
     () => asInstitution(chainId, bank, ofBank()),

@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 import { createAttackTally } from "./attack-tally.ts";
 import { runMutants, selectMutants } from "./mutants/run.ts";
 import { type RunOptions, runSeed, type SeedResult } from "./run-seed.ts";
-import { strategies } from "./strategies/all.ts";
+import { allStrategies } from "./strategies/all.ts";
 import { runInWorkers, serveSeeds } from "./workers.ts";
 
 const help = `npm run simulate -- [--seeds N] [--from K] [--workers N] [--strategy NAME]…
@@ -19,8 +19,9 @@ npm run simulate -- --mutants [--only TEXT]… [--workers N]
   --seed S         replay one run and print its log: who was faulty and how, what went wrong, which rule was broken
   --everything     with --seed: the log has every message and every block
   --strategy NAME  faulty members play these, in this order, instead of what the seed draws:
-                   ${strategies.map(({ name }) => name).join(", ")}
+                   ${allStrategies.map(({ name }) => name).join(", ")}
   --members N      with this many members, instead of 4, 5 or 7 as the seed draws
+  --large          with 17 to 50 members, among them lying and silent aggregators
   --mutants        break the protocol on purpose in copies of the source: each mutant has to be caught
   --only TEXT      with --mutants: those whose name, scenario or test file contains TEXT
 
@@ -36,6 +37,7 @@ const { values } = parseArgs({
     workers: { type: "string", default: String(availableParallelism()) },
     strategy: { type: "string", multiple: true },
     members: { type: "string" },
+    large: { type: "boolean", default: false },
     mutants: { type: "boolean", default: false },
     only: { type: "string", multiple: true, default: [] },
     everything: { type: "boolean", default: false },
@@ -56,10 +58,11 @@ function parseInteger(name: string, text: string, min: number): number {
 }
 
 for (const name of values.strategy ?? [])
-  if (!strategies.some((known) => known.name === name)) refuse(`there is no strategy ${name}`);
+  if (!allStrategies.some((known) => known.name === name)) refuse(`there is no strategy ${name}`);
 const options: RunOptions = {
   ...(values.strategy ? { strategies: values.strategy } : {}),
   ...(values.members === undefined ? {} : { members: parseInteger("members", values.members, 4) }),
+  large: values.large,
   everything: values.everything,
 };
 
@@ -67,7 +70,7 @@ const options: RunOptions = {
 function replayCommand(seed: number): string {
   const chosen = (values.strategy ?? []).map((name) => ` --strategy ${name}`).join("");
   const members = values.members === undefined ? "" : ` --members ${values.members}`;
-  return `npm run simulate -- --seed ${seed}${chosen}${members}`;
+  return `npm run simulate -- --seed ${seed}${chosen}${members}${values.large ? " --large" : ""}`;
 }
 
 async function runOne(seed: number): Promise<never> {

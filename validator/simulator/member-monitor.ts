@@ -1,8 +1,10 @@
 /** Records what correct members execute, settle and keep, according to their own services. */
+
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
+import type { SettledBlock } from "../driver/service-interfaces.ts";
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import type { SigningGuard } from "../signing/double-sign-guard.ts";
 import { type DurabilityTracker, listPrivateMessages } from "./durability-tracker.ts";
@@ -79,16 +81,7 @@ export function createMemberMonitor(options: MemberMonitorOptions) {
           from = block.height + 1;
           recordedHeights.set(node, block.height);
           // A block without messages is recorded too: it may have batches, and then the checker waits for it to settle.
-          recorder.record({
-            kind: "settled",
-            node,
-            height: block.height,
-            receipts: toHex(block.receiptsRoot),
-            messages: block.messages.flatMap(outcomesOf).map(({ messageHash: hash, codes }) => ({
-              hash: toHex(hash),
-              codes: [...codes],
-            })),
-          });
+          recorder.record({ kind: "settled", node, ...describeBlock(block) });
         }
         return;
       } catch (error) {
@@ -156,3 +149,17 @@ export function checkPayloadStored(swarm: Swarm, recorder: Recorder, node: numbe
       if (!store.hasBatch(batch)) recorder.record({ kind: "payload-missing", node, block: hash, batch });
   }
 }
+
+const describeBlock = ({ height, time, receiptsRoot, messages, resolutions = [] }: SettledBlock) => ({
+  height,
+  time,
+  receipts: toHex(receiptsRoot),
+  messages: messages
+    .flatMap(outcomesOf)
+    .map(({ messageHash, codes }) => ({ hash: toHex(messageHash), codes: [...codes] })),
+  resolutions: resolutions.map(({ payment: { origin }, code }) => ({
+    hash: toHex(origin.message),
+    index: origin.index,
+    code,
+  })),
+});

@@ -66,8 +66,8 @@ export async function passDays(world: HostileWorld, boundMs: number): Promise<Vi
 async function findLost({ swarm }: HostileWorld, node: number, paid: readonly Paid[]): Promise<Paid | undefined> {
   const { paidAt, horizon } = swarm.driver(node).services;
   for (const each of paid) {
-    const heights = await paidAt(0, [{ uetr: swarm.uetr(each.id, 0) }, { reference: swarm.reference(each.id, 0) }]);
-    if (heights.includes(0) && isRemembered(each.valueDate, horizon().forgottenUntil)) return each;
+    const uses = await paidAt(0, [{ uetr: swarm.uetr(each.id, 0) }, { reference: swarm.reference(each.id, 0) }]);
+    if (uses.some(({ height }) => height === 0) && isRemembered(each.valueDate, horizon().forgottenUntil)) return each;
   }
   return undefined;
 }

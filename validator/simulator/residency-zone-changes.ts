@@ -15,8 +15,8 @@ export function createZoneMoves({ swarm, scenario, correct, isUp, log }: Hostile
     const services = swarm.nodes[correct.find(isUp) ?? 0]?.driver?.services;
     if (!services || (pending && (await services.submitGovernance(pending)).kind === "accepted")) return;
     const zone = drawZone(scenario, swarm.world.random);
-    const members = swarm.chain.genesis.members.map((member, seat) => ({
-      ...member,
+    const members = swarm.chain.genesis.members.map(({ id }, seat) => ({
+      id,
       zones: zone.includes(seat) ? [zoneName] : [],
     }));
     // A small set has only one possible zone, and then no transaction would end an epoch for this strategy to replay.

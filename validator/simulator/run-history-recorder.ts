@@ -137,7 +137,7 @@ export function createRecorder(
         ...signers,
         signBallot(config, ballot) {
           const signature = signers.signBallot(config, ballot);
-          if ("region" in ballot) return signature;
+          if ("regions" in ballot) return signature;
           const bySeat = genuine.get(ballotKey(ballot)) ?? new Map<SeatIndex, string>();
           genuine.set(ballotKey(ballot), bySeat.set(seat, toHex(signature)));
           return signature;
@@ -150,6 +150,11 @@ export function createRecorder(
         if (!alive()) return;
         recordSent(node, bytes);
         port.broadcast(bytes);
+      },
+      send(peers, bytes) {
+        if (!alive()) return;
+        recordSent(node, bytes);
+        port.send(peers, bytes);
       },
       onBroadcast: (handler) =>
         port.onBroadcast((from, bytes) => {

@@ -39,6 +39,10 @@ export type Fact = { readonly at: number } & (
       readonly height: number;
       readonly receipts: string;
       readonly messages: readonly SettledMessage[];
+      /** The block's time, ms since the Unix epoch. */
+      readonly time?: number;
+      /** Pending payments that it ended, by their message and their number in it. */
+      readonly resolutions?: readonly { readonly hash: string; readonly index: number; readonly code: number }[];
     }
   /** The member answered `accepted` for the message. */
   | { readonly kind: "acknowledged"; readonly node: number; readonly message: string }
@@ -130,6 +134,12 @@ export interface Violation {
   readonly rule: string;
   readonly detail: string;
   readonly at: number;
+}
+
+/** Returns each settled block once, ascending. */
+export function settledBlocks(facts: readonly Fact[]) {
+  const blocks = new Map(facts.filter((fact) => fact.kind === "settled").map((fact) => [fact.height, fact]));
+  return [...blocks.values()].sort((a, b) => a.height - b.height);
 }
 
 export const shortHash = (hash: string): string => hash.slice(0, 8);

@@ -12,6 +12,7 @@ import { checkAll, checkSafety } from "./checkers/all.ts";
 import { healAll, injectFault, makeDiskFlaky } from "./fault-injection.ts";
 import { createKeyTheft, type KeyTheft } from "./key-theft-workload.ts";
 import { passDays, resendOf } from "./passing-days.ts";
+import { createPendingWorkload } from "./pending-workload.ts";
 import { checkPrivateDelivery, createZoneMoves } from "./residency-zone-changes.ts";
 import type { History, Violation } from "./run-history-types.ts";
 import { createTrace } from "./run-log.ts";
@@ -98,10 +99,12 @@ async function runFaultPhase(world: HostileWorld, theft: KeyTheft | undefined): 
   if (scenario.aged) await ageChain(world);
   if (scenario.flakyDisk) makeDiskFlaky(world);
   const moveZone = createZoneMoves(world);
+  const submitPending = createPendingWorkload(world);
   const ownersWork = createOwnerWorkload(world);
   for (const [index, node] of swarm.nodes.entries()) node.syncDelay = scenario.syncDelays[index] ?? 0;
   for (let round = 0; round < scenario.rounds && !world.violation(); round++) {
     submitLoad(world, round);
+    if (scenario.pending) submitPending(round);
     for (const { store } of swarm.nodes) store?.trail?.publish().catch(() => {});
     if (random() < 0.8) injectFault(world);
     // The checker finds the revocations by their nonces, which zone moves use too.

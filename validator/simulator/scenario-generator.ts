@@ -2,12 +2,14 @@
  * The scenario of a seed, drawn before anything runs: the validator set, the faulty members and their strategies,
  * clocks, disks, parameters.
  */
+
 import { createRandom } from "../../lib/random.ts";
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import { faultPower } from "./epoch-voting-power.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
-import { strategies } from "./strategies/all.ts";
+import { allStrategies, strategies, votingStrategies } from "./strategies/all.ts";
+import { aggregatorStrategies } from "./strategies/faulty-aggregators.ts";
 import { payloadWithholding } from "./strategies/payload-withholding.ts";
 import type { Strategy } from "./strategies/strategy.ts";
 import { zoneBlocking } from "./strategies/zone-blocking.ts";
@@ -44,6 +46,8 @@ export interface Scenario {
   readonly owned: boolean;
   /** True if keys are stolen, and revoked during the faults (`key-theft-workload.ts`). */
   readonly theft: boolean;
+  /** True if payments are also held, queued and scheduled (`pending-workload.ts`). */
+  readonly pending: boolean;
   /** True if members keep audit trails. */
   readonly trails: boolean;
   /** True if a disk fails for moments at random writes during the hostile phase: the newcomer's, if there is one. */
@@ -55,6 +59,8 @@ export interface ScenarioOptions {
   /** Names of the faulty members' strategies, as many as fit into F power. Absent: they are drawn. */
   readonly strategies?: readonly string[];
   readonly members?: number;
+  /** True for 17 to 50 members, most of whose faulty ones misbehave as aggregators. */
+  readonly large?: boolean;
   readonly rounds?: number;
   readonly days?: boolean;
   readonly upgrades?: boolean;
@@ -62,6 +68,7 @@ export interface ScenarioOptions {
 }
 
 export function drawScenario(seed: number, options: ScenarioOptions = {}): Scenario {
+  if (options.large) return drawLargeScenario(seed, options);
   const random = createRandom(seed ^ 0x5eed);
   const draw = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
   const count = options.members ?? draw([4, 4, 5, 7]);
@@ -101,6 +108,7 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
     days,
     rounds,
     owned: !theft && createRandom(seed ^ 0x0e4)() < 0.25,
+    pending: isPlain && !days && createRandom(seed ^ 0x401d)() < 0.4,
     trails: createRandom(seed ^ 0x7a11)() < 0.1,
     flakyDisk: createRandom(seed ^ 0xf1a4)() < 0.2,
   };
@@ -109,6 +117,25 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
   if (newcomer === undefined || random() < 0.7) return { ...scenario, newcomer, aged: false };
   const parameters = { ...scenario.parameters, epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 };
   return { ...scenario, parameters, segmentBytes: 1 << 14, newcomer, aged: true };
+}
+
+/**
+ * Draws a world with aggregators, often so few that all of a view are faulty. Its cost grows with the square of its size,
+ * so smaller ones are likelier, and the long workloads are left to small worlds.
+ */
+function drawLargeScenario(seed: number, options: ScenarioOptions): Scenario {
+  const random = createRandom(seed ^ 0x1a46e);
+  const draw = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
+  const members = 17 + Math.floor(34 * random() ** 4);
+  const played = Array.from(
+    { length: members },
+    (_, i) => draw(i % 4 === 2 ? votingStrategies : aggregatorStrategies).name,
+  );
+  const defaults = { members, strategies: played, rounds: 6, upgrades: false, theft: false };
+  const scenario = drawScenario(seed, { ...defaults, ...options, large: false });
+  // Members learn of wrong clocks from blocks, so a set in which all are wrong would spend the run on that.
+  const clocks = [...scenario.clocks.slice(0, 2), ...drawClocks(scenario.clocks.length - 2, false, random)];
+  return { ...scenario, clocks, aged: false, parameters: { ...scenario.parameters, aggregators: draw([1, 2, 4, 4]) } };
 }
 
 /** Draws clocks as the documentation demands them or, if `areWrong`, up to 1 s and 1 % off. */
@@ -153,9 +180,9 @@ function drawFaulty(
     const strategy =
       name === undefined
         ? strategies[Math.floor(random() * strategies.length)]
-        : strategies.find((known) => known.name === name);
+        : allStrategies.find((known) => known.name === name);
     if (!strategy)
-      throw new Error(`no strategy ${name}; there are ${strategies.map((known) => known.name).join(", ")}`);
+      throw new Error(`no strategy ${name}; there are ${allStrategies.map((known) => known.name).join(", ")}`);
     left -= units;
     faulty.set(seat, strategy);
   }

@@ -53,6 +53,8 @@ export function createClients({ swarm, recorder, correct, isZoneBlocked }: Clien
     {
       id,
       institution = 0,
+      debtor = institution,
+      creditor = (institution + 1) % 4,
       amount = 1,
       payments = 1,
       life = defaultLifetimeMs,
@@ -61,7 +63,7 @@ export function createClients({ swarm, recorder, correct, isZoneBlocked }: Clien
     }: MessageOptions,
   ): void {
     if (submitted.has(name)) return;
-    const payment = { debtor: institution, creditor: (institution + 1) % 4, amount };
+    const payment = { debtor, creditor, amount };
     submitted.set(name, {
       id: `${institution} ${id}`,
       deadline: swarm.world.now() + life,

@@ -2,6 +2,7 @@
 
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
+import type { Network } from "../driver/io-interfaces.ts";
 import type { DriverEvent } from "../driver/service-interfaces.ts";
 import { separateSites } from "../driver/testing/named-keys.ts";
 import type { MessageOptions } from "../driver/testing/payment-messages.ts";
@@ -54,10 +55,10 @@ export interface HostileWorld {
 }
 
 /** A theft gets a fifth bank as its victim, so that the other four's accepted payments still have to settle. */
-function authoritiesOf({ owned, theft, upgrades }: Scenario) {
+function partiesOf({ owned, theft, upgrades, pending }: Scenario) {
   if (theft) return { sites: separateSites, institutions: 5 };
   const profile = { protocolVersion: upgrades ? 2 : 1 };
-  return owned ? { sites: (seat: number) => ({ ...separateSites(seat), profile }) } : {};
+  return { pendingAccounts: pending, ...(owned && { sites: (seat: number) => ({ ...separateSites(seat), profile }) }) };
 }
 
 /** Interval at which conditions are checked, virtual ms, because asking for a status costs more than most events. */
@@ -99,7 +100,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     rules: () => (scenario.upgrades ? rulesOfTwo : undefined),
     trails: scenario.trails,
     segmentBytes,
-    ...authoritiesOf(scenario),
+    ...partiesOf(scenario),
     regions: scenario.regions,
     zones: powers.map((_, seat) => (scenario.zone.includes(seat) ? [zoneName] : [])),
     // The second process of a twin runs on another machine, whose clock distinguishes the two.
@@ -123,13 +124,11 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
         const alive = watchProcess(swarm, node);
         const recorded = recorder.port(node, port, alive);
         return {
-          ...recorded,
-          broadcast(bytes) {
-            recorded.broadcast(bytes);
-            // The world may heal before this event, and then the member would never be restarted.
+          // The world may heal before this event, and then the member would never be restarted.
+          ...afterEachSend(recorded, () => {
             if (alive() && pendingCrashes.has(node))
               swarm.world.schedule(0, () => pendingCrashes.delete(node) && crash(node));
-          },
+          }),
           onRequest: (handler) =>
             recorded.onRequest(async (from, protocol, bytes) => {
               const answer = await handler(from, protocol, bytes);
@@ -268,6 +267,20 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       submitted: clients.submitted,
       facts: recorder.facts,
     }),
+  };
+}
+
+function afterEachSend(network: Network, then: () => void): Network {
+  return {
+    ...network,
+    broadcast(bytes) {
+      network.broadcast(bytes);
+      then();
+    },
+    send(peers, bytes) {
+      network.send(peers, bytes);
+      then();
+    },
   };
 }
 

@@ -1,6 +1,6 @@
-import { constants, generateKeyPairSync, type KeyObject, privateDecrypt } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { openFirstKey, trailPublicKey } from "../../lib/keys/trail-key.ts";
 import { createRandom } from "../../lib/random.ts";
 import { type AuditRecord, parseAction } from "../../protocol/audit/record.ts";
 import { verifyTrail } from "../../protocol/audit/trail-verification.ts";
@@ -17,7 +17,7 @@ let time = 1_700_000_000_000;
 interface Opening {
   readonly bytes?: number;
   /** The auditor's public key. */
-  readonly auditor?: KeyObject | undefined;
+  readonly auditor?: Uint8Array | undefined;
 }
 
 async function open(
@@ -25,7 +25,7 @@ async function open(
   seed: number,
   { bytes = Number.MAX_SAFE_INTEGER, auditor }: Opening = {},
 ): Promise<Store> {
-  const auditorKey = auditor?.export({ type: "spki", format: "pem" }).toString();
+  const auditorKey = auditor && (await trailPublicKey(auditor));
   const trail = { origin: "validator-swarm/test/seat-0", signer, auditorKey, bytes, now: () => time++ };
   const random = bytesFrom(createRandom(seed));
   return unwrapStore(await openStore(disk, "/v", { segmentBytes: 64 << 10, minFreeBytes: 0, random, trail }));
@@ -42,7 +42,7 @@ const message = (n: number): AuditRecord => ({
 /** Returns the numbers of the messages in all trails on the disk, in order, and checks each trail. */
 async function readTrails(
   disk: SimDisk,
-  keys: readonly KeyObject[] = [],
+  keys: readonly Uint8Array[] = [],
 ): Promise<{ readonly numbers: readonly number[]; readonly acts: readonly string[] }> {
   const contents = new Map<string, Uint8Array>();
   for (const path of disk.files().keys()) {
@@ -56,7 +56,7 @@ async function readTrails(
     const key = keys[i];
     const verdict = verifyTrail({
       files: { read: at },
-      firstKey: key ? unsealed(key, at("first-key.sealed")!) : at("first.key"),
+      firstKey: key ? await openFirstKey(key, at("first-key.sealed")!) : at("first.key"),
       verifySignature: verifyEd25519,
       visit: (record) => {
         if (record.kind === "action") acts.push(parseAction(record)?.act ?? "");
@@ -67,9 +67,6 @@ async function readTrails(
   }
   return { numbers, acts };
 }
-
-const unsealed = (key: KeyObject, sealed: Uint8Array) =>
-  privateDecrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: "sha256" }, sealed);
 
 const ballot = (n: number) =>
   ({ kind: "ballot", ballot: { kind: "nullify", epoch: epoch(0), view: view(n), block: zeroDigest } }) as const;
@@ -164,10 +161,10 @@ describe("a trail", () => {
 
 test("a trail ends when the auditor's key is replaced; the next one begins there, and archives get both", async () => {
   const disk = createSimDisk(createRandom(1));
-  const auditors = [undefined, ...upTo(2).map(() => generateKeyPairSync("rsa", { modulusLength: 2_048 }))];
+  const auditors = [undefined, ...upTo(2).map((n) => Buffer.alloc(32, n))];
   let logged = 0;
   for (const boot of upTo(6)) {
-    const store = await open(disk, boot, { auditor: auditors[boot >> 1]?.publicKey });
+    const store = await open(disk, boot, { auditor: auditors[boot >> 1] });
     for (let i = 0; i < 300; i++) store.trail!.logRecord(message(logged++));
     await store.persist([ballot(logged)]);
     if (boot === 5) {
@@ -181,7 +178,7 @@ test("a trail ends when the auditor's key is replaced; the next one begins there
     }
     await store.close();
   }
-  const keys = auditors.flatMap((auditor) => auditor?.privateKey ?? []);
+  const keys = auditors.flatMap((auditor) => auditor ?? []);
   const { numbers, acts } = await readTrails(disk, [undefined!, ...keys]);
   expect(numbers).toEqual(upTo(logged));
   expect(acts).toEqual(["trail-began", "trail-began", "trail-began"]);
@@ -193,7 +190,7 @@ test("an earlier trail is removed once later ones fill the quota", async () => {
   const first = await open(disk, 1, { bytes });
   for (let i = 0; i < 1_000; i++) first.trail!.logRecord(message(i));
   await first.close();
-  const { publicKey: auditor } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
+  const auditor = Buffer.alloc(32, 1);
   const second = await open(disk, 2, { bytes, auditor });
   for (let i = 1_000; (await listTrails(disk, "/v/audit")).length > 1; i++) {
     expect(second.trail!.status).toMatchObject({ dropped: 0 });

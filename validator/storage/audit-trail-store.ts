@@ -49,7 +49,7 @@ export interface TrailOptions {
   readonly origin: string;
   readonly signer: NoteSigner;
   /**
-   * RSA public key (PEM) to which the trail's first key is encrypted. Without one the first key stays beside the trail
+   * HPKE public key (base64) to which the trail's first key is encrypted. Without one the first key stays beside the trail
    * in the clear. Another key than before begins another trail.
    */
   readonly auditorKey: string | undefined;

@@ -69,3 +69,10 @@ test("the trust path from genesis is kept, however few finalizations lead on fro
   for (let at = 1; at <= 17; at++) await here.save(at, encodeHandover(handover(at, signersAt(at))));
   expect(trustPathTo(handover(18, signersAt(18)), here)).toEqual([1, 2, 3]);
 });
+
+test("large handovers are pruned by their bytes", async () => {
+  const here = await openHandovers(disk(), "/h", undefined, 12 * encodeHandover(handover(50)).length);
+  for (let at = 1; at <= 50; at++) await here.save(at, encodeHandover(handover(at)));
+  expect(here.all.size).toBeLessThanOrEqual(12);
+  expect(trustPathTo(handover(51), here)).toEqual([1, 2]);
+});

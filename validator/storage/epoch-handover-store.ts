@@ -18,9 +18,16 @@ export interface Handovers {
 
 /** Maximum number of epochs retained. */
 const maxRetained = 4_096;
+/** All are in memory, and one of the largest set has 300 KB. Only the trust path from genesis may take more. */
+const maxRetainedBytes = 128 << 20;
 
 /** Throws `StorageFaultError` that names the file if one does not match its checksum. */
-export async function openHandovers(disk: Disk, directory: string, capacity = maxRetained): Promise<Handovers> {
+export async function openHandovers(
+  disk: Disk,
+  directory: string,
+  capacity = maxRetained,
+  maxBytes = maxRetainedBytes,
+): Promise<Handovers> {
   await disk.makeDirectory(directory);
   const path = (epoch: number) => `${directory}/${String(epoch).padStart(16, "0")}.handover`;
   const all = new Map<number, Uint8Array>();
@@ -31,17 +38,20 @@ export async function openHandovers(disk: Disk, directory: string, capacity = ma
     if (!bytes) throw new StorageFaultError({ kind: "corrupt", path: path(epoch), offset: 0, message });
     all.set(epoch, bytes);
   }
+  const size = () => all.values().reduce((sum, { length }) => sum + length, 0);
+  let room = maxBytes;
   return {
     all,
     async save(epoch, bytes) {
       if (all.has(epoch)) return;
       await writeChecksummed(disk, path(epoch), bytes);
       all.set(epoch, bytes);
-      if (all.size <= capacity) return;
+      if (all.size <= capacity && size() <= room) return;
       // The older half is pruned at once, because finding the trust path is slow.
-      const older = [...all].slice(0, capacity / 2);
+      const older = [...all].slice(0, all.size / 2);
       const needed = findTrustPath(older.map(([, old]) => old));
       for (const [old] of older) if (!needed.has(old) && all.delete(old)) await disk.remove(path(old));
+      room = Math.max(maxBytes, size() + maxBytes / 4);
     },
   };
 }

@@ -19,7 +19,7 @@ function keyOf(n: number): Uint8Array {
   return key;
 }
 
-const detailOf = (n: number) => (n * 839) % 2 ** 24;
+const detailOf = (n: number) => (n * 839) % 2 ** 22;
 
 function add(keys: DurableExecutedKeys, n: number, at: number): boolean {
   return keys.add(1, n % 7, keyOf(n), 3, at, n % 1000, detailOf(n));
@@ -118,7 +118,12 @@ test("a member that has restarted executes messages from before the window like 
   await copy.restore(manifest);
   const content = decodeSnapshot(chain.ledger.snapshot());
   if (content.kind === "refused") throw new Error(content.error.reason);
-  const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
+  const crypto = {
+    verifyEd25519: () => true,
+    verifySignature: () => true,
+    verifyBls: () => true,
+    provesPossession: () => true,
+  };
   const restarted = openLedger({ genesis: chain.genesis, chainId: chain.chainId, keys: copy, crypto }, content.value);
   // A Byzantine leader orders the old message again, then its bank reuses the message id.
   for (const [batch, settled] of [

@@ -8,12 +8,14 @@ import { readFile, replaceFile } from "./file-helpers.ts";
 import { loadSecret } from "./private-payload-encryption.ts";
 import { asStorageFault, type StorageFault } from "./storage-errors.ts";
 
-/** Both secrets may be handed only to `crypto/`. */
+/** The secrets may be handed only to `crypto/`. */
 export interface Identity {
   /** 32 random bytes from which the BLS signing key is derived. */
   readonly blsSecret: Uint8Array;
   /** 32 random bytes: the ed25519 seed of the libp2p identity. */
   readonly peerSecret: Uint8Array;
+  /** 32 random bytes: the ML-DSA-65 seed for seals. It must not follow from the other two. */
+  readonly sealSecret: Uint8Array;
   /** True if this call created the keys, so that nothing was ever signed with them. */
   readonly made: boolean;
 }
@@ -48,7 +50,9 @@ export async function openIdentity(
     if (bls.kind === "fault") return bls;
     const peer = await loadSecret(disk, `${folder}/peer.key`, mayMake, () => random(32));
     if (peer.kind === "fault") return peer;
-    const identity = { blsSecret: bls.secret, peerSecret: peer.secret, made: bls.made };
+    const seal = await loadSecret(disk, `${folder}/seal.key`, mayMake, () => random(32));
+    if (seal.kind === "fault") return seal;
+    const identity = { blsSecret: bls.secret, peerSecret: peer.secret, sealSecret: seal.secret, made: bls.made };
     if (orphaned) return retired(`${directory}/log`, "the keys have voted and their log is gone", identity);
     return { kind: "ok", identity };
   } catch (error) {

@@ -1,5 +1,6 @@
 /** Opens the audit trail of a volume: the newest one goes on, or another begins. */
-import { constants, createPublicKey, publicEncrypt } from "node:crypto";
+
+import { sealFirstKey } from "../../lib/keys/trail-key.ts";
 import { keyFingerprint, keyLength } from "../../protocol/audit/bundle-hmac-seal.ts";
 import { decodeEntryBundle } from "../../protocol/audit/entry-bundle.ts";
 import { verifierKey } from "../../protocol/audit/signed-trail-checkpoint.ts";
@@ -46,7 +47,7 @@ async function hasPublished(disk: Disk, folder: string): Promise<boolean> {
 }
 
 const auditorFile = "auditor.pub";
-const normalized = (key: string) => createPublicKey(key).export({ type: "spki", format: "pem" }).toString();
+const normalized = (key: string) => `${key.trim()}\n`;
 
 /** Returns whether the trail was begun for this auditor. If not, another trail begins. */
 async function isForAuditor(disk: Disk, folder: string, auditorKey: string | undefined): Promise<boolean> {
@@ -90,12 +91,9 @@ async function beginTrail(disk: Disk, folder: string, options: TrailOptions): Pr
   if (auditorKey === undefined) await replaceFile(disk, `${folder}/first.key`, [key], secretFileMode);
   else {
     await replaceFile(disk, `${folder}/${auditorFile}`, [Buffer.from(normalized(auditorKey))]);
-    await replaceFile(disk, `${folder}/first-key.sealed`, [sealTo(auditorKey, key)]);
+    await replaceFile(disk, `${folder}/first-key.sealed`, [await sealFirstKey(auditorKey, key)]);
   }
   await replaceFile(disk, `${folder}/verifier`, [Buffer.from(`${verifierKey(origin, signer.publicKey)}\n`)]);
   await replaceFile(disk, `${folder}/head`, [encodeHead(head)], secretFileMode);
   return head;
 }
-
-const sealTo = (key: string, secret: Uint8Array) =>
-  publicEncrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: "sha256" }, secret);

@@ -31,6 +31,8 @@ import { segmentPath } from "./log-scan.ts";
 import { openTrail } from "./open-audit-trail.ts";
 import { createPendingWrites } from "./pending-writes.ts";
 import { openVault, type Vault } from "./private-payload-encryption.ts";
+import { openRetainedPayloads } from "./retained-payload-store.ts";
+import { createSealFiles, type SealFiles } from "./seal-files.ts";
 import { type Log, openLog } from "./segmented-log.ts";
 import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Store } from "./types.ts";
@@ -75,8 +77,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   const segmentBytes = options.segmentBytes ?? defaultSegmentBytes;
   const logDirectory = `${directory}/log`;
   const markerPath = `${directory}/boot`;
-  const checkpointDirectory = `${directory}/checkpoints`;
-  for (const folder of [logDirectory, checkpointDirectory, `${directory}/keys`]) await disk.makeDirectory(folder);
+  for (const folder of ["log", "checkpoints", "keys", "retained"]) await disk.makeDirectory(`${directory}/${folder}`);
   await disk.syncDirectory(directory);
   const outdated = await findOutdated(disk, directory);
   if (outdated) throw new StorageFaultError(outdated);
@@ -117,7 +118,7 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   if (await disk.exists(`${directory}/identity/bls.key`)) await markVoting(disk, directory);
 
   const keys = await openExecutedKeys(disk, `${directory}/keys`, { ...options, random });
-  const checkpoints = await openCheckpoints(disk, checkpointDirectory, keys, opening.log);
+  const checkpoints = await openCheckpoints(disk, `${directory}/checkpoints`, keys, opening.log);
   const handovers = await openHandovers(disk, `${directory}/handovers`);
   // The process ended between saving a peer's checkpoint and calling its block final (`checkpoint-sync.ts`).
   const late = checkpoints.recovered && contents.lateFinal(checkpoints.recovered.height);
@@ -131,8 +132,10 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
     history,
     keys,
     handovers,
+    seals: createSealFiles(disk, directory),
     markOutdated: (reason) => markOutdated(disk, directory, reason),
     vault: vault.vault,
+    retained: await openRetainedPayloads(disk, `${directory}/retained`, vault.vault),
     archive,
     trail,
     grace: options.batchGrace ?? 1024,
@@ -147,8 +150,10 @@ interface Parts {
   readonly history: History;
   readonly keys: DurableExecutedKeys;
   readonly handovers: Handovers;
+  readonly seals: SealFiles;
   readonly markOutdated: Store["retire"];
   readonly vault: Vault;
+  readonly retained: Store["retained"];
   readonly archive: ArchiveProgress;
   readonly trail: AuditTrail | undefined;
   readonly grace: number;
@@ -200,6 +205,7 @@ function createStore(parts: Parts): Store {
     trail,
     recovered: { ...contents.recovered(), checkpoint: checkpoints.recovered },
     keys,
+    seals: parts.seals,
     handovers: handovers.all,
     saveHandover: (epoch, bytes) => handovers.save(epoch, bytes).catch(rethrowAsFault(directory)),
     stageKeys: () => keys.staged,
@@ -266,6 +272,7 @@ function createStore(parts: Parts): Store {
       return { log: log.bytes, left: history.capacityBytes - history.unarchivedBytes };
     },
     history,
+    retained: parts.retained,
     archive: parts.archive,
     reportArchive: (report) => parts.archive.record(report).finally(() => pruneMutex(history.trim)),
     backfill: ({ block: past, finalization, outcome, batches, privates }) => {

@@ -53,6 +53,8 @@ export function testOutcome(at: number, messages: readonly Digest[]): Uint8Array
     root: zeroDigest,
     receiptsRoot: new Uint8Array(32),
     granted: [],
+    resolutions: [],
+    closings: [],
     messages: messages.map((hash) => ({
       institution: 0,
       messageKey: new Uint8Array(32),

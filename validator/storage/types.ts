@@ -8,6 +8,8 @@ import type { PartReader } from "./disk-interface.ts";
 import type { KeyExport } from "./executed-key-export.ts";
 import type { StagedKeys } from "./executed-key-staging.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
+import type { RetainedPayloads } from "./retained-payload-store.ts";
+import type { SealFiles } from "./seal-files.ts";
 import type { StorageFault } from "./storage-errors.ts";
 
 /** One durable record. Own ballots are stored unsigned, because BLS and ed25519 signatures are deterministic. */
@@ -121,6 +123,7 @@ export interface Store {
   readonly space: { readonly log: number; readonly left: number };
   /** Older settled blocks. `finalBlock` and `outcome` also search here. */
   readonly history: History;
+  readonly retained: RetainedPayloads;
   readonly archive: Omit<ArchiveProgress, "record">;
   /** Records an archiver's report, and deletes the history that it releases. Rejects with the disk's error. */
   reportArchive(report: ArchiveReport): Promise<void>;
@@ -131,6 +134,7 @@ export interface Store {
   saveCheckpoint(checkpoint: Checkpoint): Promise<void>;
   /** Returns the newest proven checkpoint, or the one of this height if proven. It stays until it is released. */
   holdCheckpoint(height?: Height): Promise<HeldCheckpoint | undefined>;
+  readonly seals: SealFiles;
   /** Handovers of trust to later validator sets, by epoch, ascending: bytes of `ledger/settlement-proof-codec.ts`, opaque here. */
   readonly handovers: ReadonlyMap<number, Uint8Array>;
   /** Saves an epoch's handover, durably when it resolves. Later ones for the same epoch are ignored. */

@@ -3,6 +3,7 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeBlock } from "../../../protocol/codec/block.ts";
 import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
 import { decodeBatches, decodeBlocks, encodeBatches, encodeBlocks } from "../../../protocol/codec/peer-requests.ts";
+import { lateViews } from "../../../protocol/consensus/parameters.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { verifyProof } from "../../../protocol/ledger/settlement-proof.ts";
@@ -128,6 +129,8 @@ async function startPrunedSwarm(options: Partial<SwarmOptions>, first = async (_
 
 test("a peer whose settlement waits for a region serves fewer old blocks, and is not penalized", async () => {
   const swarm = await startPrunedSwarm({});
+  // A short chain could be fetched by its tip before a checkpoint is requested.
+  await swarm.until(() => swarm.status(0).settledHeight > 2 * lateViews, 200_000);
   // No region is suspected here, so nothing settles without all of them.
   swarm.crash(3);
   const { settledHeight } = swarm.status(0);

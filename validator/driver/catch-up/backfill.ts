@@ -3,6 +3,7 @@
  * come from peers in the background, newest first, as far back as the executed keys reach. After a restart the backfill
  * goes on where it was.
  */
+
 import { type Batch, checkBatchInSteps } from "../../../protocol/codec/batch.ts";
 import {
   decodeBatches,
@@ -17,6 +18,7 @@ import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { decidedMessages, decodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { StorageFaultError } from "../../storage/storage-errors.ts";
 import type { BackfilledBlock } from "../../storage/types.ts";
+import type { NeededPayloads } from "../execution/needed-payloads.ts";
 import { baseHeight } from "../execution/open-ledger.ts";
 import { readHistoryLeaf } from "../execution/receipt-history-store.ts";
 import { lowestQueryableHeight } from "../execution/settled-block-tracker.ts";
@@ -26,10 +28,12 @@ import type { DriverContext } from "../options.ts";
 import { createPeerRanking } from "../peer-ranking.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
+import { fetchOutcome } from "./outcome-transfer.ts";
 import { verifyOutcome } from "./outcome-verification.ts";
 
 export interface BackfillOptions extends DriverContext {
   readonly guard: Pick<DiskGuard, "healthy" | "report">;
+  readonly neededPayloads: NeededPayloads;
   /** Members and learners except this one. */
   readonly peers: () => readonly PeerName[];
 }
@@ -196,12 +200,14 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
   async function fetchBlockContent(
     { peer, transfer }: Source,
     block: Block,
-    claimed: Uint8Array,
+    sent: Uint8Array,
     leaf: Uint8Array,
   ): Promise<Omit<BackfilledBlock, "finalization"> | string | undefined> {
     const batches = new Map<Digest, Batch>();
     const privates: BackfilledBlock["privates"][number][] = [];
     const missing = new Set(block.body.batches.map(({ digest }) => digest));
+    const claimed = sent.length > 0 ? sent : await fetchOutcome(transfer, block.header.height);
+    if (!claimed) return undefined;
     const claimedOutcome = decodeOutcome(claimed);
     if (claimedOutcome.kind === "refused") return claimedOutcome.error.reason;
     // The payload of a message that an earlier block decided is kept with that one.
@@ -233,6 +239,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     const institutionOf = (account: number) => ledger().accounts.fields(account).institution;
     const outcome = verifyOutcome(block, claimed, batches, leaf, institutionOf);
     if (typeof outcome === "string") return outcome;
+    options.neededPayloads.resolved(claimedOutcome.value.resolutions, block.header.time);
     return { block, outcome: outcome.bytes, batches: [...batches.values()], privates };
   }
 

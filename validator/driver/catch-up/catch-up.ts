@@ -5,6 +5,7 @@
  * in place of ledger and core, and then the blocks from before that checkpoint. No single member is trusted: only
  * hashes, certificates, or members with more than F power.
  */
+
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { Commits } from "../final-block-handler.ts";
@@ -17,13 +18,16 @@ import { createBlockSync } from "./block-sync.ts";
 import { createCheckpointSync } from "./checkpoint-sync.ts";
 import { createEraBackfill } from "./era-backfill.ts";
 import { createMemberDiscovery } from "./member-discovery.ts";
+import { createPayloadRetention } from "./payload-retention.ts";
+import type { PayloadSource } from "./payload-transfer.ts";
 import { createViewSync } from "./view-sync.ts";
 
 export interface CatchUpOptions
   extends DriverContext,
+    PayloadSource,
     Pick<Signing, "guard" | "voting" | "shadow" | "outbox">,
     Pick<Mempool, "batches" | "index" | "submissions" | "ordered">,
-    Pick<Execution, "executor" | "settlement" | "checkpoints">,
+    Pick<Execution, "executor" | "settlement" | "checkpoints" | "neededPayloads">,
     Pick<Commits, "commit"> {
   readonly peers: () => Peers;
 }
@@ -59,9 +63,11 @@ export function createCatchUp(options: CatchUpOptions) {
     blocks,
     memberDiscovery,
     fetchViews: createViewSync(options),
-    /** Starts to fetch blocks and eras older than those on the volume. */
+    /** Starts to fetch blocks, eras and payloads older than those on the volume. */
     startBackfill() {
-      backfills = [createBackfill, createEraBackfill].map((create) => create({ ...options, peers: peers().all }));
+      backfills = [createBackfill, createEraBackfill, createPayloadRetention].map((create) =>
+        create({ ...options, peers: peers().all }),
+      );
     },
     async stop() {
       blocks.stop();

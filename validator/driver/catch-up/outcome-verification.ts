@@ -2,27 +2,31 @@
  * Checks a peer's claim about the outcome of a block from before this validator's checkpoint. Together with the block's
  * batches it must lead to the block's leaf in the certified history.
  */
+
 import type { Batch } from "../../../protocol/codec/batch.ts";
 import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import {
   creditBundle,
   messageIdOf,
   type PaymentMessage,
-  readRecord,
   recordLeaves,
-  strideOf,
 } from "../../../protocol/codec/payment-message.ts";
 import { type Block, type Digest, zeroDigest } from "../../../protocol/consensus/types.ts";
-import { sha256 } from "../../../protocol/crypto/hash.ts";
 import {
+  askedBy,
   type BlockOutcome,
   createOutcomeMatcher,
   decodeOutcome,
   encodeOutcome,
+  receiversOf,
 } from "../../../protocol/ledger/block-outcome.ts";
 import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-execution.ts";
+import { chainSources } from "../../../protocol/ledger/chain-receipts.ts";
+import { transactionHash } from "../../../protocol/ledger/governance-transaction.ts";
+import { isReceived } from "../../../protocol/ledger/receipt-codes.ts";
 import { historyLeaf } from "../../../protocol/ledger/receipt-history-tree.ts";
 import {
+  countUnsettled,
   keysDigest,
   type ReceiptSource,
   receiptLeaves,
@@ -43,7 +47,7 @@ export function verifyOutcome(
 ): { readonly bytes: Uint8Array } | string {
   const claimed = decodeOutcome(bytes);
   if (claimed.kind === "refused") return claimed.error.reason;
-  const { granted } = claimed.value;
+  const { granted, resolutions, closings } = claimed.value;
   if (claimed.value.height !== header.height || granted.length !== body.governance.length)
     return "an outcome of another block";
   const sources: ReceiptSource[] = [];
@@ -61,15 +65,24 @@ export function verifyOutcome(
       messages.push(rebuildOutcome(message, hash, next.codes, institutionOf));
     }
   }
+  sources.push(...chainSources(claimed.value));
   const governance = body.governance.map((transaction, i) => {
-    return { hash: sha256(transaction.bytes), granted: granted[i] === true, reason: "" };
+    return { hash: transactionHash(transaction.bytes), granted: granted[i] === true, reason: "" };
   });
   const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
   const matchesLeaf = bytesEqual(historyLeaf(receipts, keysDigest(sources)), leaf);
   if (messages.length !== claimed.value.messages.length || !matchesLeaf)
     return "an outcome that is not the certified one";
   // The leaf does not cover the root after the block, and the root of such an old block is never read.
-  const rebuilt: BlockOutcome = { height: header.height, root: zeroDigest, receiptsRoot: receipts, messages, granted };
+  const rebuilt: BlockOutcome = {
+    height: header.height,
+    root: zeroDigest,
+    receiptsRoot: receipts,
+    messages,
+    resolutions,
+    closings,
+    granted,
+  };
   return { bytes: encodeOutcome(rebuilt) };
 }
 
@@ -82,16 +95,13 @@ export function rebuildOutcome(
 ): MessageOutcome {
   const { header, records } = message;
   const { institution, count, kind } = header;
-  const creditors = new Set<number>();
-  let settled = 0;
-  for (const [i, code] of codes.entries()) {
-    if (code !== 0) continue;
-    settled += 1;
-    creditors.add(institutionOf(readRecord(records.subarray(i * strideOf(kind)), 0).creditor));
-  }
-  const ascending = [...creditors].sort((a, b) => a - b);
+  const settled = count - countUnsettled(codes);
+  const parties = {
+    creditors: receiversOf(message, codes, institutionOf, isReceived),
+    ...askedBy(message, codes, institutionOf),
+  };
   const messageKey = messageIdOf(header, messageHash);
-  const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, creditors: ascending };
+  const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, ...parties };
   if (kind !== creditBundle) return outcome;
   return { ...outcome, entries: encodeEntryOutcomes(message, recordLeaves(kind, records), codes, institutionOf) };
 }

@@ -3,7 +3,7 @@
  * the old chain's governance set signed for it. Then it is stored as the checkpoint that the validator starts from.
  */
 
-import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { verifySignature } from "../../../lib/keys/hybrid.ts";
 import { parseRecovery } from "../../../protocol/checkpoint/recovery-statement.ts";
 import { digest, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { checkRecoveryStatement, restoredState } from "../../../protocol/ledger/disaster-recovery.ts";
@@ -82,7 +82,7 @@ export function createStateReceiver(chain: Chain, statement: RestorePoint, store
     const { content, ledger } = found;
     const recovery = parseRecovery(new TextDecoder().decode(signed));
     if (!recovery) return refused("the recovery statement is missing or malformed");
-    const fault = checkRecoveryStatement(recovery, chain.chainId, content.state.governance, verifyEd25519);
+    const fault = checkRecoveryStatement(recovery, chain.chainId, content.state.governance, verifySignature);
     if (fault !== "") return refused(fault);
     const wrong = await (receiver ?? (await receiveKeys(ledger, { staged }))).finish();
     if (wrong) return refused(`the executed keys: ${wrong}`);

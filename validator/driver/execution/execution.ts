@@ -5,6 +5,7 @@
  * the volume, and the core's input `executed`. Only this component advances the ledger. It waits for batches and for
  * the volume, never for a vote, and signs nothing.
  */
+
 import type { Block, ExecutedState } from "../../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import { replayBlocks } from "../catch-up/crash-recovery.ts";
@@ -14,6 +15,7 @@ import { createGovernanceOutcomes } from "../queries/chain-report.ts";
 import type { Signing } from "../signing/consensus-messaging.ts";
 import { createCheckpoints } from "./checkpoint-scheduler.ts";
 import { createExecutor } from "./executor.ts";
+import { createNeededPayloads } from "./needed-payloads.ts";
 import { createRehearsal } from "./protocol-upgrade-rehearsal.ts";
 import { createSettlement, storeOutcome } from "./settled-block-tracker.ts";
 
@@ -24,7 +26,7 @@ export interface ExecutionOptions
   /** Called when the ledger has executed the last block of an epoch. */
   readonly advanceEpoch: (closing: Block, executed: ExecutedState) => Promise<void>;
   /** Called after each block. */
-  readonly onExecuted: () => void;
+  readonly onExecuted: (block: Block) => void;
 }
 
 export type Execution = Awaited<ReturnType<typeof createExecution>>;
@@ -39,6 +41,7 @@ async function flushKeys({ store: { keys }, guard, onFatal }: ExecutionOptions):
 export async function createExecution(options: ExecutionOptions) {
   const { store, observe, feed, state, ledger, membership, voting, shadow, governance, index } = options;
   const governanceOutcomes = createGovernanceOutcomes();
+  const neededPayloads = createNeededPayloads();
   const rehearsal = createRehearsal(options);
   const executor = createExecutor({
     ...options,
@@ -73,10 +76,13 @@ export async function createExecution(options: ExecutionOptions) {
   async function executed(block: Block, result: ExecutedBlock): Promise<void> {
     options.passed(block);
     const before = state().executed.at(-1)?.coverage.degraded ?? [];
-    const { height, root, coverage } = result;
+    const { height, root, coverage, closesEpoch, resolutions } = result;
     settlement.executed(block, result);
+    neededPayloads.resolved(resolutions, block.header.time);
+    const { calendars } = ledger().state;
+    observe({ kind: "pending-payments", counts: ledger().pending.counts, resolutions, calendars });
     const lacking = [...state().awaitedBatches.keys()].filter((digest) => options.batches.lacks(digest) !== undefined);
-    feed({ kind: "executed", height, root, coverage, lacking });
+    feed({ kind: "executed", height, root, coverage, closesEpoch, lacking });
     // After a restart only reading a batch shows what is missing, so it has not been requested yet.
     for (const batch of block.body.batches) if (lacking.includes(batch.digest)) options.batchFetcher.fetchFinal(batch);
     governance.executed(block, result);
@@ -87,10 +93,10 @@ export async function createExecution(options: ExecutionOptions) {
     store.keys.setWindow(ledger().state.duplicateWindow);
     await checkpoints.executed(block, result);
     if (block.header.closing) await options.advanceEpoch(block, { height, root, coverage });
-    options.onExecuted();
+    options.onExecuted(block);
     if (store.keys.needsFlush) await flushKeys(options);
     voting.checkProtocolSupport(ledger());
   }
 
-  return { governanceOutcomes, rehearsal, executor, replayed, settlement, checkpoints };
+  return { governanceOutcomes, neededPayloads, rehearsal, executor, replayed, settlement, checkpoints };
 }

@@ -8,6 +8,7 @@ import { isAuthentic } from "../mempool/message-signatures.ts";
 import type { DriverContext } from "../options.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import { measureStage, measureSteps } from "../signing/stage-timing.ts";
+import { prepareCrypto } from "./open-ledger.ts";
 import type { ExecutingLedger } from "./protocol-upgrade-rehearsal.ts";
 
 export interface Executor {
@@ -95,6 +96,8 @@ export function createExecutor(options: ExecutorOptions): Executor {
       await runSliced(measureSteps(clock, observe, "execute", stateMachine.apply(stored.batch, authentic)));
       applied.push(stored);
     }
+    const loading = prepareCrypto(block);
+    if (loading) await loading;
     if (applied.length > 0) await clock.yield();
     const result = measureStage(clock, observe, "root", () => stateMachine.end());
     for (const listener of options.ended) listener(result);

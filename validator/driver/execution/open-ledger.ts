@@ -1,14 +1,18 @@
 /** Opens the ledger for the driver, from genesis or a checkpoint's parts, with `crypto/` to check signatures. */
 
 import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
-import type { Digest } from "../../../protocol/consensus/types.ts";
+import { verifySignature } from "../../../lib/keys/hybrid.ts";
+import type { Block, Digest, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
 import { verifyBls, verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { createLedger, openLedger, type SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import type { Genesis } from "../../../protocol/ledger/genesis.ts";
+import type { LedgerCrypto } from "../../../protocol/ledger/governance-execution.ts";
+import { parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import { decodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { ExecutedKeys } from "../../../protocol/ledger/types.ts";
 import type { TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
+import { loadProofVerifier, verifyCycleProof } from "../../../protocol/netting/groth16.ts";
 
 export interface Chain {
   readonly genesis: Genesis;
@@ -22,7 +26,25 @@ export interface Chain {
 /** Returns the height below the chain's first block: 0, or that of the checkpoint from which the chain was restored. */
 export const baseHeight = ({ genesis }: Chain): number => genesis.restored?.height ?? 0;
 
-const crypto = { verifyEd25519, verifyBls, provesPossession: verifyPossession };
+const crypto: LedgerCrypto & { verifyCycleProof?: typeof verifyCycleProof } = {
+  verifyEd25519,
+  verifySignature,
+  verifyBls,
+  provesPossession: verifyPossession,
+};
+
+/** Loads the verifier of netting proofs before the first block that may need it. Undefined if there is nothing to await. */
+export function prepareCrypto({ body }: Block): Promise<void> | undefined {
+  if (crypto.verifyCycleProof || !body.governance.some(hasCycleProof)) return undefined;
+  return loadProofVerifier().then(() => {
+    crypto.verifyCycleProof = verifyCycleProof;
+  });
+}
+
+function hasCycleProof({ bytes }: GovernanceTransaction): boolean {
+  const parsed = parseTransaction(bytes);
+  return parsed.kind === "ok" && "proof" in parsed.value.action;
+}
 
 /**
  * Opens the ledger at genesis. On a restored chain it stands below the first block and can execute none, so the

@@ -9,6 +9,8 @@ import { type Block, type Certificate, type Height, height as toHeight } from ".
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
 import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { isUndecided, outcomesOf } from "../../../protocol/ledger/bundle-execution.ts";
+import { isRejection } from "../../../protocol/ledger/receipt-codes.ts";
+import { countRejected } from "../../../protocol/ledger/receipt-tree.ts";
 import type { ExecutedBlock, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
@@ -54,12 +56,18 @@ export interface SettlementOptions extends Pick<DriverContext, "clock" | "store"
   readonly limits: Pick<Limits, "rememberedBlocks" | "rememberedPayments" | "rememberedMessages" | "rememberedBundles">;
 }
 
+/** A decoded resolution takes as much memory as so many bundle entries. */
+const resolutionWeight = 16;
+
 export function createSettlement(options: SettlementOptions): Settlement {
   const { clock, store, observe, submissions, ledger, limits } = options;
   const { settled } = store.recovered;
   // A small block counts like an average one, which bounds their number too.
   const outcomes = createCache<Height, BlockOutcome>(limits.rememberedPayments, (outcome) =>
-    Math.max(paymentsOf(outcome), Math.ceil(limits.rememberedPayments / limits.rememberedBlocks)),
+    Math.max(
+      paymentsOf(outcome) + resolutionWeight * outcome.resolutions.length,
+      Math.ceil(limits.rememberedPayments / limits.rememberedBlocks),
+    ),
   );
   const headers = createCache<Height, Pick<Block, "hash" | "header">>(limits.rememberedBlocks);
   const { cacheHeight, ...heightLookups } = createMessageHeights(limits);
@@ -79,9 +87,9 @@ export function createSettlement(options: SettlementOptions): Settlement {
     outcomes.set(outcome.height, outcome);
     for (const message of outcome.messages) {
       if (!isUndecided(message)) cacheHeight(outcome.height, message);
-      // Settled entries are found by the executed keys, so only the others are cached.
-      if (message.entries && message.settled < message.payments)
-        for (const entry of outcomesOf(message)) if (entry.settled === 0) cacheHeight(outcome.height, entry);
+      // The executed keys find all entries but the rejected ones.
+      if (message.entries && hasRejection(message))
+        for (const entry of outcomesOf(message)) if (hasRejection(entry)) cacheHeight(outcome.height, entry);
     }
   }
 
@@ -147,8 +155,8 @@ export function createSettlement(options: SettlementOptions): Settlement {
     const result = await outcome(height);
     if (!block || !result) return undefined;
     const { view, epoch, time } = block.header;
-    const { receiptsRoot, messages } = result;
-    return { height, view, epoch, time, block: block.hash, receiptsRoot, messages };
+    const { receiptsRoot, messages, resolutions } = result;
+    return { height, view, epoch, time, block: block.hash, receiptsRoot, messages, resolutions };
   }
 
   async function* stream(fromHeight: number, signal: AbortSignal): AsyncGenerator<SettledBlock> {
@@ -200,14 +208,13 @@ export function createSettlement(options: SettlementOptions): Settlement {
     },
     executed(block, executedBlock) {
       const result = storeOutcome(store, executedBlock);
-      const { height, messages } = result;
+      const { height } = result;
       headers.set(height, { hash: block.hash, header: block.header });
       cacheOutcome(result);
-      const settled = messages.reduce((sum, message) => sum + message.settled, 0);
       const all = block.body.batches.reduce((sum, batch) => sum + batch.payments, 0);
       complete(block, result, all);
       settledBy.set(height, ledger().state.settledPayments);
-      observe({ kind: "block-executed", height, settled, rejected: all - settled });
+      observe({ kind: "block-executed", height, ...countResults(result, all) });
       executed = height;
       advance();
     },
@@ -247,8 +254,9 @@ function createMessageHeights(
   const byHash = createCache<string, Height>(limits.rememberedMessages);
   const bundles = createCache<string, Height>(limits.rememberedBundles);
   return {
-    cacheHeight(height, { institution, messageKey, messageHash, entries, settled, payments }) {
-      (entries && settled === payments ? bundles : byKey).set(pendingKey(institution, messageKey), height);
+    cacheHeight(height, message) {
+      const { institution, messageKey, messageHash, entries } = message;
+      (entries && !hasRejection(message) ? bundles : byKey).set(pendingKey(institution, messageKey), height);
       // The hash locates a private payload, and that of a bundle is read only entry by entry.
       if (!entries) byHash.set(toHex(messageHash), height);
     },
@@ -267,10 +275,31 @@ export function lowestQueryableHeight(store: Pick<Store, "history" | "lowestHeig
 
 /** Writes the outcomes of the block's messages to the log. They are durable with the next commit. */
 export function storeOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock): BlockOutcome {
-  const { height, root, receiptsRoot, messages, governance } = executed;
-  const outcome = { height, root, receiptsRoot, messages, granted: governance.map(({ granted }) => granted) };
+  const { height, root, receiptsRoot, messages, resolutions, closings, governance } = executed;
+  const outcome = {
+    height,
+    root,
+    receiptsRoot,
+    messages,
+    resolutions,
+    closings,
+    granted: governance.map(({ granted }) => granted),
+  };
   store.keep({ kind: "outcome", height, bytes: encodeOutcome(outcome) });
   return outcome;
+}
+
+const hasRejection = ({ settled, payments, codes }: MessageOutcome) => settled < payments && codes.some(isRejection);
+
+/** Counts a pending payment when it ends. `ordered`: all records in the block, also those executed before. */
+function countResults(outcome: BlockOutcome, ordered: number) {
+  const counts = { settled: 0, rejected: ordered - paymentsOf(outcome) };
+  for (const { settled, payments, codes } of outcome.messages) {
+    counts.settled += settled;
+    if (settled < payments) counts.rejected += countRejected(codes);
+  }
+  for (const { code } of outcome.resolutions) counts[code === 0 ? "settled" : "rejected"] += 1;
+  return counts;
 }
 
 const paymentsOf = ({ messages }: BlockOutcome): number => messages.reduce((sum, { payments }) => sum + payments, 0);

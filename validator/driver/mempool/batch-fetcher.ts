@@ -9,7 +9,7 @@ import type { ChainView } from "../executed-state-view.ts";
 import type { Network, PeerName, Reply } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { DriverContext } from "../options.ts";
-import { awaitUnlessSlow, createPeerRanking } from "../peer-ranking.ts";
+import { awaitUnlessSlow, createPeerRanking, type PeerRanking } from "../peer-ranking.ts";
 import type { Membership } from "../seat-peer-mapping.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import type { BatchReceiver, FetchCauses } from "./batch-receiver.ts";
@@ -124,13 +124,7 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
   let stopped = false;
   let cancelWake = () => {};
 
-  /** Returns the next member to ask: likely holders first, then the others, and members that were of no use last. */
-  function nextHolder({ holders, asked }: FetchState): SeatIndex | undefined {
-    const { self, others } = membership();
-    const left = [...holders, ...others.map(({ seat }) => seat)].filter((seat) => seat !== self && !asked.has(seat));
-    return ranking.order(left).find((seat) => !isSilent(seat));
-  }
-
+  const holderChooser = () => createHolderChooser(membership(), ranking, isSilent);
   const isSilent = (seat: SeatIndex) => requests.values().some((request) => request.seat === seat && request.isLate);
 
   /**
@@ -164,6 +158,7 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
     cancelWake();
     const now = clock.now().monotonic;
     let earliest = Number.POSITIVE_INFINITY;
+    const nextHolder = holderChooser();
     const groups = new Map<SeatIndex, Digest[]>();
     for (const [digest, entry] of wanted) {
       if (batches.isHeld(digest) || !isNeeded(options, digest, entry)) {
@@ -231,6 +226,7 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
   /** Moves these batches on to the next member, or starts another round after a backoff. */
   function advanceHolder(seat: SeatIndex, digests: readonly Digest[]): void {
     const now = clock.now().monotonic;
+    const nextHolder = holderChooser();
     for (const digest of digests) {
       const entry = wanted.get(digest);
       if (!entry) continue;
@@ -279,6 +275,23 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
     },
   };
   return fetcher;
+}
+
+/**
+ * Returns a function that gives the next member to ask for a batch: likely holders first, then the others, and members
+ * that were of no use last. It ranks the members once, because a faulty leader can name hundreds of batches.
+ */
+function createHolderChooser(
+  { self, others }: Membership,
+  ranking: PeerRanking<SeatIndex>,
+  isSilent: (seat: SeatIndex) => boolean,
+) {
+  let ranked: readonly SeatIndex[] | undefined;
+  return ({ holders, asked }: FetchState): SeatIndex | undefined => {
+    ranked ??= ranking.order(others.map(({ seat }) => seat));
+    const isLeft = (seat: SeatIndex) => seat !== self && !asked.has(seat) && !isSilent(seat);
+    return ranking.order([...holders.values().filter(isLeft), ...ranked.values().filter(isLeft).take(1)])[0];
+  };
 }
 
 /** Handles what one member says of batches that no block needs yet, within that member's bounds. */

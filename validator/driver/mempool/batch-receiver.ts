@@ -3,7 +3,7 @@
  * means that the batch is durable here, with every private payload that the push brought.
  */
 
-import { type Batch, checkBatchInSteps } from "../../../protocol/codec/batch.ts";
+import type { Batch } from "../../../protocol/codec/batch.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Decoded } from "../../../protocol/codec/decode-result.ts";
 import type { PaymentMessage } from "../../../protocol/codec/payment-message.ts";
@@ -19,7 +19,7 @@ import { measureSteps } from "../signing/stage-timing.ts";
 import type { StoredBatch } from "./batch-cache.ts";
 import type { Quotas } from "./batch-storage-quotas.ts";
 import { type BatchStore, type PrivatePart, referenceOf } from "./batch-store.ts";
-import { isAuthentic } from "./message-signatures.ts";
+import { checkPeerBatch, isAuthentic } from "./message-signatures.ts";
 
 type ReceiveResult =
   | { readonly kind: "held" }
@@ -115,7 +115,7 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
       if (push.kind === "refused") return byzantine(push.error.reason);
       const payer = membership().peerOf(from);
       if (payer === undefined || !quotas.hasCapacity(payer, bytes.length)) return quotaExceeded;
-      const batch = admitBatch(await inSteps(from, checkBatchInSteps(push.value.batch, sha256)), () => true, options);
+      const batch = admitBatch(await inSteps(from, checkPeerBatch(push.value.batch)), () => true, options);
       if ("kind" in batch) return batch;
       const { digest } = batch.batch;
       const { privates } = push.value;
@@ -128,7 +128,7 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
       return privates.every(({ message }) => batches.hasPrivate(toHex(message))) ? { kind: "held" } : notKept;
     },
     async receiveFetched(push, isWanted, { payerOf, leaderOf }) {
-      const batch = admitBatch(await inSteps(undefined, checkBatchInSteps(push.batch, sha256)), isWanted, options);
+      const batch = admitBatch(await inSteps(undefined, checkPeerBatch(push.batch)), isWanted, options);
       if ("kind" in batch) return batch;
       const { digest } = batch.batch;
       return processOnce({ ...batch, payer: payerOf(digest), leader: leaderOf(digest) }, push.privates, undefined);

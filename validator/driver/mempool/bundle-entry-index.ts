@@ -22,11 +22,11 @@ const hashOf = (institution: number, id: Uint8Array, at: number): number =>
 function startsOfEntries({ messages }: Batch): readonly number[] {
   const starts: number[] = [];
   let at = batchHeaderLength;
-  for (const { header, bytes } of messages) {
-    const end = at + bytes.length;
+  for (const { header, bytes, records } of messages) {
+    const end = at + messageHeaderLength + records.length;
     if (header.kind === creditBundle)
       for (let entry = at + messageHeaderLength; entry < end; entry += entryLength) starts.push(entry);
-    at = end;
+    at += bytes.length;
   }
   return starts;
 }

@@ -17,7 +17,7 @@ function createTestDissemination(request: DisseminationOptions["network"]["reque
   const common: unknown = {
     clock: createSimClock(createSimWorld(1)),
     membership: () => createMembership(config, own?.peerKey ?? "", (key) => key),
-    network: { request, broadcast: () => {} },
+    network: { request, broadcast: () => {}, send: () => {} },
     batches: { isHeld: () => true, store: async () => {} },
     zoneCertifier: { certifiedAt: () => 0 },
     feed: () => {},

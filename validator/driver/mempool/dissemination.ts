@@ -6,6 +6,7 @@
 
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
+import { maxAllToAllMembers } from "../../../protocol/consensus/aggregators.ts";
 import { hasEnoughHolders, isLargeBatch } from "../../../protocol/consensus/batch-index.ts";
 import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
@@ -38,7 +39,7 @@ export interface Dissemination {
 
 export interface DisseminationOptions
   extends Pick<DriverContext, "clock" | "membership" | "feed" | "observe" | "onFatal"> {
-  readonly network: Pick<Network, "request" | "broadcast">;
+  readonly network: Pick<Network, "request" | "broadcast" | "send">;
   readonly batches: BatchStore;
   readonly zoneCertifier: Pick<ZoneCertifier, "certifiedAt">;
   readonly limits: Pick<Limits, "requestTimeoutMs">;
@@ -92,12 +93,7 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
     entry.done = true;
     observe({ kind: "batch-available", digest, milliseconds: clock.now().monotonic - entry.started });
     entry.accepted();
-    clock.after(announceAfterMs, () => announce(entry));
-  }
-
-  function announce(entry: InFlightBatch): void {
-    const isEverywhere = membership().others.every(({ seat }) => entry.holders.has(seat));
-    if (!isEverywhere && inFlight.has(entry.sealed.batch.digest)) network.broadcast(encodeAnnouncement(entry));
+    clock.after(announceAfterMs, () => inFlight.has(digest) && announce(options, entry));
   }
 
   /** Seat and zone are looked up each time, because a new epoch may have changed both for this peer. */
@@ -177,6 +173,16 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
       }
     },
   };
+}
+
+/** In a large set some answers are always under way, so only their members get the announcement. */
+function announce({ network, membership }: DisseminationOptions, entry: InFlightBatch): void {
+  const { others, seats } = membership();
+  const lacking = others.filter(({ seat }) => !entry.holders.has(seat)).map(({ peer }) => peer);
+  if (lacking.length === 0) return;
+  // A member whose push failed may be reachable only through a relay.
+  if (seats.length > maxAllToAllMembers && entry.retrying.size === 0) network.send(lacking, encodeAnnouncement(entry));
+  else network.broadcast(encodeAnnouncement(entry));
 }
 
 function encodeAnnouncement({ sealed: { batch, zone }, holders }: InFlightBatch): Uint8Array {

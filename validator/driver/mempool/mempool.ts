@@ -6,9 +6,11 @@
  * at the other members, the core's inputs about them. It reads the executed state to validate a message, and never
  * changes it.
  */
+
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
+import { isRejection } from "../../../protocol/ledger/receipt-codes.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { findUnorderedBatches } from "../catch-up/crash-recovery.ts";
 import type { DriverContext } from "../options.ts";
@@ -59,7 +61,9 @@ export function createMempool(options: MempoolOptions) {
     executed: async (institution, messageKey, hash) => {
       const found = await answers().queries.executedMessage(institution, messageKey, hash);
       const { height, outcome } = found ?? {};
-      return outcome && height && { height, hash: toHex(outcome.messageHash), settled: outcome.settled };
+      return (
+        outcome && height && { height, hash: toHex(outcome.messageHash), usedId: !outcome.codes.every(isRejection) }
+      );
     },
     executedAt: (institution, messageKey) => answers().queries.executedAt(institution, messageKey),
     paidAt: (institution, payments) => answers().queries.paidAt(institution, payments),

@@ -1,8 +1,15 @@
 /** Checks whether an institution, or its delegate, signed a message. The batch remembers the key that was found. */
 
-import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
-import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
-import { creditBundle, messageSignedBytes, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
+import { recoverHybridKey, verifySignature } from "../../../lib/keys/hybrid.ts";
+import { type Batch, checkBatchInSteps } from "../../../protocol/codec/batch.ts";
+import { bytesEqual, concat } from "../../../protocol/codec/binary-reader-writer.ts";
+import { type Decoded, refused } from "../../../protocol/codec/decode-result.ts";
+import {
+  creditBundle,
+  messageSignedBytes,
+  type PaymentMessage,
+  secondPartOf,
+} from "../../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import type { StoredBatch } from "./batch-cache.ts";
@@ -10,8 +17,39 @@ import type { StoredBatch } from "./batch-cache.ts";
 /** The keys that failed to verify a message, so that execution does not try them again. */
 const failedKeys = new WeakMap<PaymentMessage, readonly Uint8Array[]>();
 
-export function isSignedBy(key: Uint8Array, { bytes, header }: PaymentMessage): boolean {
-  return verifyEd25519(key, messageSignedBytes(bytes, sha256), header.signature);
+const hybridSigners = new WeakMap<PaymentMessage, Uint8Array | undefined>();
+
+/** Returns the key of a valid hybrid signature, which is verified only once. */
+function hybridSignerOf(message: PaymentMessage, secondPart: Uint8Array): Uint8Array | undefined {
+  const { bytes, header } = message;
+  if (!hybridSigners.has(message))
+    hybridSigners.set(
+      message,
+      recoverHybridKey(messageSignedBytes(bytes, sha256), concat(header.signature, secondPart)),
+    );
+  return hybridSigners.get(message);
+}
+
+export function isSignedBy(key: Uint8Array, message: PaymentMessage): boolean {
+  const secondPart = secondPartOf(message);
+  if (!secondPart) return verifySignature(key, messageSignedBytes(message.bytes, sha256), message.header.signature);
+  const signer = hybridSignerOf(message, secondPart);
+  return signer !== undefined && bytesEqual(signer, key);
+}
+
+/**
+ * Checks a peer's batch, and refuses it if a hybrid signature is invalid under the keys that it carries. A message's
+ * hash omits the second signature, so a member could otherwise damage that, and have a genuine message's hash rejected.
+ */
+export function* checkPeerBatch(bytes: Uint8Array): Generator<void, Decoded<Batch>> {
+  const checked = yield* checkBatchInSteps(bytes, sha256);
+  for (const message of checked.kind === "ok" ? checked.value.messages : []) {
+    const secondPart = secondPartOf(message);
+    if (!secondPart) continue;
+    if (!hybridSignerOf(message, secondPart)) return refused("batch: an invalid hybrid signature");
+    yield;
+  }
+  return checked;
 }
 
 /**

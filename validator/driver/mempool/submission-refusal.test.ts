@@ -33,8 +33,12 @@ test("a payment of a forgotten date is refused as no longer known, not as late",
   const chain = testChain();
   const horizon = () => ({ forgottenUntil: Date.UTC(2026, 0, 1), height: 0, time: 0 });
   const late = { kind: "refused", code: "TM01", reason: "" } as const;
-  const refusalOf = (valueDate: number) =>
-    qualifyRefusal(late, message(chain, "a", [{ id: 1, valueDate }]), { paidAt: async () => [0], horizon });
+  const refusalOf = (valueDate: number, pendingId?: Uint8Array) =>
+    qualifyRefusal(late, message(chain, "a", [{ id: 1, valueDate }]), {
+      paidAt: async () => [{ height: 0, pendingId }],
+      horizon,
+    });
   expect(await refusalOf(20_260_101)).toMatchObject({ code: "DT01" });
   expect(await refusalOf(20_260_102)).toEqual(late);
+  expect(await refusalOf(20_260_102, new Uint8Array(16))).toMatchObject({ code: "NARR" });
 });

@@ -31,9 +31,12 @@ export async function qualifyRefusal(
   { paidAt, horizon }: Pick<ValidatorServices, "paidAt" | "horizon">,
 ): Promise<Refusal> {
   const payments = Array.from({ length: header.count }, (_, i) => readRecord(records, i));
-  const paid = (await paidAt(header.institution, payments)).filter((height) => height > 0).length;
+  const uses = await paidAt(header.institution, payments);
+  const paid = uses.filter(({ height }) => height > 0).length;
   if (paid === header.count) return refuse("DU03", "every payment of the message has settled before");
   if (paid > 0) return refuse("NARR", `${paid} of ${header.count} payments have settled before; ${refusal.reason}`);
+  const pending = uses.filter(({ pendingId }) => pendingId).length;
+  if (pending > 0) return refuse("NARR", `${pending} of ${header.count} payments are pending; ${refusal.reason}`);
   const oldest = Math.min(...payments.map(({ valueDate }) => valueDate));
   if (isRemembered(oldest, horizon().forgottenUntil)) return refusal;
   return refuse("DT01", `whether payments dated ${oldest} have settled is no longer known`);

@@ -1,5 +1,6 @@
 /** Checks a submitted payment message before it enters a batch. The first rule that is broken gives the reason. */
 
+import { hasSecondKey } from "../../../lib/keys/hybrid-layout.ts";
 import { bytesEqual, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { institutionsOf } from "../../../protocol/codec/payment-bundle.ts";
 import {
@@ -7,8 +8,10 @@ import {
   creditBundle,
   messageHash,
   type PaymentMessage,
+  secondPartOf,
 } from "../../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../../protocol/codec/private-payload.ts";
+import { missingSecondSignature } from "../../../protocol/codec/signature.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { ChainView } from "../executed-state-view.ts";
@@ -87,6 +90,7 @@ export function* validateSubmission(
     ? [Uint8Array.from(header.messageKey)]
     : context.chain.keysAt(header.institution, context.chain.time);
   const key = keys.find((each) => context.verifySignature(each, message));
+  if (!key && keys.some(hasSecondKey) && !secondPartOf(message)) return refuse("DS17", missingSecondSignature);
   if (!key) return refuse("DS17", `the ${isBundle ? "delegate" : "institution"}'s signature is not genuine`);
   const part = privatePayload && { message: toHex(hash), content: privatePayload };
   const submission = { message, hash, private: part, key, sender: senderOf(message), zone, traceparent };

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
+import { generateKeyFile, keyFileSigner } from "../../../lib/keys/hybrid.ts";
 import { decodeGossip } from "../../../protocol/codec/gossip.ts";
-import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
+import { messageHash, messageKey, messageSignedBytes, withSignature } from "../../../protocol/codec/payment-message.ts";
 import type { PrivateResult, SubmitResult } from "../service-interfaces.ts";
-import { createBatchInjector } from "../testing/batch-injector.ts";
+import { createBatchInjector, storedBytes } from "../testing/batch-injector.ts";
 import type { MessageOptions } from "../testing/payment-messages.ts";
 import { createSwarm, type Swarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, awaitResult } from "../testing/swarm-helpers.ts";
@@ -230,4 +231,16 @@ describe("private payloads", () => {
       }
     }
   });
+});
+
+test.each([false, true])("members store a peer's batch unless a second signature is damaged: %s", async (isDamaged) => {
+  const injector = createBatchInjector(3);
+  const swarm = createSwarm({ seed: 38, port: injector.port });
+  await swarm.startAll();
+  const bytes = swarm.message({ id: "hybrid" });
+  const message = withSignature(bytes, keyFileSigner(generateKeyFile()).sign(messageSignedBytes(bytes)));
+  injector.announce(swarm, injector.pack([isDamaged ? message.fill(0, -500) : message]));
+  await swarm.world.runFor(1_000);
+  expect(injector.served()).toBeGreaterThan(0);
+  expect([0, 1, 2].some((node) => storedBytes(swarm, node) > 0)).toBe(!isDamaged);
 });

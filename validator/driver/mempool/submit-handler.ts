@@ -34,13 +34,13 @@ export interface SubmitHandlerOptions
   readonly dissemination: Dissemination;
   /**
    * Finds a message that a block already has, by its key, or by its hash if it was rejected as a whole. Returns the
-   * block's height, the message's hash (hexadecimal) and how many of its payments settled.
+   * block's height, the message's hash (hexadecimal) and whether it used up its id.
    */
   readonly executed: (
     institution: number,
     messageKey: Uint8Array,
     hash: Uint8Array,
-  ) => Promise<{ readonly height: Height; readonly hash: string; readonly settled: number } | undefined>;
+  ) => Promise<{ readonly height: Height; readonly hash: string; readonly usedId: boolean } | undefined>;
   /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
   readonly executedAt: (institution: number, messageKey: Uint8Array) => Height | undefined;
   readonly paidAt: ValidatorServices["paidAt"];
@@ -89,7 +89,7 @@ async function checkExecuted(
   const done = await executed(institution, id, hash);
   if (done?.hash === toHex(hash)) return { kind: "accepted", messageHash: hash, height: done.height };
   // Only executed payments use a message id up.
-  if (done && done.settled > 0) return duplicate;
+  if (done?.usedId) return duplicate;
   const height = done ? undefined : executedAt(institution, id);
   const cause =
     height === undefined

@@ -3,6 +3,7 @@
  * broadcasts its attestation until a final block has the batch, and every member assembles the certificate itself. So
  * nothing depends on the batch's creator, and nothing but the batch has to survive a restart.
  */
+
 import {
   type Attestations,
   type CertifiedBatch,
@@ -16,6 +17,7 @@ import type {
   SeatIndex,
   ZoneCertificate,
 } from "../../../protocol/consensus/types.ts";
+import { resendRecipients } from "../../../protocol/consensus/vote-routing.ts";
 import { verifyZoneCertificate } from "../../../protocol/crypto/zone-certificate.ts";
 import type { DriverContext } from "../options.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";
@@ -168,7 +170,7 @@ function markCertified(
 }
 
 /** Relays the certificates of the oldest batches that still wait: a member may have attested to few. */
-function relayCertificates({ clock, waiting, state, network }: Certifier): void {
+function relayCertificates({ clock, waiting, state, network, membership }: Certifier): void {
   const now = clock.now().monotonic;
   const late = waiting.values().filter(({ certifiedAt = now }) => now - certifiedAt >= repeatMs / 2);
   const messages = late.flatMap(({ digest }): CertifiedBatch[] => {
@@ -176,7 +178,11 @@ function relayCertificates({ clock, waiting, state, network }: Certifier): void 
     const certificate = batch?.certificate;
     return certificate && epoch !== undefined ? [{ kind: "certified", epoch, digest, certificate }] : [];
   });
-  for (const message of messages.take(maxRelayed)) network.broadcast(encodeGossip(message));
+  for (const message of messages.take(maxRelayed)) {
+    const peers = resendRecipients(state())?.flatMap((seat) => membership().peerOf(seat) ?? []);
+    if (peers) network.send(peers, encodeGossip(message));
+    else network.broadcast(encodeGossip(message));
+  }
 }
 
 function receiveCertificate(

@@ -3,14 +3,26 @@
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { encodedLength, encodeRange, type RangeBlock } from "../../../protocol/ledger/block-range-codec.ts";
+import {
+  encodedLength,
+  encodeRange,
+  hasReceipts,
+  type RangeBlock,
+} from "../../../protocol/ledger/block-range-codec.ts";
 import { encodeGenesis } from "../../../protocol/ledger/genesis.ts";
+import { encodeBalances } from "../../../protocol/ledger/proven-balances.ts";
 import { eraEndOf } from "../../../protocol/ledger/receipt-history-tree.ts";
 import { encodeHandover } from "../../../protocol/ledger/settlement-proof-codec.ts";
 import { baseHeight } from "../execution/open-ledger.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { DriverContext } from "../options.ts";
-import { BlockPrunedError, type RangeQuery, type RangeResult, type ValidatorServices } from "../service-interfaces.ts";
+import {
+  type BalancesResult,
+  BlockPrunedError,
+  type RangeQuery,
+  type RangeResult,
+  type ValidatorServices,
+} from "../service-interfaces.ts";
 import { createMessageReader } from "./message-reader.ts";
 import type { Proofs, ProofsOptions } from "./settlement-proofs.ts";
 
@@ -34,7 +46,8 @@ export function createRangeQueries(
       transaction: bytes,
       granted: executed.governance[i]?.granted === true,
     }));
-    return { height: at, time: header.time, messages: executed.messages, governance };
+    const { signed, resolutions, closings } = executed;
+    return { height: at, time: header.time, messages: signed, resolutions, closings, governance };
   }
 
   async function blockRange({ first, fromEpoch, knownDirectory }: RangeQuery): Promise<RangeResult | undefined> {
@@ -44,7 +57,7 @@ export function createRangeQueries(
     let last = first - 1;
     for (let bytes = 0; last < end && bytes < targetRangeBytes; ) {
       const block = await readSettled(++last);
-      if (block.messages.length + block.governance.length > 0) blocks.push(block);
+      if (hasReceipts(block)) blocks.push(block);
       bytes += encodedLength(block);
     }
     const era = await readEraLeaves(store, toHeight(first));
@@ -61,10 +74,23 @@ export function createRangeQueries(
     return { range, handovers: signed.handovers.map(encodeHandover), ...directory };
   }
 
+  async function balances({ fromEpoch }: RangeQuery): Promise<BalancesResult | undefined> {
+    await clock.yield();
+    const signed = proofs.settledHeader(fromEpoch);
+    if (!signed || signed.header.rootHeight <= baseHeight(chain)) return undefined;
+    const { rootHeight } = signed.header;
+    const [accounts, state] = [ledger().balancesProof(rootHeight), ledger().stateProof(rootHeight, rootHeight)];
+    if (!accounts || !state) return undefined;
+    return {
+      balances: encodeBalances(accounts, { ...state, ...signed }),
+      handovers: signed.handovers.map(encodeHandover),
+    };
+  }
+
   // One range at a time bounds memory, and the time taken from consensus.
   const ranges = createMutex();
   return {
-    blockRange: (query) => ranges(() => blockRange(query)),
+    blockRange: (query) => (query.balances ? ranges(() => balances(query)) : ranges(() => blockRange(query))),
     async *privatePayloads(wanted) {
       for (const { height, message } of wanted) {
         await clock.yield();

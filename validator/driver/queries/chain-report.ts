@@ -1,14 +1,16 @@
 /** The chain report for operators: the newest final header, the handovers to its set, outcomes of governance. */
+
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import type { Block, Height } from "../../../protocol/consensus/types.ts";
-import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { buildGovernanceReceipt } from "../../../protocol/ledger/chain-report-verification.ts";
 import { executedReason, supersededReason } from "../../../protocol/ledger/governance-admission.ts";
 import { decidedReason } from "../../../protocol/ledger/governance-proposals.ts";
+import { isProposal, parseTransaction, transactionHash } from "../../../protocol/ledger/governance-transaction.ts";
 import type { GovernanceReceipt } from "../../../protocol/ledger/receipt-tree.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
+import { isNettingAction } from "../../../protocol/netting/actions.ts";
 import type { Store } from "../../storage/types.ts";
 import type { DivergenceDetector } from "../execution/divergence-detector.ts";
 import type { Rehearsal } from "../execution/protocol-upgrade-rehearsal.ts";
@@ -52,7 +54,12 @@ export function withKnownOutcome(
   outcomes: GovernanceOutcomes,
 ): GovernanceResult {
   const isPast = answer.kind === "refused" && answer.reason === supersededReason;
-  return isPast && outcomes.find(sha256(transaction)) ? { kind: "refused", reason: executedReason } : answer;
+  const receipt = isPast ? outcomes.find(transactionHash(transaction))?.receipt : undefined;
+  if (!receipt) return answer;
+  // Netting clients wait for no receipt, so they get its reason here.
+  const parsed = parseTransaction(transaction);
+  const isNetting = parsed.kind === "ok" && !isProposal(parsed.value) && isNettingAction(parsed.value.action);
+  return { kind: "refused", reason: (isNetting && receipt.reason) || executedReason };
 }
 
 export interface ChainReportOptions extends Pick<DriverContext, "membership" | "ledger"> {
@@ -100,5 +107,5 @@ export function createChainReports(options: ChainReportOptions) {
 }
 
 function indexOf({ body }: Block, hash: Uint8Array): number {
-  return body.governance.findIndex(({ bytes }) => bytesEqual(sha256(bytes), hash));
+  return body.governance.findIndex(({ bytes }) => bytesEqual(transactionHash(bytes), hash));
 }

@@ -4,8 +4,10 @@
  */
 import { type Block, type Certificate, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
 import { encodeGenesis } from "../../../protocol/ledger/genesis.ts";
+import { encodeSeals } from "../../../protocol/seals/seal.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
 import type { DriverContext } from "../options.ts";
+import type { Sealer } from "../seals/sealer.ts";
 import type { BackupOptions, BackupPart, BackupResult } from "../service-interfaces.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 import type { Proofs } from "./settlement-proofs.ts";
@@ -13,6 +15,7 @@ import type { Status } from "./validator-status.ts";
 
 export interface BackupsOptions extends Pick<DriverContext, "clock" | "chain" | "store"> {
   readonly proofs: Pick<Proofs, "handoversFromGenesis">;
+  readonly sealer?: Sealer | undefined;
   readonly status: Pick<Status, "watch">;
   readonly guard: Pick<DiskGuard, "persist">;
 }
@@ -112,7 +115,7 @@ function waitForChange({ clock, status }: BackupsOptions, remainingMs: number, s
 }
 
 async function* streamParts(
-  { chain, store }: BackupsOptions,
+  { chain, store, sealer }: BackupsOptions,
   held: HeldCheckpoint,
   tail: Tail,
   handovers: readonly Uint8Array[],
@@ -122,7 +125,8 @@ async function* streamParts(
     const { height, root, proof } = checkpoint;
     const { blocks, finalization, replayTo } = tail;
     const genesis = encodeGenesis(chain.genesis);
-    yield { kind: "head", height, root, genesis, proof, handovers, finalization, replayTo };
+    const seal = encodeSeals(sealer?.services.newest(0)?.seals.slice(-1) ?? []);
+    yield { kind: "head", height, root, genesis, proof, handovers, seal, finalization, replayTo };
     for (const block of blocks) {
       yield { kind: "block", block };
       if (block.header.height > replayTo) continue;

@@ -1,32 +1,50 @@
 /** Finds payments by their receiver. Executed keys name only senders, so it tries every institution of the chain. */
+
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { readEntry } from "../../../protocol/codec/payment-bundle.ts";
 import { creditBundle, type PaymentMessage, readRecord, strideOf } from "../../../protocol/codec/payment-message.ts";
+import { noticeBit } from "../../../protocol/ledger/executed-key-layout.ts";
 import { findPayment, type PaymentKeys } from "../../../protocol/ledger/payment-keys.ts";
+import { receiptCode } from "../../../protocol/ledger/receipt-codes.ts";
 import type { ReceivedPayment, ReceivedQuery, ValidatorServices } from "../service-interfaces.ts";
 import { hasKey } from "./cached-payment-lookup.ts";
 import { lookupsPerSlice, type Queries, type QueriesOptions } from "./payment-queries.ts";
 
+const ranks = { none: 0, other: 1, held: 2, settled: 3 };
+
 export function createReceivedPaymentLookup(
-  { clock, store, batches, chain }: Pick<QueriesOptions, "clock" | "store" | "batches" | "chain">,
+  { clock, store, batches, chain, ledger }: Pick<QueriesOptions, "ledger" | "clock" | "store" | "batches" | "chain">,
   { payment }: Pick<Queries, "payment">,
 ): ValidatorServices["received"] {
   type Found = Promise<ReceivedPayment | undefined>;
   const ownerOf = (account: number) => chain.directory().accounts[account]?.institution;
 
-  /** A payment's keys name the credited account, so this needs no block. */
+  /**
+   * A payment's keys name the credited account, so this needs no block. Any institution can use a UETR at no cost in a
+   * notice or a waiting payment, so those do not hide one that has settled or is held.
+   */
   async function findSettled(receiver: number, query: ReceivedQuery, signal: AbortSignal): Found {
     const senders = query.sender === undefined ? chain.directory().institutions.keys() : [query.sender];
+    let best: { readonly sender: number; readonly key: PaymentKeys; readonly rank: number } | undefined;
     for (const sender of senders) {
       if (sender % lookupsPerSlice === 0) await clock.yield();
       if (signal.aborted) return undefined;
       // The two keys may be of different payments, of which only one is the receiver's.
       for (const key of [{ uetr: query.uetr }, { reference: query.reference }]) {
-        const paid = findPayment(store.keys, sender, key);
-        if (paid && ownerOf(paid.detail) === receiver) return { sender, state: await payment(sender, key) };
+        const rank = rankOf(receiver, sender, key);
+        if (rank > (best?.rank ?? ranks.none)) best = { sender, key, rank };
       }
+      if (best?.rank === ranks.settled) break;
     }
-    return undefined;
+    return best && { sender: best.sender, state: await payment(best.sender, best.key) };
+  }
+
+  function rankOf(receiver: number, sender: number, key: PaymentKeys): number {
+    const paid = findPayment(store.keys, sender, key);
+    const entry = paid ? undefined : ledger().pending.index.byKeys(sender, key);
+    if ((paid ? ownerOf(paid.detail & ~noticeBit) : entry?.receiver) !== receiver) return ranks.none;
+    if (paid) return paid.detail & noticeBit ? ranks.other : ranks.settled;
+    return entry?.reason === receiptCode("held") ? ranks.held : ranks.other;
   }
 
   async function findRecent(receiver: number, query: ReceivedQuery, signal: AbortSignal): Found {

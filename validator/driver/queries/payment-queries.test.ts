@@ -20,7 +20,7 @@ test("concurrent payment lookups scan cached batches for at most a millisecond p
         turn = time;
       },
     },
-    store: { keys: { find: () => undefined } },
+    store: { retained: { read: async () => undefined }, keys: { find: () => undefined } },
     settlement: { heightOfMessage: () => undefined },
     index: { find: () => ({ batch: batch.digest }) },
     state: () => ({ finalBatches: new Map() }),
@@ -32,6 +32,7 @@ test("concurrent payment lookups scan cached batches for at most a millisecond p
         return { batch: digest === batch.digest ? batch : { messages: [] } };
       },
     },
+    ledger: () => ({ pending: { index: { byKeys: () => undefined } } }),
   };
   const queries = createQueries(options as QueriesOptions);
   const { uetr } = readRecord(samplePayments.records, 0);
@@ -46,7 +47,7 @@ test("a private payload is sought in recent blocks only if its block is not name
   const read: number[] = [];
   const options: unknown = {
     clock: { yield: async () => {} },
-    store: { lowestHeight: 1 },
+    store: { retained: { read: async () => undefined }, lowestHeight: 1 },
     settlement: {
       height: 100_000,
       heightOfHash: () => undefined,

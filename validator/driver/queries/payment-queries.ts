@@ -1,15 +1,25 @@
 /** Serves clients' queries for messages, payments, proofs and private payloads, from memory or the log. */
 
 import { createMutex } from "../../../lib/async/mutex.ts";
-import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
-import { creditTransfer, entryLength } from "../../../protocol/codec/payment-message.ts";
+import { bytesEqual, toHex, viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
+import {
+  creditorOf,
+  creditTransfer,
+  entryLength,
+  recordLength,
+  recordsOfMessage,
+} from "../../../protocol/codec/payment-message.ts";
+import { idOf, pendingId, readPending } from "../../../protocol/codec/pending-payment.ts";
 import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { BlockOutcome } from "../../../protocol/ledger/block-outcome.ts";
+import { payloadReaders } from "../../../protocol/ledger/block-outcome.ts";
 import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/bundle-execution.ts";
 import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/executed-key-kinds.ts";
-import { findPayment, type PaymentKeys } from "../../../protocol/ledger/payment-keys.ts";
+import { noticeBit } from "../../../protocol/ledger/executed-key-layout.ts";
+import { findPayment, findResolution, type PaymentKeys } from "../../../protocol/ledger/payment-keys.ts";
+import { isPending, receiptCode } from "../../../protocol/ledger/receipt-codes.ts";
 import type { KeyLocation, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
@@ -18,9 +28,10 @@ import type { MessageIndex } from "../mempool/pending-message-index.ts";
 import type { DriverContext } from "../options.ts";
 import type { MessageState, PaymentState, PrivateResult, ValidatorServices } from "../service-interfaces.ts";
 import { createRecentPayments, recordAt } from "./cached-payment-lookup.ts";
-import { createMessageReader } from "./message-reader.ts";
+import { createMessageReader, type MessageReader } from "./message-reader.ts";
+import { createPendingLister, findPendingState, stateWhenResolved, stateWhilePending } from "./pending-queries.ts";
 
-export interface QueriesOptions extends Pick<DriverContext, "clock" | "store" | "state"> {
+export interface QueriesOptions extends Pick<DriverContext, "clock" | "store" | "state" | "ledger"> {
   readonly batches: BatchStore;
   readonly index: MessageIndex;
   readonly settlement: Settlement;
@@ -32,7 +43,8 @@ interface ExecutedMessage {
   readonly outcome: MessageOutcome;
 }
 
-export interface Queries extends Pick<ValidatorServices, "message" | "payment" | "paidAt" | "privatePayload"> {
+export interface Queries
+  extends Pick<ValidatorServices, "message" | "payment" | "paidAt" | "findPending" | "listPending" | "privatePayload"> {
   /**
    * Returns the executed message with this key; undefined if none is remembered. A message whose payments were all
    * rejected is found by `hash`, as long as its executed keys exist. After such a lookup its key is enough.
@@ -89,19 +101,6 @@ export function createQueries(options: QueriesOptions): Queries {
     return height === undefined ? { kind: held ? "pending" : "unknown" } : { kind: "ordered", height };
   }
 
-  /** Only payments that settled have keys, which are remembered for longer than their block may be kept. */
-  async function readSettledPayment(location: KeyLocation): Promise<PaymentState> {
-    const height = toHeight(location.height);
-    const block = await settlement.outcome(height);
-    const found = block && atPosition(block, location.position);
-    const signed = found && (await messageReader.readSigned(height, found.message.messageHash));
-    const known = height > settlement.height ? { kind: "ordered" as const } : { kind: "settled" as const, code: 0 };
-    if (!found || !signed) return { ...known, height, messageKey: new Uint8Array(32), record: new Uint8Array(0) };
-    const { message, offset } = found;
-    const { messageKey } = message.entries ? readEntryOutcome(message.entries, message.codes, offset) : message;
-    return { ...known, height, messageKey, record: recordAt(signed, offset) };
-  }
-
   /** Finds a payment that used up no key, because it waits or was rejected recently. Searches only memory. */
   async function findUnexecutedPayment(institution: number, keys: PaymentKeys): Promise<PaymentState> {
     for await (const { messageKey, hash, record, offset } of recentPayments(institution, keys)) {
@@ -112,7 +111,10 @@ export function createQueries(options: QueriesOptions): Queries {
       if (status.kind === "ordered") return { kind: "ordered", height: status.height, ...common };
       // The outcome of another message with this id says nothing about the payment.
       if (!status.outcome || !bytesEqual(status.outcome.messageHash, hash)) continue;
-      return { kind: "settled", height: status.height, code: status.outcome.codes[offset] ?? 0, ...common };
+      const code = status.outcome.codes[offset] ?? 0;
+      if (!isPending(code)) return { kind: "settled", height: status.height, code, ...common };
+      const ended = findResolution(store.keys, pendingId(hash, offset));
+      if (ended) return readExecutedPayment(options, messageReader, ended);
     }
     return { kind: "unknown" };
   }
@@ -140,7 +142,13 @@ export function createQueries(options: QueriesOptions): Queries {
     if (!whole) return { kind: "none", reason: "its block is no longer kept here" };
     const { signed, content, items } = whole;
     if (!content) return { kind: "none", reason: "this validator is not of the message's zone, or keeps it no longer" };
-    const { institution, creditors } = found.outcome;
+    const { institution, codes } = found.outcome;
+    const creditors = payloadReaders(
+      signed,
+      codes,
+      found.entry,
+      (at) => options.ledger().accounts.columns.institution[at]!,
+    );
     const bic = options.chain.directory().institutions[institution]?.bic ?? "";
     if (store.archive.isErased(bic, whole.time)) return { kind: "erased", institution, creditors };
     const about = { kind: "found", institution, creditors, zone: options.chain.zoneName(signed.header.zone) } as const;
@@ -157,33 +165,88 @@ export function createQueries(options: QueriesOptions): Queries {
     executedAt,
     message,
     async payment(institution, keys) {
-      const paid = findPayment(store.keys, institution, keys);
-      if (paid) return readSettledPayment(paid);
+      const known = findByKeys(options, messageReader, institution, keys);
+      if (known) return known;
       const unpaid = await findUnexecutedPayment(institution, keys);
       // Blocks are executed during that search.
-      const paidSince = findPayment(store.keys, institution, keys);
-      return paidSince ? readSettledPayment(paidSince) : unpaid;
+      return findByKeys(options, messageReader, institution, keys) ?? unpaid;
     },
-    paidAt: createPaidLookup(options),
-    privatePayload,
+    ...createBulkLookups(options),
+    listPending: createPendingLister(options),
+    async privatePayload(hash, of) {
+      const found = await privatePayload(hash, of);
+      return (found.kind === "none" && (await readRetained(options, hash))) || found;
+    },
   };
+}
+
+/** Without the block's receipts, every institution that the message addresses may read its own items. */
+async function readRetained({ store, chain }: QueriesOptions, hash: Uint8Array): Promise<PrivateResult | undefined> {
+  const kept = await store.retained.read(toHex(hash));
+  if (!kept) return undefined;
+  const { signed, content, sender: institution } = kept;
+  const { accounts, institutions } = chain.directory();
+  const records = viewOf(signed.length === entryLength ? signed.subarray(0, recordLength) : recordsOfMessage(signed));
+  const owners = Array.from(
+    { length: records.byteLength / recordLength },
+    (_, i) => accounts[creditorOf(records, i * recordLength)]?.institution ?? institution,
+  );
+  const parties = { institution, creditors: [...new Set(owners)] };
+  if (store.archive.isErased(institutions[institution]?.bic ?? "", kept.time)) return { kind: "erased", ...parties };
+  return { kind: "found", ...parties, zone: chain.zoneName(kept.zone), signed, content };
+}
+
+/** Finds a payment that has used up one of the keys, or holds it while it is pending. */
+function findByKeys(options: QueriesOptions, reader: MessageReader, institution: number, keys: PaymentKeys) {
+  const paid = findPayment(options.store.keys, institution, keys);
+  const code = paid && paid.detail & noticeBit ? receiptCode("delivered") : 0;
+  if (paid) return readExecutedPayment(options, reader, { ...paid, code });
+  const entry = options.ledger().pending.index.byKeys(institution, keys);
+  return entry && stateWhilePending(readPending(entry.bytes));
+}
+
+/** An executed key is remembered for longer than its block may be kept. */
+async function readExecutedPayment(
+  { settlement }: QueriesOptions,
+  reader: MessageReader,
+  { position, code, ...location }: Omit<KeyLocation, "detail"> & { readonly code: number },
+): Promise<PaymentState> {
+  const height = toHeight(location.height);
+  const block = await settlement.outcome(height);
+  const resolution = block?.resolutions[block.messages.reduce((left, { payments }) => left - payments, position)];
+  if (resolution)
+    return height > settlement.height ? stateWhilePending(resolution.payment) : stateWhenResolved(resolution, height);
+  const found = block && atPosition(block, position);
+  const signed = found && (await reader.readSigned(height, found.message.messageHash));
+  const known = height > settlement.height ? { kind: "ordered" as const } : { kind: "settled" as const, code };
+  if (!found || !signed) return { ...known, height, messageKey: new Uint8Array(32), record: new Uint8Array(0) };
+  const { message, offset } = found;
+  const { messageKey } = message.entries ? readEntryOutcome(message.entries, message.codes, offset) : message;
+  return { ...known, height, messageKey, record: recordAt(signed, offset) };
 }
 
 /** Payments looked up before yielding to the event loop. Each may read a page from the disk. */
 export const lookupsPerSlice = 64;
 
-function createPaidLookup({ clock, store }: QueriesOptions): Queries["paidAt"] {
+function createBulkLookups(options: QueriesOptions): Pick<Queries, "paidAt" | "findPending"> {
+  const { clock, store, ledger } = options;
   // Callers take turns by the slice, so that many of them do not delay consensus, nor a large file a single payment.
   const slices = createMutex();
-  return async (institution, payments) => {
-    const heights: number[] = [];
-    const lookUpSlice = () => {
-      for (const keys of payments.slice(heights.length, heights.length + lookupsPerSlice))
-        heights.push(findPayment(store.keys, institution, keys)?.height ?? 0);
-    };
+  async function lookUp<Key, Result>(keys: readonly Key[], find: (key: Key) => Result): Promise<Result[]> {
+    const results: Result[] = [];
+    const lookUpSlice = () => results.push(...keys.slice(results.length, results.length + lookupsPerSlice).map(find));
     lookUpSlice();
-    while (heights.length < payments.length) await slices(() => clock.yield().then(lookUpSlice));
-    return heights;
+    while (results.length < keys.length) await slices(() => clock.yield().then(lookUpSlice));
+    return results;
+  }
+  return {
+    findPending: (ids) => lookUp(ids, (id) => findPendingState(options, id)),
+    paidAt: (institution, payments) =>
+      lookUp(payments, (keys) => {
+        const height = findPayment(store.keys, institution, keys)?.height ?? 0;
+        const entry = height > 0 ? undefined : ledger().pending.index.byKeys(institution, keys);
+        return { height, pendingId: entry && idOf(readPending(entry.bytes)) };
+      }),
   };
 }
 

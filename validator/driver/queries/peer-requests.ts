@@ -1,4 +1,5 @@
 /** Serves batches, blocks and checkpoints to other validators, each reply within a bound. */
+
 import { parseBatchInSteps } from "../../../protocol/codec/batch.ts";
 import { concat, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type BlockBytes, encodeBlock } from "../../../protocol/codec/block.ts";
@@ -18,6 +19,8 @@ import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { KeyCursor } from "../../../protocol/ledger/executed-keys-verification.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
 import { encodeHandovers, handoversPart } from "../catch-up/handover-transfer.ts";
+import { serveOutcome } from "../catch-up/outcome-transfer.ts";
+import { type PayloadSource, servePayload } from "../catch-up/payload-transfer.ts";
 import { certificatesOf } from "../catch-up/view-sync.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import { serveEraLeaves } from "../execution/receipt-history-store.ts";
@@ -25,13 +28,17 @@ import type { PeerName, StreamProtocol } from "../io-interfaces.ts";
 import type { Limits } from "../limits.ts";
 import type { BatchReceiver } from "../mempool/batch-receiver.ts";
 import type { DriverContext } from "../options.ts";
+import type { Sealer } from "../seals/sealer.ts";
 import type { StaleStateCheck } from "../signing/stale-signing-record-check.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 
-export interface PeerRequestOptions extends Pick<DriverContext, "store" | "membership" | "state" | "runCooperatively"> {
+export interface PeerRequestOptions
+  extends PayloadSource,
+    Pick<DriverContext, "store" | "membership" | "state" | "runCooperatively"> {
   readonly chain: () => ChainView;
   /** The newest settled height. */
   readonly settled: () => Height;
+  readonly sealer?: Sealer | undefined;
   readonly batchReceiver: BatchReceiver;
   readonly proofs: Pick<Proofs, "handoverPath">;
   readonly staleStateCheck: Pick<StaleStateCheck, "signedBy">;
@@ -137,7 +144,7 @@ export function createPeerRequestHandler(
       const block = encodeBlock(final.block);
       size += sizeOf(block) + outcome.length;
       if (found.length > 0 && size > limits.replyBytes) break;
-      found.push({ block, outcome });
+      found.push({ block, outcome: outcome.length > limits.replyBytes ? new Uint8Array(0) : outcome });
     }
     found.reverse();
     const [blocks, outcomes] = [found.map(({ block }) => block), found.map(({ outcome }) => outcome)];
@@ -236,8 +243,15 @@ export function createPeerRequestHandler(
         return serveBlocks(from, bytes);
       case "fetch-checkpoint":
         return serveCheckpoint(from, bytes);
+      case "fetch-seal-share":
+      case "fetch-seals":
+        return serveSeals(options, protocol, bytes);
       case "fetch-leaves":
         return serveEraLeaves(store, bytes);
+      case "fetch-payload":
+        return servePayload(options, from, bytes);
+      case "fetch-outcome":
+        return serveOutcome(store, bytes, limits.replyBytes);
       case "fetch-signed":
         return Promise.resolve(options.staleStateCheck.signedBy(from));
     }
@@ -259,6 +273,9 @@ async function serveKeys({ keys }: HeldCheckpoint, cursor: KeyCursor, height: He
     ...(part && { height, content: concat(Uint8Array.of(keysPart), part) }),
   });
 }
+
+const serveSeals = async ({ sealer }: PeerRequestOptions, protocol: StreamProtocol, bytes: Uint8Array) =>
+  (protocol === "fetch-seals" ? sealer?.serveLinks(bytes) : sealer?.serveShare(bytes)) ?? new Uint8Array(0);
 
 type Heights = Pick<FetchBlocksReply, "finalizedHeight" | "lowestHeight">;
 type BlockRange = { readonly blocks: readonly BlockBytes[]; readonly finalization: Certificate | undefined };

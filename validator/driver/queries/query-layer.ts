@@ -9,6 +9,7 @@ import type { Height } from "../../../protocol/consensus/types.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { DriverContext } from "../options.ts";
+import type { Sealer } from "../seals/sealer.ts";
 import type { ValidatorServices } from "../service-interfaces.ts";
 import type { Signing } from "../signing/consensus-messaging.ts";
 import { createRangeQueries } from "./block-ranges.ts";
@@ -19,7 +20,7 @@ import { createReceivedPaymentLookup } from "./payment-lookup-by-receiver.ts";
 import { createQueries } from "./payment-queries.ts";
 import { createPeerRequestHandler } from "./peer-requests.ts";
 import { createPendingLookup } from "./pending-payment-lookup.ts";
-import { createProofs } from "./settlement-proofs.ts";
+import { createBlockProver, createProofs } from "./settlement-proofs.ts";
 import { createStatus } from "./validator-status.ts";
 
 export interface QueryLayerOptions
@@ -29,6 +30,7 @@ export interface QueryLayerOptions
     Pick<Execution, "settlement" | "governanceOutcomes" | "rehearsal"> {
   /** Newest final height according to other members. */
   readonly target: () => Height;
+  readonly sealer: Sealer | undefined;
 }
 
 export type QueryLayer = ReturnType<typeof createQueryLayer>;
@@ -56,7 +58,9 @@ export function createQueryLayer(options: QueryLayerOptions) {
     pending: createPendingLookup({ ...options, chain: view }),
     received: createReceivedPaymentLookup({ ...options, chain: view }, queries),
     proof: (institution, uetr, from = 0) => proofs.proof(institution, uetr, from),
+    seals: options.sealer?.services,
     refreshProof: proofs.refresh,
+    refreshBlockProof: createBlockProver(options, proofs),
     submit: payload.submit,
     shed: payload.shed,
     settlements: settlement.stream,
@@ -64,6 +68,14 @@ export function createQueryLayer(options: QueryLayerOptions) {
     directory: view.directory,
     sites: () => ledger().state.governance.sites,
     accounts: view.accounts,
+    netting() {
+      const { height } = settlement;
+      const { chainId, netting } = ledger().state;
+      const settled = ledger().stateAt(height);
+      // A chain without groups has never had any.
+      if (!settled && netting) return undefined;
+      return { chainId, groups: settled?.state.netting ?? [], height, time: settled?.position.time ?? 0 };
+    },
     status: status.current,
     watchStatus: status.watch,
     submitGovernance: (transaction) =>
@@ -72,6 +84,12 @@ export function createQueryLayer(options: QueryLayerOptions) {
     finality: createFinalityProver(store, proofs),
     chainReport: createChainReports({ ...options, proofs }),
   };
-  const serve = createPeerRequestHandler({ ...options, chain: () => view, proofs, settled: () => settlement.height });
+  const serve = createPeerRequestHandler({
+    ...options,
+    chain: () => view,
+    proofs,
+    queries,
+    settled: () => settlement.height,
+  });
   return { proofs, status, queries, services, serve };
 }

@@ -7,9 +7,10 @@ import { createMutex } from "../../../lib/async/mutex.ts";
 import { creditTransfer, readRecord } from "../../../protocol/codec/payment-message.ts";
 import type { Block, Certificate, Digest, Header } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { type BlockOutcome, createOutcomeMatcher } from "../../../protocol/ledger/block-outcome.ts";
 import type { RangeMessage } from "../../../protocol/ledger/block-range-codec.ts";
+import { type ChainReceipts, chainSources } from "../../../protocol/ledger/chain-receipts.ts";
+import { transactionHash } from "../../../protocol/ledger/governance-transaction.ts";
 import type { HistoryPath } from "../../../protocol/ledger/receipt-history-tree.ts";
 import { type GovernanceReceipt, type ReceiptSource, receiptSource } from "../../../protocol/ledger/receipt-tree.ts";
 import { checkPaths, proveReceipt, satisfiesCoverage } from "../../../protocol/ledger/settlement-proof.ts";
@@ -18,7 +19,7 @@ import {
   encodeHandover,
   encodeProof,
   type Handover,
-  maxHandovers,
+  newestHandovers,
   type Proof,
   type ReceiptProof,
 } from "../../../protocol/ledger/settlement-proof-codec.ts";
@@ -28,7 +29,7 @@ import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
 import type { DriverContext } from "../options.ts";
-import type { ProofResult } from "../service-interfaces.ts";
+import type { ProofResult, ValidatorServices } from "../service-interfaces.ts";
 import type { DiskGuard } from "../signing/disk-fault-guard.ts";
 
 export interface Proofs {
@@ -57,8 +58,10 @@ export interface Proofs {
   executedBlock(block: Block): Promise<ReceiptsOfBlock | undefined>;
 }
 
-export interface ReceiptsOfBlock {
-  readonly messages: readonly (ReceiptSource & RangeMessage)[];
+export interface ReceiptsOfBlock extends ChainReceipts {
+  readonly signed: readonly (ReceiptSource & RangeMessage)[];
+  /** The signed messages, then the ledger's own. */
+  readonly messages: readonly ReceiptSource[];
   readonly governance: readonly GovernanceReceipt[];
 }
 
@@ -87,7 +90,7 @@ export function createProofs(options: ProofsOptions): Proofs {
   async function loadReceiptSources(
     block: Block,
     { messages }: BlockOutcome,
-  ): Promise<ReceiptsOfBlock["messages"] | undefined> {
+  ): Promise<ReceiptsOfBlock["signed"] | undefined> {
     const found: (ReceiptSource & RangeMessage)[] = [];
     const next = createOutcomeMatcher(messages);
     for (const { digest } of block.body.batches) {
@@ -151,12 +154,12 @@ export function createProofs(options: ProofsOptions): Proofs {
 
   async function readExecuted(block: Block): Promise<ReceiptsOfBlock | undefined> {
     const outcome = await settlement.outcome(block.header.height);
-    const messages = outcome && (await loadReceiptSources(block, outcome));
-    if (!messages) return undefined;
+    const signed = outcome && (await loadReceiptSources(block, outcome));
+    if (!signed) return undefined;
     const governance = block.body.governance.map((transaction, i) => {
-      return { hash: sha256(transaction.bytes), granted: outcome.granted[i] === true, reason: "" };
+      return { hash: transactionHash(transaction.bytes), granted: outcome.granted[i] === true, reason: "" };
     });
-    return { messages, governance };
+    return { ...outcome, signed, messages: [...signed, ...chainSources(outcome)], governance };
   }
   const reads = createMutex();
   const executedBlock = (block: Block) => reads(() => readExecuted(block));
@@ -199,7 +202,7 @@ export function createProofs(options: ProofsOptions): Proofs {
     refresh: (saved, from) => prove(saved, from, saved.history),
     async proof(institution, uetr, from) {
       const location = store.keys.find(creditTransfer, institution, uetr, 0);
-      if (!location) return none(describeUnknown(ledger().forgottenUntil));
+      if (!location) return none(describeUnknown(ledger(), institution, uetr));
       const height = toHeight(location.height);
       if (height > settlement.height) return none("its block is not settled yet");
       const final = await store.finalBlock(height);
@@ -235,11 +238,23 @@ function createProver(
       const path = findHandovers(from, { ...state, header, finalization });
       if (!path) return none(`the way from the validator set of epoch ${from} is not kept here`);
       // A reader's anchor is recent, so it needs the newest handovers.
-      const proof = { ...receipt, ...state, parties, header, finalization, handovers: path.slice(-maxHandovers) };
+      const proof = { ...receipt, ...state, parties, header, finalization, handovers: newestHandovers(path) };
       if (checkPaths(proof) !== undefined) return none("the payment is not in this chain's history");
       return { kind: "proof", bytes: encodeProof(proof) };
     }
     return none("no settled block names a state root after it yet: ask again after the next block");
+  };
+}
+
+export function createBlockProver(
+  { store, ledger }: Pick<ProofsOptions, "store" | "ledger">,
+  proofs: Proofs,
+): ValidatorServices["refreshBlockProof"] {
+  return async ({ height, history }, from) => {
+    const era = (await readEraLeaves(store, toHeight(height))) ?? history;
+    const settled = proofs.settledHeader(from);
+    const state = settled && ledger().stateProof(height, settled.header.rootHeight, era);
+    return state && { ...state, ...settled, handovers: newestHandovers(settled.handovers) };
   };
 }
 
@@ -263,7 +278,12 @@ function createHeaderFinder(
   };
 }
 
-function describeUnknown(forgottenUntil: number): string {
+function describeUnknown(
+  { forgottenUntil, pending }: ReturnType<ProofsOptions["ledger"]>,
+  institution: number,
+  uetr: Uint8Array,
+): string {
+  if (pending.index.byKeys(institution, { uetr })) return "the payment is pending";
   if (forgottenUntil === 0) return "no payment of this UETR was executed";
   const since = new Date(forgottenUntil).toISOString();
   return `no payment of this UETR was executed after ${since}; whether one was before is no longer known`;

@@ -4,6 +4,7 @@ import { roundOf, type State } from "../../../protocol/consensus/state.ts";
 import type { Block, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
+import { currentStandings } from "../../../protocol/ledger/leader-reputation.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import type { SubmissionQueue } from "../mempool/submission-queue.ts";
@@ -144,8 +145,7 @@ export function createStatus(options: StatusOptions): Status {
         settledHeight: settlement.height,
         historyFrom: settlement.historyFrom,
         archive: settlement.archive,
-        duplicateWindow: options.ledger().state.duplicateWindow,
-        governanceHeight: options.ledger().governanceHeight,
+        ...describeLedger(options.ledger()),
         executedHeight: height,
         stateRoot: root,
         role: isQuarantined() ? "quarantined" : self === undefined ? "learner" : "validator",
@@ -174,6 +174,12 @@ export function createStatus(options: StatusOptions): Status {
     },
   };
 }
+
+const describeLedger = ({ state, governanceHeight }: ReturnType<StatusOptions["ledger"]>) => ({
+  duplicateWindow: state.duplicateWindow,
+  governanceHeight,
+  standings: currentStandings(state),
+});
 
 const describeBlock = (block: Block | undefined, { finalized }: State) => ({
   blockTime: block?.header.time ?? finalized.time,

@@ -31,7 +31,13 @@ export function createSigning(options: SigningOptions) {
   const evidence = createEvidenceStore(options.store, guard);
   const governance = createGovernancePool({ ...options, evidence, penalize });
   const evidenceReporter = createEvidenceReporter({ ...options, governance });
-  const equivocationDetector = createEquivocationDetector({ ...options, ...evidenceReporter, penalize });
+  const outbox = createOutbox({ ...options, guard });
+  const equivocationDetector = createEquivocationDetector({
+    ...options,
+    ...evidenceReporter,
+    penalize,
+    send: outbox.send,
+  });
   const staleStateCheck = createStaleStateCheck({ ...options, guard, voting });
   const router = createGossipRouter({
     ...options,
@@ -47,7 +53,6 @@ export function createSigning(options: SigningOptions) {
     bytesPerPeer: limits.inboundBytesPerPeer,
     handle: router,
   });
-  const outbox = createOutbox({ ...options, guard });
 
   return {
     voting,

@@ -3,7 +3,6 @@ import { bytesToNumberLE, concatBytes } from "@noble/curves/utils.js";
 import { sha512 } from "@noble/hashes/sha2.js";
 import { expect, test } from "vitest";
 import { ballotBytes } from "../../../protocol/codec/certificate.ts";
-import { decodeGossip } from "../../../protocol/codec/gossip.ts";
 import { SafetyViolationError } from "../../../protocol/consensus/certificate-handling.ts";
 import { startEpoch } from "../../../protocol/consensus/state-machine-step.ts";
 import type { Statement, VoteKind } from "../../../protocol/consensus/types.ts";
@@ -91,11 +90,8 @@ function createDetectors() {
           return () => {};
         },
       },
-      network: {
-        broadcast(bytes) {
-          const gossip = decodeGossip(bytes);
-          if (gossip.kind === "ok" && gossip.value.kind === "relayed") onRelay(gossip.value.statement);
-        },
+      send(message) {
+        if (message.kind === "relayed") onRelay(message.statement);
       },
       keys: () => keys,
       state: () => state,

@@ -5,7 +5,7 @@
  * equivocation.
  */
 import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
-import { encodeGossip } from "../../../protocol/codec/gossip.ts";
+import { aggregatorsOf } from "../../../protocol/consensus/aggregators.ts";
 import { SafetyViolationError } from "../../../protocol/consensus/certificate-handling.ts";
 import { electLeader } from "../../../protocol/consensus/leader-election.ts";
 import { lateViews } from "../../../protocol/consensus/parameters.ts";
@@ -22,7 +22,8 @@ import type {
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import { verifyStatement } from "../../../protocol/crypto/proposal-verification.ts";
 import { areContradictory, statementOfProposal } from "../../../protocol/ledger/equivocation-evidence.ts";
-import type { Clock, Network, PeerName } from "../io-interfaces.ts";
+import type { Clock, PeerName } from "../io-interfaces.ts";
+import type { Outbox } from "./vote-signing-queue.ts";
 
 /** Two statements of one member, both genuine, that the rules never allow together. */
 export interface Equivocation {
@@ -34,7 +35,7 @@ export interface Equivocation {
 
 export interface EquivocationDetectorOptions {
   readonly clock: Pick<Clock, "after">;
-  readonly network: Pick<Network, "broadcast">;
+  readonly send: Outbox["send"];
   readonly keys: () => MemberKeys;
   readonly state: () => State;
   /** Returns whether no more evidence against the seat is needed. */
@@ -59,7 +60,7 @@ export interface EquivocationDetector {
 /** Everything known about one view. */
 interface ViewRecord {
   readonly keys: MemberKeys;
-  statements: readonly Statement[];
+  readonly statements: Map<SeatIndex, readonly Statement[]>;
   /** The certified block; before there is one, the first block that the leader proposed. */
   block: Digest | undefined;
   /** Whether a quorum signed for the block. */
@@ -79,7 +80,7 @@ const exitDelayMs = 1_000;
 const nullifyRelayLimit = { max: 4, views: 64 };
 
 export function createEquivocationDetector(options: EquivocationDetectorOptions): EquivocationDetector {
-  const { clock, network, keys, state, isAccused, charge, penalize } = options;
+  const { clock, send, keys, state, isAccused, charge, penalize } = options;
   const records = new Map<string, ViewRecord>();
   const relayedNullifies = new Map<string, number>();
 
@@ -93,7 +94,7 @@ export function createEquivocationDetector(options: EquivocationDetectorOptions)
     if (view > now + earlyViews || view < finalized.view - lateViews) return undefined;
     const record: ViewRecord = {
       keys: keys(),
-      statements: [],
+      statements: new Map(),
       block: undefined,
       isCertified: false,
       relayed: new Set(),
@@ -115,9 +116,8 @@ export function createEquivocationDetector(options: EquivocationDetectorOptions)
     const { kind, block, signer, signature } = statement;
     if (isAccused(record.keys.config, signer)) return;
     const isSame = (other: Statement) => other.kind === kind && other.block === block;
-    const known = record.statements.find(
-      (other) => other.signer === signer && (isSame(other) || areContradictory(other, statement)),
-    );
+    const signed = record.statements.get(signer) ?? [];
+    const known = signed.find((other) => isSame(other) || areContradictory(other, statement));
     if (known) {
       if (isSame(known) && bytesEqual(known.signature, signature)) return;
       if (!verifyStatement(record.keys, statement))
@@ -129,8 +129,8 @@ export function createEquivocationDetector(options: EquivocationDetectorOptions)
         return isRelayed ? undefined : penalize(from, "one statement with two signatures");
       }
     }
-    record.statements = [...record.statements.filter((other) => other !== known), statement];
-    if (isRelayed) record.relayed.add(statement);
+    record.statements.set(signer, [...signed.filter((other) => other !== known), statement]);
+    if (isRelayed && !nullifyRelaysOf(state(), statement).isOwn) record.relayed.add(statement);
     else relayIfSuspicious(record, statement);
   }
 
@@ -141,20 +141,20 @@ export function createEquivocationDetector(options: EquivocationDetectorOptions)
   function relayIfSuspicious(record: ViewRecord, statement: Statement): void {
     if (statement.kind === "nullify") {
       if (record.isCertified && !record.relayed.has(statement) && mayRelayNullify(relayedNullifies, statement))
-        relayStatement(record, statement);
+        relayStatement(record, statement, nullifyRelaysOf(state(), statement).to);
       return;
     }
     if (record.block === undefined || statement.block === record.block) return;
     relayStatement(record, statement);
-    for (const other of record.statements) if (other.kind === "proposal") relayStatement(record, other);
+    for (const other of statementsOf(record)) if (other.kind === "proposal") relayStatement(record, other);
   }
 
-  function relayStatement(record: ViewRecord, statement: Statement): void {
+  function relayStatement(record: ViewRecord, statement: Statement, to?: readonly SeatIndex[]): void {
     if (state().self === undefined || record.relayed.has(statement)) return;
     if (isAccused(record.keys.config, statement.signer)) return;
     record.relayed.add(statement);
     // The signer may have sent a bad signature, and a peer that relayed it would be blamed.
-    if (verifyStatement(record.keys, statement)) network.broadcast(encodeGossip({ kind: "relayed", statement }));
+    if (verifyStatement(record.keys, statement)) send({ kind: "relayed", statement }, to);
   }
 
   return {
@@ -179,9 +179,9 @@ export function createEquivocationDetector(options: EquivocationDetectorOptions)
         record.block = block;
         record.isCertified = true;
       }
-      for (const statement of record.statements) {
+      for (const statement of statementsOf(record)) {
         const certain =
-          signers.includes(statement.signer) && areContradictory(statement, { ...statement, kind, block });
+          areContradictory(statement, { ...statement, kind, block }) && signers.includes(statement.signer);
         if (certain) relayStatement(record, statement);
         else relayIfSuspicious(record, statement);
       }
@@ -189,10 +189,22 @@ export function createEquivocationDetector(options: EquivocationDetectorOptions)
     relayBeforeExit(error, end) {
       if (!(error instanceof SafetyViolationError)) return end(error);
       for (const record of error.certificates.map(recordOf))
-        for (const statement of record?.statements ?? []) if (record) relayStatement(record, statement);
+        for (const statement of statementsOf(record)) if (record) relayStatement(record, statement);
       clock.after(exitDelayMs, () => end(error));
     },
   };
+}
+
+const statementsOf = (record: ViewRecord | undefined) => [...(record?.statements.values() ?? [])].flat();
+
+/**
+ * Returns how a nullify vote is relayed. Every member holds that of a slow member, so they relay it only `to` the view's
+ * aggregators, which hold the finalize votes and relay it to all. `isOwn`: this member is one of them.
+ */
+function nullifyRelaysOf({ config, self }: State, { kind, epoch, view }: Statement) {
+  const seats = kind === "nullify" && epoch === config.epoch ? aggregatorsOf(config, view) : [];
+  const isOwn = seats.some((seat) => seat === self);
+  return { isOwn, to: isOwn || seats.length === 0 ? undefined : seats };
 }
 
 /** Returns whether one more nullify vote may be relayed, and counts it in `counts`, by signer and views. */

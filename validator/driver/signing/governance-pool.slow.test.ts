@@ -58,8 +58,8 @@ test.each([
   const { events, port } = swarm.nodes[0]!;
   // The block that ends the epoch is already proposed, so it cannot carry the evidence any more.
   await swarm.until(() => events.some((event) => event.kind === "vote-cast"), 5_000);
-  port.send(swarm.nodes[1]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
-  port.send(swarm.nodes[2]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
+  port.send([swarm.nodes[1]!.name], encodeGossip({ kind: "governance", transaction: evidence.bytes }));
+  port.send([swarm.nodes[2]!.name], encodeGossip({ kind: "governance", transaction: evidence.bytes }));
   const nodes = [0, 1, 2, 4];
   const lastEpoch = byOwner ? 2 : 1;
   await swarm.until(() => nodes.every((node) => swarm.status(node).epoch === lastEpoch), 5_000);
@@ -150,7 +150,7 @@ test("requests that a Byzantine member sends to one member only are relayed, so 
     const signedAt = Math.floor(recipient.clock.now().wall);
     const action = { kind: "delegate-institution", bic: "QSWADEFFXXX", signedAt } as const;
     const transaction = buildInstitutionTransaction(swarm.genesisConfig.chainId, action, sign).bytes;
-    byzantine.port.send(recipient.name, encodeGossip({ kind: "governance", transaction }));
+    byzantine.port.send([recipient.name], encodeGossip({ kind: "governance", transaction }));
     await swarm.world.runFor(500);
   }
   expect(swarm.status(1).executedHeight).toBeGreaterThan(9);

@@ -3,6 +3,7 @@
  * final block has them or no block can grant them any more. A leader that proposed a void one would lose its turn,
  * every time.
  */
+
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { addToPool, type PendingTransaction } from "../../../protocol/consensus/governance-pool.ts";
@@ -10,12 +11,11 @@ import { isEvidence, sameBytes } from "../../../protocol/consensus/governance-tr
 import { ImmutableBoundedMap } from "../../../protocol/consensus/immutable-bounded-map.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Block, GovernanceTransaction, Member } from "../../../protocol/consensus/types.ts";
-import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { accountableKeys } from "../../../protocol/ledger/chain-state.ts";
 import { parseEvidence } from "../../../protocol/ledger/equivocation-evidence.ts";
 import { type AdmissionStatus, isSlashedOrRemoved, offenderOf } from "../../../protocol/ledger/governance-admission.ts";
 import { dueDecisions } from "../../../protocol/ledger/governance-proposals.ts";
-import { closesEpoch, parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { closesEpoch, parseTransaction, transactionHash } from "../../../protocol/ledger/governance-transaction.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";
@@ -132,10 +132,10 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
 function createRelay(network: GovernancePoolOptions["network"]) {
   let sent = new ImmutableBoundedMap<string, true>(relayCacheSize);
   return {
-    wasSent: (transaction: Uint8Array) => sent.has(toHex(sha256(transaction))),
+    wasSent: (transaction: Uint8Array) => sent.has(toHex(transactionHash(transaction))),
     /** Returns the transaction's hash. */
     broadcast(transaction: Uint8Array): Uint8Array {
-      const hash = sha256(transaction);
+      const hash = transactionHash(transaction);
       sent = sent.with([[toHex(hash), true]]);
       network.broadcast(encodeGossip({ kind: "governance", transaction }));
       return hash;

@@ -4,8 +4,8 @@
  * which the core asked (internals/consensus.md, Durable before sent).
  */
 import { sealBlock } from "../../../protocol/codec/block.ts";
-import { encodeGossip } from "../../../protocol/codec/gossip.ts";
-import type { Broadcast, Digest, Effect, RegionBallot } from "../../../protocol/consensus/types.ts";
+import { encodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
+import type { Digest, Effect, RegionBallot, Route } from "../../../protocol/consensus/types.ts";
 import { versionToDeclare } from "../../../protocol/ledger/rules-by-version.ts";
 import type { Admission } from "../../signing/double-sign-guard.ts";
 import type { Entry, Store } from "../../storage/types.ts";
@@ -20,7 +20,7 @@ export interface OutboxOptions
     DriverContext,
     "clock" | "signingGuard" | "observe" | "keys" | "membership" | "state" | "feed" | "onFatal" | "ledger" | "chain"
   > {
-  readonly network: Pick<Network, "broadcast">;
+  readonly network: Pick<Network, "broadcast" | "send">;
   readonly guard: DiskGuard;
   readonly auditLogger: Pick<AuditLogger, "logSent">;
   readonly store: Pick<Store, "trail">;
@@ -31,14 +31,16 @@ export interface Outbox {
   /** Signs and sends a vote on a region, without persisting it. */
   castRegion(ballot: RegionBallot): void;
   propose(effect: Extract<Effect, { kind: "propose" }>): void;
-  send(message: Broadcast): void;
+  /** Logs the message in the audit trail and sends it. */
+  send(message: Gossip, to?: Route): void;
   /** Resolves when everything asked for so far has been signed and sent. */
   idle(): Promise<void>;
 }
 
 export function createOutbox(options: OutboxOptions): Outbox {
-  const { clock, network, signingGuard, auditLogger, observe, keys, membership, state, feed } = options;
+  const { clock, signingGuard, observe, keys, membership, state, feed } = options;
   const persist = createTimedPersist(options);
+  const send = createSender(options);
   let tail: Promise<void> = Promise.resolve();
   /** Block written with the newest ballots, so that it is not written twice. */
   let written: Digest | undefined;
@@ -52,19 +54,13 @@ export function createOutbox(options: OutboxOptions): Outbox {
       .catch(options.onFatal);
   }
 
-  function send(message: Broadcast, path?: "gossip"): void {
-    const bytes = encodeGossip(message);
-    auditLogger.logSent(bytes);
-    network.broadcast(bytes, path);
-  }
-
   /** Updates the signing guard's finalized view before each request, so that it refuses signatures below that view. */
   function syncFinalizedView(): void {
     const { config, finalized } = state();
     signingGuard.finalized({ epoch: config.epoch, view: finalized.view });
   }
 
-  function cast({ ballot, block, reason }: Extract<Effect, { kind: "cast" }>): void {
+  function cast({ ballot, block, reason, to }: Extract<Effect, { kind: "cast" }>): void {
     const { self } = membership();
     if (self === undefined) return;
     syncFinalizedView();
@@ -78,7 +74,7 @@ export function createOutbox(options: OutboxOptions): Outbox {
       const vote = state().quarantined ? undefined : measureStage(clock, observe, "bls-sign", sign);
       if (!vote) return;
       observe({ kind: "vote-cast", vote: ballot.kind, view: ballot.view, reason });
-      send({ kind: "vote", vote });
+      send({ kind: "vote", vote }, to);
       feed({ kind: "vote", from: self, vote });
     });
   }
@@ -111,6 +107,16 @@ export function createOutbox(options: OutboxOptions): Outbox {
   }
 
   return { cast, castRegion, propose, send, idle: () => tail };
+}
+
+function createSender({ network, auditLogger, membership }: OutboxOptions): Outbox["send"] {
+  return (message, to) => {
+    const bytes = encodeGossip(message);
+    auditLogger.logSent(bytes);
+    if (typeof to !== "object") return network.broadcast(bytes, to);
+    const peers = to.flatMap((seat) => membership().peerOf(seat) ?? []);
+    network.send(peers, bytes);
+  };
 }
 
 /** Writes that take less than this, in ms, are not reported to the core. */

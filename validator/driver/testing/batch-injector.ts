@@ -1,7 +1,7 @@
 /** Batches that one member of a simulated swarm injects, in addition to those that its driver builds. */
 import { type Batch, buildBatch } from "../../../protocol/codec/batch.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
-import { parseMessage, setSignature } from "../../../protocol/codec/payment-message.ts";
+import { parseMessage, withSignature } from "../../../protocol/codec/payment-message.ts";
 import { decodeFetchBatches, encodeBatches } from "../../../protocol/codec/peer-requests.ts";
 import { type Digest, seatIndex } from "../../../protocol/consensus/types.ts";
 import { referenceOf } from "../mempool/batch-store.ts";
@@ -47,7 +47,7 @@ export function createBatchInjector(sender: number) {
     ): readonly Batch[] {
       return Array.from({ length: count }, (_, i) => {
         const bytes = swarm.message({ id: `given ${i}`, ...of });
-        if (!signed) setSignature(bytes, new Uint8Array(64));
+        if (!signed) withSignature(bytes, new Uint8Array(64));
         return pack([bytes]);
       });
     },

@@ -8,6 +8,7 @@ import type { Signers } from "../../../protocol/crypto/quorum-certificate-verifi
 import { provenGovernance } from "../../../protocol/ledger/chain-report-verification.ts";
 import { buildEvidence } from "../../../protocol/ledger/equivocation-evidence.ts";
 import { type ActionDocument, buildInstitutionTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { possessionOf } from "../../../protocol/seals/seal.ts";
 import { seeded } from "./payment-messages.ts";
 import type { Swarm } from "./swarm.ts";
 
@@ -36,10 +37,10 @@ export function equivocationOf(bls: BlsSigner, chainId: Digest, at = 0): Governa
   return evidence;
 }
 
-export const publicKeysOf = ({ bls, peer }: Pick<Signers, "bls" | "peer">) => ({
+export const publicKeysOf = ({ bls, peer, seal }: Pick<Signers, "bls" | "peer" | "seal">) => ({
   blsKey: bytesToHex(bls.publicKey),
   peerKey: bytesToHex(peer.publicKey),
-  proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
+  proofOfPossession: bytesToHex(possessionOf({ bls, peer, seal })),
 });
 
 /** Returns the action that replaces a seat's genesis keys. */

@@ -8,6 +8,7 @@ import {
   checkMessage,
   creditTransfer,
   messageKey,
+  type PaymentRecord,
   recordLength,
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
@@ -31,6 +32,10 @@ export interface MessageOptions {
   readonly valueDate?: number;
   readonly payments?: number;
   readonly institution?: number;
+  /** Debited account; absent: the institution's first. */
+  readonly debtor?: number;
+  /** Further fields of each record. */
+  readonly terms?: Partial<PaymentRecord> | undefined;
   /** Credited account; absent: the next one. */
   readonly creditor?: number;
   /** Amount of each payment, minor units. */
@@ -76,13 +81,13 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
       writeRecord(records, i, {
         uetr: uetr(of.uetrsOf ?? id, i, institution),
         reference: reference(of.referencesOf ?? id, i, institution),
-        debtor: institution,
+        debtor: of.debtor ?? institution,
         creditor: of.creditor ?? (institution + 1) % 4,
         amount,
         currency: 978,
-        purpose: 0,
         valueDate: of.valueDate ?? dateAt(wall()),
         commitment: commitments[i] ?? new Uint8Array(24),
+        ...of.terms,
       });
     }
     const fields = {

@@ -5,6 +5,7 @@
 import { fail } from "node:assert";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { type Ed25519Signer, ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { mlDsaSigner } from "../../../lib/keys/ml-dsa.ts";
 import type { EpochConfig, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
 import { memberSigners, type Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
@@ -14,6 +15,7 @@ import { createMemoryKeys } from "../../../protocol/ledger/in-memory-executed-ke
 import type { RuleBook } from "../../../protocol/ledger/rules-by-version.ts";
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { inSites, type SiteKeys } from "../../../protocol/ledger/testing/sites.ts";
+import { possessionOf } from "../../../protocol/seals/seal.ts";
 import { createSigningGuard, type SigningGuard } from "../../signing/double-sign-guard.ts";
 import { processDisk } from "../../simulator/ports/process-disk.ts";
 import {
@@ -41,9 +43,13 @@ const regions = ["eu-west", "us-east", "ap-south", "eu-north"] as const;
 const addressOf = (index: number) => `node ${index}`;
 const openingBalance = 1_000_000_000;
 
+export const pendingAccountOf = (institution: number): number => 4 + institution;
+
 export interface SwarmOptions {
   readonly seed: number;
   readonly members?: number;
+  /** True to give every node a seal key. */
+  readonly seals?: boolean;
   readonly parameters?: Record<string, number | string>;
   readonly limits?: Partial<Limits>;
   /** Residency zones of each member. */
@@ -94,6 +100,8 @@ export interface SwarmOptions {
   readonly sites?: (seat: number) => SiteKeys;
   /** Number of institutions, up to five; absent: four. */
   readonly institutions?: number;
+  /** True to give each of four institutions a small second account that holds and queues (`pendingAccountOf`). */
+  readonly pendingAccounts?: boolean;
 }
 
 interface Node {
@@ -154,6 +162,13 @@ export interface Swarm {
   stream(index: number, from: number): { readonly blocks: SettledBlock[]; stop(): void };
 }
 
+const seededSigners = (i: number, { seals }: SwarmOptions) =>
+  memberSigners(
+    blsSigner(seeded(`bls ${i}`)),
+    ed25519Signer(seeded(`peer ${i}`)),
+    seals ? mlDsaSigner(seeded(`seal ${i}`)) : undefined,
+  );
+
 const sizesOf = ({ segmentBytes = 1 << 18, batchGrace = 1_024 }: SwarmOptions) => ({ segmentBytes, batchGrace });
 
 /** Returns the clients' time, whatever the validators' clocks show: ms since the Unix epoch. */
@@ -172,9 +187,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
   const world = createSimWorld(options.seed);
   const network = createSimNetwork(world);
   const count = options.members ?? 4;
-  const keys = Array.from({ length: count + (options.learners ?? 0) }, (_, i) =>
-    memberSigners(blsSigner(seeded(`bls ${i}`)), ed25519Signer(seeded(`peer ${i}`))),
-  );
+  const keys = Array.from({ length: count + (options.learners ?? 0) }, (_, i) => seededSigners(i, options));
   const institutions = Array.from({ length: options.institutions ?? 4 }, (_, i) => signerNamed(`institution ${i}`));
   const governor = ed25519Signer(seeded("governance"));
   const delegate = ed25519Signer(seeded("delegate"));
@@ -301,7 +314,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
 
   const messages = createMessages({ chainId: chain.chainId, institutions, delegate, wall: () => trueTime(world) });
   const swarm: Swarm = {
-    openings: institutions.map(() => BigInt(openingBalance)),
+    openings: chain.genesis.accounts.map((account) => BigInt(account.openingBalance)),
     signersOf,
     chain,
     genesisConfig: ledgerFromGenesis(chain, createMemoryKeys()).epochConfig,
@@ -403,6 +416,12 @@ const wholeDays = (ms: number) => Math.max(0, ms - (ms % 86_400_000));
 function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDocument {
   const { members, learners, institutions, governor, delegate } = keys;
   const limits = [{ currency: "EUR", perPaymentLimit: openingBalance }];
+  const main = institutions.map((_, i) => ({
+    institution: `QSW${"ABCDE"[i]}DEFFXXX`,
+    currency: "EUR",
+    openingBalance,
+  }));
+  const second = { name: "second", openingBalance: 1_000, confirmInstant: true, queue: true };
   return {
     chainName: "test",
     ...(options.faultModel ? { faultModel: options.faultModel } : {}),
@@ -410,14 +429,14 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     time: start,
     learners: learners.map(({ peer }, i) => ({ id: `learner-${i}`, peerKey: bytesToHex(peer.publicKey) })),
     ...inSites(
-      members.map(({ bls, peer }, i) => ({
+      members.map(({ bls, peer, seal }, i) => ({
         id: `seat-${i}`,
         power: options.powers?.[i] ?? 1,
         region: options.regions?.[i] ?? regions[i % regions.length] ?? "eu-west",
         zones: [...(options.zones?.[i] ?? [])],
         blsKey: bytesToHex(bls.publicKey),
         peerKey: bytesToHex(peer.publicKey),
-        proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
+        proofOfPossession: bytesToHex(possessionOf({ bls, peer, seal })),
       })),
       { threshold: 1, keys: [bytesToHex(governor.publicKey)] },
       options.sites,
@@ -427,12 +446,8 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     institutions: institutions.map((signer, i) => ({
       bic: `QSW${"ABCDE"[i]}DEFFXXX`,
       key: bytesToHex(signer.publicKey),
-      delegate: { key: bytesToHex(delegate.publicKey), limits },
+      delegate: { key: bytesToHex(delegate.publicKey), limits, ...(options.pendingAccounts && { decides: true }) },
     })),
-    accounts: institutions.map((_, i) => ({
-      institution: `QSW${"ABCDE"[i]}DEFFXXX`,
-      currency: "EUR",
-      openingBalance,
-    })),
+    accounts: options.pendingAccounts ? [...main, ...main.map((each) => ({ ...each, ...second }))] : main,
   };
 }

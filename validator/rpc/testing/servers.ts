@@ -64,6 +64,10 @@ const account: AccountState = {
   debitCap: 10n,
   paymentLimit: undefined,
   dayLimit: 100n,
+  businessDate: 20_260_101,
+  held: 2n,
+  queued: 0n,
+  queuedPayments: 0,
   paidToday: 7n,
 };
 
@@ -84,6 +88,7 @@ export const status: ValidatorStatus = {
   notReady: "",
   queuedPayments: 3,
   settledPayments: 1_000,
+  standings: [{ id: "two", score: 20, reason: "slow", demoted: true }],
   degradedRegions: ["us-east"],
   zones: [],
   peers: [{ seat: "two", region: "us-east", connected: false, rttMs: 1.5 }],
@@ -106,7 +111,6 @@ export function paymentMessage(institution: number, payments = 1): Uint8Array {
       creditor: 1,
       amount: 100,
       currency: 978,
-      purpose: 0,
       valueDate: 20_260_101,
       commitment: new Uint8Array(24),
     });
@@ -210,8 +214,10 @@ const settledPayment = (uetr: Uint8Array): PaymentState => ({
   record: new Uint8Array(64).fill(uetr[0] ?? 0),
 });
 
-const keyLookups: Pick<Script["services"], "paidAt" | "pending"> = {
-  paidAt: async (_, payments) => payments.map(({ uetr, reference }) => (uetr ?? reference)?.[0] ?? 0),
+const keyLookups: Pick<Script["services"], "paidAt" | "pending" | "findPending" | "listPending"> = {
+  paidAt: async (_, payments) => payments.map(({ uetr, reference }) => ({ height: (uetr ?? reference)?.[0] ?? 0 })),
+  findPending: async (ids) => ids.map(() => ({ kind: "unknown" })),
+  listPending: () => [],
   pending: async (_, payments) => payments.map(({ uetr }) => uetr !== undefined),
 };
 
@@ -265,6 +271,7 @@ export function scriptedServices(): Script {
           ? { kind: "proof", bytes: Uint8Array.of(1, 2, 3) }
           : { kind: "none", reason: "no such payment" },
       ...noArchive,
+      refreshBlockProof: async () => undefined,
       refreshProof: async () => ({ kind: "none", reason: "no such payment" }),
       privatePayload: async (hash) =>
         hash[0] === 2
@@ -278,6 +285,7 @@ export function scriptedServices(): Script {
         listeners.add(changed);
         return () => listeners.delete(changed);
       },
+      netting: () => ({ chainId: "00".repeat(32), groups: [], height: 0, time: 0 }),
       submitGovernance: async (transaction) =>
         transaction.length > 2
           ? { kind: "overloaded", retryAfterMs: 1_000 }

@@ -1,4 +1,5 @@
 /** Runs every checker. The most informative ones come first, so look at the first violation. */
+
 import type { History, Violation } from "../run-history-types.ts";
 import { checkAgreement } from "./agreement.ts";
 import { checkDeadlines } from "./deadlines.ts";
@@ -11,6 +12,7 @@ import { checkConservation } from "./money-conservation.ts";
 import { checkAccusations } from "./no-false-accusations.ts";
 import { checkCheckpoints } from "./no-needless-checkpoint-sync.ts";
 import { checkPaidOnce } from "./paid-once.ts";
+import { checkPendingPayments } from "./pending-payments.ts";
 import { checkReadiness } from "./readiness.ts";
 import { checkCoverage, checkPrivates } from "./region-coverage.ts";
 import { checkRevokedKeys } from "./revoked-keys.ts";
@@ -43,6 +45,7 @@ export function checkAll(history: History, livenessBoundMs: number): readonly Vi
     ...checkReadiness(history),
     ...checkPayments(history),
     ...checkPaidOnce(history),
+    ...checkPendingPayments(history),
     ...checkConservation(history),
     ...checkConvictions(history),
     ...checkRevokedKeys(history),

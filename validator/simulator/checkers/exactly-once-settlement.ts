@@ -1,4 +1,5 @@
 /** Checks a client's view: every accepted payment settles, exactly once. */
+import { isRejection } from "../../../protocol/ledger/receipt-codes.ts";
 import { type History, shortHash, type Violation } from "../run-history-types.ts";
 
 /**
@@ -22,7 +23,7 @@ export function checkPayments({ facts, submitted }: History): readonly Violation
       const count = sent?.payments.length;
       if (count !== codes.length)
         report(`message ${shortHash(hash)} settled with ${codes.length} payments, submitted with ${count ?? 0}`);
-      if (!sent || !codes.includes(0)) continue;
+      if (!sent || codes.every(isRejection)) continue;
       const first = used.get(sent.id) ?? hash;
       used.set(sent.id, first);
       if (first !== hash) report(`messages ${shortHash(first)} and ${shortHash(hash)} settled under one id`);

@@ -25,14 +25,14 @@ function balancesAt({ facts, openings, submitted }: History, height: number): re
   const counted = new Set<string>();
   for (const fact of facts) {
     if (fact.kind !== "settled" || fact.height > height) continue;
-    for (const { hash, codes } of fact.messages) {
-      if (counted.has(hash)) continue;
-      counted.add(hash);
-      for (const [i, { debtor, creditor, amount }] of (submitted.get(hash)?.payments ?? []).entries()) {
-        if (codes[i] !== 0) continue;
-        balances[debtor] = (balances[debtor] ?? 0n) - BigInt(amount);
-        balances[creditor] = (balances[creditor] ?? 0n) + BigInt(amount);
-      }
+    const receipts = fact.messages.flatMap(({ hash, codes }) => codes.map((code, index) => ({ hash, index, code })));
+    for (const { hash, index, code } of [...receipts, ...(fact.resolutions ?? [])]) {
+      const payment = submitted.get(hash)?.payments[index];
+      if (code !== 0 || !payment || counted.has(`${hash} ${index}`)) continue;
+      counted.add(`${hash} ${index}`);
+      const { debtor, creditor, amount } = payment;
+      balances[debtor] = (balances[debtor] ?? 0n) - BigInt(amount);
+      balances[creditor] = (balances[creditor] ?? 0n) + BigInt(amount);
     }
   }
   return balances;

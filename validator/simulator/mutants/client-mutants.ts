@@ -102,7 +102,13 @@ export const clientMutants: readonly Mutant[] = [
   {
     name: "one certificate takes all watchers",
     breaks: "a certificate gets a share of the watchers",
-    edits: [{ file: "validator/rpc/stream-limits.ts", search: "own.length >= share", replace: "false" }],
+    edits: [
+      {
+        file: "validator/rpc/stream-limits.ts",
+        search: "own.length >= share || own.length >= maxCallerStreams",
+        replace: "false",
+      },
+    ],
     test: { file: "validator/rpc/mtls.test.ts", title: "its quota of the watchers" },
   },
   {
@@ -173,7 +179,11 @@ export const clientMutants: readonly Mutant[] = [
     name: "files of any size",
     breaks: "a file above the limit is refused",
     edits: [
-      { file: "gateway/api/documents.ts", search: "maxBytes: limits.maxFileBytes", replace: "maxBytes: Infinity" },
+      {
+        file: "gateway/submission/parse-from.ts",
+        search: "maxBytes: config.limits.maxFileBytes",
+        replace: "maxBytes: Infinity",
+      },
     ],
     test: { file: "gateway/gateway.test.ts", title: "a file above the limit" },
   },

@@ -14,9 +14,9 @@ export const duplicateMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/transfers.ts",
-        search: "payments.isUsed(i) ? duplicatePayment",
+        search: ": findDuplicate(context, payments, institution, i) ||",
         replace:
-          "validatePayment(rules, institution, record, i * words) === settled && payments.isUsed(i) ? duplicatePayment",
+          ": validatePayment(rules, institution, record, at, false) || findDuplicate(context, payments, institution, i) ||",
       },
     ],
     test: { file: "protocol/ledger/duplicate-window.test.ts", title: "a duplicate before funds" },
@@ -27,7 +27,7 @@ export const duplicateMutants: readonly Mutant[] = [
     edits: [
       {
         file: "protocol/ledger/transfers.ts",
-        search: "if (!codes.includes(duplicatePayment)) codes",
+        search: "if (!codes.includes(duplicatePayment) && !codes.includes(duplicatePending)) codes",
         replace: "codes",
       },
     ],
@@ -50,14 +50,14 @@ export const duplicateMutants: readonly Mutant[] = [
   {
     name: "forgotten dates accepted",
     breaks: "no date is accepted whose keys may be forgotten",
-    edits: [{ file: "protocol/ledger/transfers.ts", search: "if (date < dates.first)", replace: "if (false)" }],
+    edits: [{ file: "protocol/ledger/payment-rules.ts", search: "if (date < dates.first)", replace: "if (false)" }],
     test: { file: "validator/simulator/passing-days.test.ts", title: "days pass" },
     failsWith: "paid once",
   },
   {
     name: "future dates accepted",
     breaks: "no payment settles before its date opens",
-    edits: [{ file: "protocol/ledger/transfers.ts", search: "if (date > dates.last)", replace: "if (false)" }],
+    edits: [{ file: "protocol/ledger/payment-rules.ts", search: "date <= dates.last && ", replace: "" }],
     test: { file: "protocol/ledger/duplicate-window.test.ts", title: "before its date" },
   },
   {

@@ -65,8 +65,8 @@ export const gatewayMutants: readonly Mutant[] = [
     breaks: "references count per debtor agent",
     edits: [
       {
-        file: "gateway/iso20022/message-from-xml-events.ts",
-        search: "debtorAgentIn(this.transaction)",
+        file: "gateway/iso20022/messages/pacs008.ts",
+        search: "debtorAgentIn(transaction)",
         replace: "undefined",
       },
     ],

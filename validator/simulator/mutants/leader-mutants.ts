@@ -8,8 +8,8 @@ export const leaderMutants: readonly Mutant[] = [
     edits: [
       {
         file: "validator/driver/signing/equivocation-detector.ts",
-        search: "if (verifyStatement(record.keys, statement)) network",
-        replace: "if (false) network",
+        search: "if (verifyStatement(record.keys, statement)) send",
+        replace: "if (false) send",
       },
     ],
     test: {

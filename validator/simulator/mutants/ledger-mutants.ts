@@ -17,7 +17,13 @@ export const ledgerMutants: readonly Mutant[] = [
   {
     name: "request in many forms",
     breaks: "a bank's request has one encoding",
-    edits: [{ file: "protocol/ledger/governance-transaction.ts", search: "isSingle ? 1 :", replace: "isSingle ? 2 :" }],
+    edits: [
+      {
+        file: "protocol/ledger/governance-transaction.ts",
+        search: "remaining !== 64",
+        replace: "remaining % 64 !== 0",
+      },
+    ],
     test: { file: "protocol/ledger/key-revocation.test.ts", title: "in one form only" },
   },
   {

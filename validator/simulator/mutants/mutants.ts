@@ -2,6 +2,7 @@
 
 import type { Edit } from "../../../lib/testing/source-text-patch.ts";
 import { abuseMutants } from "./abuse-mutants.ts";
+import { aggregatorMutants } from "./aggregator-mutants.ts";
 import { batchMutants } from "./batch-mutants.ts";
 import { clientMutants } from "./client-mutants.ts";
 import { consortiumMutants } from "./consortium-mutants.ts";
@@ -11,8 +12,11 @@ import { keyMutants } from "./key-mutants.ts";
 import { leaderMutants } from "./leader-mutants.ts";
 import { ledgerMutants } from "./ledger-mutants.ts";
 import { mempoolMutants } from "./mempool-mutants.ts";
+import { nettingMutants } from "./netting-mutants.ts";
 import { peerMutants } from "./peer-mutants.ts";
+import { pendingMutants } from "./pending-mutants.ts";
 import { reportMutants } from "./report-mutants.ts";
+import { reputationMutants } from "./reputation-mutants.ts";
 import { schemeMutants } from "./scheme-mutants.ts";
 import { singleMemberMutants } from "./single-member-mutants.ts";
 import { strategyMutants } from "./strategy-mutants.ts";
@@ -107,6 +111,7 @@ const guardMutant = (name: string, breaks: string, edit: Edit): Mutant => ({
 export const mutants: readonly Mutant[] = [
   ...gatewayMutants,
   ...duplicateMutants,
+  ...pendingMutants,
   ...peerMutants,
   ...trustMutants,
   ...abuseMutants,
@@ -118,6 +123,8 @@ export const mutants: readonly Mutant[] = [
   ...consortiumMutants,
   ...strategyMutants,
   ...schemeMutants,
+  ...nettingMutants,
+  ...aggregatorMutants,
   ...withAndWithoutGuard(
     "second notarize",
     "rule 1: a leader's second block replaces the first, and is voted for too",
@@ -237,6 +244,7 @@ export const mutants: readonly Mutant[] = [
   },
   ...batchMutants,
   ...singleMemberMutants,
+  ...reputationMutants,
   ...keyMutants,
   ...zoneMutants,
   {
@@ -430,7 +438,7 @@ export const mutants: readonly Mutant[] = [
       },
     ],
     scenario: "governors-replaced",
-    seeds: 3,
+    seeds: 20,
     violates: ["liveness"],
   },
   {
@@ -453,8 +461,8 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "validator/driver/signing/equivocation-detector.ts",
-        search: "if (verifyStatement(record.keys, statement)) network",
-        replace: "if (!verifyStatement(record.keys, statement)) network",
+        search: "if (verifyStatement(record.keys, statement)) send",
+        replace: "if (!verifyStatement(record.keys, statement)) send",
       },
     ],
     scenario: "split-equivocation",

@@ -41,9 +41,7 @@ export const schemeMutants: readonly Mutant[] = [
   {
     name: "scheme: future time stamp accepted",
     breaks: "a time stamp cannot extend an instant payment's time limit",
-    edits: [
-      { file: "gateway/iso20022/pacs008-validation.ts", search: "timer.start > context.latest", replace: "false" },
-    ],
+    edits: [{ file: "gateway/iso20022/settlement-times.ts", search: "timer.start > context.latest", replace: "false" }],
     test: { file: "gateway/iso20022/market-profiles.test.ts", title: "the deadline of" },
   },
 ];

@@ -105,6 +105,18 @@ export const singleMemberMutants: readonly Mutant[] = [
     test: { file: "validator/driver/trail-flooding.test.ts", title: "useless certificates" },
   },
   {
+    name: "regions only as a list",
+    breaks: "Silent regions: members that disagree on the list degrade none",
+    edits: [{ file: "protocol/consensus/region-coverage.ts", search: "regions.filter(isOverdue)", replace: "[]" }],
+    test: { file: "protocol/consensus/many-regions.test.ts", title: "one by one" },
+  },
+  {
+    name: "regions in any number of lists",
+    breaks: "Silent regions: a member's votes are unbounded",
+    edits: [{ file: "protocol/consensus/region-liveness-votes.ts", search: "regions.length > 1", replace: "false" }],
+    test: { file: "protocol/consensus/many-regions.test.ts", title: "every subset" },
+  },
+  {
     name: "convicted member leads",
     breaks: "Convictions: the draw ignores them",
     edits: [{ file: "protocol/consensus/leader-election.ts", search: "? 0 : power", replace: "? power : power" }],

@@ -51,8 +51,6 @@ export interface SimNetwork {
 }
 
 export interface SimNetworkPort extends Network {
-  /** Sends gossip to one peer only, as a hostile process may. */
-  send(to: PeerName, bytes: Uint8Array): void;
   /** Kills the process: nothing arrives or leaves any more, and peers notice after a while. */
   crash(): void;
 }
@@ -99,9 +97,10 @@ export function createSimNetwork(world: SimWorld, defaults: LinkQuality = goodLi
     return a.alive && b.alive && allowed && linked;
   }
 
-  function refreshConnections(): void {
+  /** `changed`: the only peer whose connections may have changed; absent: any. */
+  function refreshConnections(changed?: PeerName): void {
     for (const a of nodes.values()) {
-      for (const name of new Set([...nodes.values()].map((node) => node.name))) {
+      for (const name of changed === undefined || changed === a.name ? named.keys() : [changed]) {
         if (a.name === name || !a.alive) continue;
         const now = processesOf(name).some((b) => reachable(a, b));
         if (now === a.connected.has(name)) continue;
@@ -163,13 +162,13 @@ export function createSimNetwork(world: SimWorld, defaults: LinkQuality = goodLi
         self: name,
         setPeers(peers) {
           node.peers = new Set(peers.map(({ peer }) => peer).filter((peer) => peer !== name));
-          refreshConnections();
+          refreshConnections(name);
         },
         broadcast(bytes) {
           if (node.alive) for (const peer of node.peers) deliver(node, peer, bytes);
         },
-        send(to, bytes) {
-          if (node.alive && node.peers.has(to)) deliver(node, to, bytes);
+        send(peers, bytes) {
+          for (const to of peers) if (node.alive && node.peers.has(to)) deliver(node, to, bytes);
         },
         request(peer, ...args) {
           const targets = processesOf(peer).filter((other) => reachable(node, other));
@@ -198,13 +197,13 @@ export function createSimNetwork(world: SimWorld, defaults: LinkQuality = goodLi
         },
         crash() {
           node.alive = false;
-          refreshConnections();
+          refreshConnections(name);
         },
       };
     },
     link(from, to, quality) {
       setLink(from, to, quality);
-      refreshConnections();
+      refreshConnections(from);
     },
     partition(groups) {
       const names = groups.flat();

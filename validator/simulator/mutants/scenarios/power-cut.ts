@@ -48,7 +48,7 @@ export const observeVotes =
     ...signers,
     signBallot(config, ballot) {
       const signature = signers.signBallot(config, ballot);
-      if (!("region" in ballot)) onVote({ ...ballot, signer: seatIndex(member), signature });
+      if (!("regions" in ballot)) onVote({ ...ballot, signer: seatIndex(member), signature });
       return signature;
     },
   });

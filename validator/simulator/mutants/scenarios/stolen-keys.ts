@@ -136,7 +136,7 @@ export const operatorAmongOwners: Scenario = {
     const added = { id: "site-3-more", power: 1, region: members[0]?.region ?? "", ...publicKeysOf(thief) };
     const actions: readonly ActionDocument[] = [
       seatRotation(swarm, 2, thief),
-      { kind: "set-members", members: [...genesis.members.toSpliced(2, 1), added], requiredRegions: {} },
+      { kind: "set-members", members: [added], remove: [genesis.members[2]?.id ?? ""], requiredRegions: {} },
       { kind: "set-seats", site: "site-3", members: [...members, added] },
     ];
     const requests = actions.map((action) => asOperator(chainId, 3, action));

@@ -1,0 +1,126 @@
+/** Mutants of the rules for held, queued and scheduled payments. */
+import type { Mutant } from "./types.ts";
+
+const file = "protocol/ledger/pending-execution.test.ts";
+
+export const pendingMutants: readonly Mutant[] = [
+  {
+    name: "held money spent again",
+    breaks: "held money is not available",
+    failsWith: "below its cap",
+    edits: [{ file: "protocol/ledger/payment-rules.ts", search: " - (columns.held[debtor] as number);", replace: ";" }],
+    test: { file, title: "twenty business days" },
+  },
+  {
+    name: "late accept settles",
+    breaks: "no hold settles at or after its deadline",
+    edits: [
+      { file: "protocol/ledger/pending-execution.ts", search: "!isCancel && entry.deadline <= time", replace: "false" },
+    ],
+    test: { file, title: "checks the deadline itself" },
+  },
+  {
+    name: "any bank decides",
+    breaks: "only the creditor's bank accepts",
+    edits: [
+      {
+        file: "protocol/ledger/pending-execution.ts",
+        search: "institution !== (isCancel || isReview ? entry.sender : entry.receiver)",
+        replace: "false",
+      },
+    ],
+    test: { file, title: "twenty business days" },
+  },
+  {
+    name: "hold cancelled",
+    breaks: "the debtor's bank cannot take a hold back",
+    edits: [
+      {
+        file: "protocol/ledger/pending-execution.ts",
+        search: "isCancel === (entry.reason === held || isReview)",
+        replace: "!isCancel && entry.reason !== held && !isReview",
+      },
+    ],
+    test: { file, title: "twenty business days" },
+  },
+  {
+    name: "pending keys are free",
+    breaks: "a copy of a pending payment is not paid",
+    edits: [
+      {
+        file: "protocol/ledger/transfers.ts",
+        search: "if (!entry) return 0;",
+        replace: "if (!entry || table.has(entry)) return 0;",
+      },
+    ],
+    test: { file, title: "a copy of a pending payment" },
+  },
+  {
+    name: "limits not given back",
+    breaks: "a rejected payment counts against no limit",
+    edits: [
+      { file: "protocol/ledger/pending-execution.ts", search: "    restoreLimits(context, payment);\n", replace: "" },
+    ],
+    test: { file, title: "gets its limit back" },
+  },
+  {
+    name: "any delegate decides",
+    breaks: "a delegate needs a right to decide",
+    edits: [
+      {
+        file: "protocol/ledger/bundle-execution.ts",
+        search: "delegation.decides ? applied : delegateLimit",
+        replace: "applied",
+      },
+    ],
+    test: { file, title: "needs a right to decide" },
+  },
+  {
+    name: "urgent payment overtaken",
+    breaks: "nothing that can wait passes an urgent payment",
+    edits: [
+      { file: "protocol/ledger/payment-rules.ts", search: " || table.queueOf(debtor)?.first?.urgent", replace: "" },
+    ],
+    test: { file, title: "twenty business days" },
+  },
+  {
+    name: "queue window stands still",
+    breaks: "every queued payment gets its turn",
+    edits: [{ file: "protocol/ledger/block-execution.ts", search: "queueRounds++", replace: "queueRounds" }],
+    test: { file, title: "deep in a queue" },
+  },
+  {
+    name: "thief's payments stay scheduled",
+    breaks: "a revocation ends the key's pending payments",
+    edits: [{ file: "protocol/ledger/pending-execution.ts", search: "if (isRevoked)", replace: "if (false)" }],
+    test: { file, title: "revoking a key" },
+  },
+  {
+    name: "pending payments outside the root",
+    breaks: "the state root covers pending payments",
+    edits: [
+      { file: "protocol/ledger/state-root.ts", search: "[accountsRoot, pendingRoot,", replace: "[accountsRoot," },
+    ],
+    test: { file, title: "every byte of a pending payment" },
+  },
+  {
+    name: "proof of a hold",
+    breaks: "a hold's proof never reads as settled",
+    edits: [
+      {
+        file: "protocol/ledger/settlement-proof.ts",
+        search: "proof.codes[index % 32] !== 0",
+        replace: "![0, 21].includes(proof.codes[index % 32])",
+      },
+    ],
+    test: { file, title: "never reads as settled" },
+  },
+  {
+    name: "approvals booked",
+    breaks: "only an executed proposal moves money",
+    edits: [
+      { file: "protocol/ledger/bookings.ts", search: 'if (parsed.value.authority !== "approval") ', replace: "" },
+    ],
+    test: { file, title: "not for each approval" },
+  },
+];

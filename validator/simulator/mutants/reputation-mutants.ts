@@ -1,0 +1,103 @@
+/** Mutants of leader reputation. */
+import type { Mutant } from "./types.ts";
+
+export const reputationMutants: readonly Mutant[] = [
+  {
+    name: "demoted leader keeps its turns",
+    breaks: "Leaders: the draw ignores it",
+    edits: [
+      { file: "protocol/consensus/leader-election.ts", search: "demotionFactor = 32", replace: "demotionFactor = 1" },
+    ],
+    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "one view in 97" },
+  },
+  {
+    name: "demotion beyond F",
+    breaks: "Leaders: any power is demoted",
+    edits: [{ file: "protocol/ledger/leader-reputation.ts", search: "if (power > room) continue;", replace: "" }],
+    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "at most F power" },
+  },
+  {
+    name: "demotion never ends",
+    breaks: "Leaders: no seat recovers",
+    edits: [
+      {
+        file: "protocol/ledger/leader-reputation.ts",
+        search: "(fault ? -step : step)",
+        replace: "(fault ? -step : 0)",
+      },
+    ],
+    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "and recovers" },
+  },
+  {
+    name: "leader scores itself",
+    breaks: "Leaders: own reports count",
+    edits: [{ file: "protocol/ledger/leader-reputation.ts", search: "leader === header.proposer", replace: "false" }],
+    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "reports on itself" },
+  },
+  {
+    name: "demotions without a pause",
+    breaks: "Leaders: every change ends an epoch",
+    edits: [{ file: "protocol/ledger/leader-reputation.ts", search: ">= minChangeIntervalMs", replace: ">= 0" }],
+    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "rate-limited" },
+  },
+  {
+    name: "demotion under overload",
+    breaks: "Leaders: a seat is demoted when all are slow",
+    edits: [
+      { file: "protocol/ledger/leader-reputation.ts", search: " && isMajorityGood(reputation, config)", replace: "" },
+    ],
+    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "when all are slow" },
+  },
+  {
+    name: "demotion outlasts its switch",
+    breaks: "Leaders: governance cannot end it",
+    edits: [
+      { file: "protocol/ledger/leader-reputation.ts", search: "set.parameters.reputationMargin > 0", replace: "true" },
+    ],
+    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "turns reputation off" },
+  },
+  {
+    name: "scores outside the root",
+    breaks: "Leaders: a checkpoint can forge them",
+    edits: [
+      { file: "protocol/ledger/state-root.ts", search: "hashOf(state.reputation)", replace: "hashOf(state.beacon)" },
+    ],
+    test: { file: "protocol/ledger/snapshot-codec.test.ts", title: "commits to every kind of state" },
+  },
+  {
+    name: "idle leader is slow",
+    breaks: "Leaders: idling counts as delay",
+    edits: [
+      {
+        file: "protocol/consensus/turn-timing.ts",
+        search: "(state.busyFrom ?? time.monotonic)",
+        replace: "state.enteredAt",
+      },
+    ],
+    test: { file: "protocol/consensus/turn-timing.test.ts", title: "excludes idling" },
+  },
+  {
+    name: "large block is slow",
+    breaks: "Leaders: a burst counts as delay",
+    edits: [{ file: "protocol/consensus/turn-timing.ts", search: " && bytes >= minBytes", replace: "" }],
+    test: { file: "protocol/consensus/turn-timing.test.ts", title: "excludes idling" },
+  },
+  {
+    name: "restart loses points",
+    breaks: "Leaders: skipped leaders are reported",
+    edits: [{ file: "protocol/consensus/turn-timing.ts", search: 'giveUp === "leader-gone" || ', replace: "" }],
+    test: { file: "protocol/consensus/turn-timing.test.ts", title: "unless its leader is down" },
+  },
+  {
+    name: "leader chooses when to demote",
+    breaks: "Leaders: the closing flag is not checked against the root",
+    edits: [
+      {
+        file: "protocol/consensus/block-tree.ts",
+        search: " || executedAt(state, header.rootHeight) !== undefined",
+        replace: "",
+      },
+    ],
+    test: { file: "protocol/consensus/turn-timing.test.ts", title: "closes the epoch exactly" },
+  },
+];

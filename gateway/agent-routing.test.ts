@@ -98,7 +98,7 @@ test.each([
 test("a status request is answered only to the sender in its header", async () => {
   await send(writeFile());
   const request = `<Envelope>${writeHeader("pacs.028.001.03")}<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03">
-<FIToFIPmtStsReq><TxInf><OrgnlTxId>TX-1</OrgnlTxId></TxInf></FIToFIPmtStsReq></Document></Envelope>`;
+<FIToFIPmtStsReq><GrpHdr><MsgId>Q</MsgId><CreDtTm>2026-11-23T09:00:00Z</CreDtTm></GrpHdr><TxInf><OrgnlTxId>TX-1</OrgnlTxId></TxInf></FIToFIPmtStsReq></Document></Envelope>`;
   expect(await (await it.post(request)).text()).toContain(">ACSC<");
   expect(await (await it.post(request.replace(frankfurt, newYork))).text()).toContain(">AGNT<");
 });

@@ -20,7 +20,7 @@ const queries = [
 
 const readAll = async () => ({
   statuses: await Promise.all(
-    queries.map(async ([path, bic]) => ({ ...(await (await it.get(path, bic)).json()), time: 0 })),
+    queries.map(async ([path, bic]) => ({ ...(await (await it.get(path, bic)).json()), time: 0, timeline: undefined })),
   ),
   feeds: [await it.feedOf(receiver), await it.feedOf(sender, "", "reports")],
 });

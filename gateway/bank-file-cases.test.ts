@@ -92,8 +92,8 @@ const cases: readonly Case[] = [
   {
     files: ["09a-date-next-week"],
     situation: "settlement date next week",
-    right: "refused with DT04, or held until then",
-    isRight: refused("DT04", `${payment}/IntrBkSttlmDt`),
+    right: "accepted, and not settled before that day",
+    isRight: ({ final, settled }) => final[0] === "PDNG" && settled === 0,
   },
   {
     files: ["09b-date-last-year"],
@@ -195,8 +195,8 @@ const cases: readonly Case[] = [
     files: ["50a-return-pacs004"],
     sender: "QSWDSESSXXX",
     situation: "a return (pacs.004)",
-    right: "answered as what it is",
-    isRight: ({ answer }) => answer.includes("pacs.004.001.10") && answer.includes("C50a"),
+    right: "settles, and is delivered as a return",
+    isRight: ({ settled, delivered }) => settled === 1 && delivered.includes("<RtrId>R-1<"),
   },
   {
     files: ["50b-status-request-pacs028"],
@@ -314,7 +314,7 @@ async function send(name: string, sender: string, now: number): Promise<Outcome>
   const block = it.swarm.settle(undefined, now);
   await until(() => it.settledHeight() >= Number(block.height) || block.messages.length === 0);
   const messageId = response.headers.get("x-message-id") ?? "";
-  const { payments } = response.status === 202 ? await it.statusOf(messageId) : { payments: [] };
+  const { payments } = response.status === 202 ? await it.statusOf(messageId, sender) : { payments: [] };
   const entries = (await Promise.all(BANKS.map((bic) => it.feedOf(bic)))).flat();
   return {
     file,

@@ -24,7 +24,7 @@ test.each([
   if (parsed.kind === "invalid") throw new Error(parsed.message);
   expect(await openGateway(parsed.config, pino({ level: "silent" }))).toEqual({
     kind: "invalid",
-    message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 3`),
+    message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 5`),
   });
   expect((await readdir(dataDir, { recursive: true })).sort()).toEqual([file, "intake"].sort());
   expect(await readFile(join(dataDir, file), "utf8")).toBe(content);

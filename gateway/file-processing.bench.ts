@@ -75,12 +75,15 @@ export function benchmarkDirectory(): ReturnType<typeof readDirectory> {
     accounts: BANKS.flatMap((_, institution) =>
       ["EUR", "USD"].map((currency, at) => ({
         $typeName: "validator.v1.Account" as const,
+        ...{ name: "", iban: "", confirmInstant: false, queue: false },
         index: institution * 2 + at,
         institution,
         currency,
       })),
     ),
     zones: [],
+    nettingMembers: [],
+    calendars: [],
     expiryWindow: 86_400_000n,
     duplicateWindow: 432_000_000n,
     members: [],

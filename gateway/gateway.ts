@@ -1,4 +1,5 @@
 /** Assembles one gateway from its clients, records, feeds and followers, and closes them in order. */
+
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
@@ -6,6 +7,7 @@ import { sleep } from "../lib/async/sleep.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
+import { takeWebhookAnswer } from "./api/decision-handler.ts";
 import type { GatewayContext } from "./api/handler-context.ts";
 import { ALL_INSTITUTIONS, followSettlements } from "./chain/block-follower.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
@@ -14,17 +16,26 @@ import type { Directory } from "./chain/participant-directory.ts";
 import { watchDirectory } from "./chain/participant-directory-poller.ts";
 import { RecentBlocks } from "./chain/recent-blocks.ts";
 import { type Connections, connectValidators } from "./chain/validator-client.ts";
-import { createFeedReader, type FeedName } from "./delivery/feed.ts";
+import type { FeedName } from "./delivery/block-places.ts";
+import { createFeedReader } from "./delivery/feed.ts";
+import { cursorOf } from "./delivery/feed-cursor.ts";
+import { pushRequests } from "./delivery/request-webhook.ts";
 import { pushFeed } from "./delivery/webhook.ts";
 import { type Cursors, sendWhileLeader, sendWithLocalCursors } from "./delivery/webhook-cursors.ts";
-import { type GatewayConfig, outsideZoneError } from "./runtime/config.ts";
+import type { Webhook } from "./delivery/webhook-request.ts";
+import { Netting } from "./netting/netting.ts";
+import { type GatewayConfig, isNettingWriter, outsideZoneError } from "./runtime/config.ts";
 import { runAsInstitution } from "./runtime/fair-cpu-scheduler.ts";
+import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
 import { createLeaseClient } from "./runtime/lease-client.ts";
-import { createMetrics } from "./runtime/metrics.ts";
+import { createMetrics, METRICS, type Metrics } from "./runtime/metrics.ts";
+import { ScreeningService } from "./screening/service.ts";
+import { watchScreening } from "./screening/watch.ts";
 import { Store } from "./store/idempotency-store.ts";
 import { createOutbox } from "./store/outbox.ts";
 import { openTables } from "./store/tables.ts";
 import { applyBlock } from "./submission/apply-block.ts";
+import { Decider } from "./submission/decisions.ts";
 import { createBundles } from "./submission/payment-bundler.ts";
 import type { ClientInstitution } from "./submission/pre-signing-checks.ts";
 import { createResubmitter } from "./submission/resubmission.ts";
@@ -49,7 +60,7 @@ export type OpenResult =
   | { readonly kind: "invalid"; readonly message: string };
 
 /** Format of the data directory. Raised with every change of its files that another release would misread. */
-const DATA_FORMAT = 3;
+const DATA_FORMAT = 5;
 /** How long a gateway with open files waits for blocks that validators may still be fetching, ms. */
 const GAP_DEADLINE_MS = 600_000;
 
@@ -67,22 +78,29 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
   const message = await claimDataDir(config).catch(() => "");
   if (message !== "") return { kind: "invalid", message };
   const institutions = new Map<string, ClientInstitution>();
+  const metrics = createMetrics();
   const keyring = createKeyring();
   let delegate: Keys | undefined;
   const close = () => {
     for (const each of [delegate, ...institutions.values().map(({ keys }) => keys), keyring]) each?.close();
+    for (const { screening } of institutions.values()) screening?.close();
   };
-  for (const { bic, keyFile, zone, secondReference } of config.institutions) {
+  for (const { bic, keyFile, zone, secondReference, profile, signedHeaders, screening: hook } of config.institutions) {
     const watched = await watchKeyFile(keyFile, keyring, log);
     if (watched.kind === "invalid") {
       close();
       return watched;
     }
-    institutions.set(bic, { bic, keys: watched.keys, zone, secondReference });
+    const verifySignature = signedHeaders && (await loadVerifier(signedHeaders, log.child({ bic }), now));
+    const screening = hook && new ScreeningService(bic, hook, metrics, log);
+    institutions.set(bic, { bic, keys: watched.keys, zone, secondReference, profile, verifySignature, screening });
   }
   // A missing or invalid delegate key stops no payments: each institution's own key signs them instead.
   if (config.delegateKeyFile) delegate = await watchOptionalKeyFile(config.delegateKeyFile, keyring, log);
-  return { kind: "ok", gateway: assembleGateway(config, log, { institutions, delegate, close }, now) };
+  const gateway = assembleGateway(config, log, { institutions, delegate, close }, metrics, now);
+  const overdue = signingDeadline(config);
+  if (Number.isFinite(overdue)) gateway.metrics.overdue.set({ file: "signed-headers" }, overdue);
+  return { kind: "ok", gateway };
 }
 
 /** A gateway with what its background tasks share. */
@@ -95,10 +113,16 @@ interface Running extends Gateway, Pick<Connections, "archives"> {
   includedUpTo: number;
 }
 
-function assembleGateway(config: GatewayConfig, log: Logger, keys: GatewayKeys, now: () => number): Gateway {
+function assembleGateway(
+  config: GatewayConfig,
+  log: Logger,
+  keys: GatewayKeys,
+  metrics: Metrics,
+  now: () => number,
+): Gateway {
   const { submitTimeoutMs: timeoutMs, messageLifetimeMs } = config;
   const { institutions } = keys;
-  const [metrics, store, recent] = [createMetrics(), new Store(), new RecentBlocks()];
+  const [store, recent] = [new Store(), new RecentBlocks()];
   const chain = (): Directory | undefined => watch.newest;
   const connections = connectValidators(config, log, metrics, chain);
   const { validators, archives, use: useValidators, close: disconnect } = connections;
@@ -109,19 +133,9 @@ function assembleGateway(config: GatewayConfig, log: Logger, keys: GatewayKeys, 
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
-  const common = {
-    validators,
-    archives,
-    directory,
-    scopeOf,
-    store,
-    recent,
-    metrics,
-    log,
-    now,
-    signal,
-    submitTimeoutMs: timeoutMs,
-  };
+  const shared = { scopeOf, recent, metrics, log, now, signal };
+  const netting = new Netting({ ...shared, config, institutions, cursorOf });
+  const common = { ...shared, validators, archives, directory, store, netting, submitTimeoutMs: timeoutMs };
   // No institution has this index, so these keys are independent of all salts.
   const outbox = createOutbox(store, (owner, hash) =>
     institutions
@@ -135,7 +149,7 @@ function assembleGateway(config: GatewayConfig, log: Logger, keys: GatewayKeys, 
     while (watch.newest === undefined && !signal.aborted) await sleep(10, signal);
     if (!signal.aborted) await task(gateway);
   };
-  const tasks = [watch.running, whenReady(followChain), whenReady(sendWebhooks)];
+  const tasks = [watch.running, ...[followChain, sendWebhooks, watchScreening, () => netting.run()].map(whenReady)];
   const gateway: Running = {
     ...common,
     config,
@@ -143,8 +157,9 @@ function assembleGateway(config: GatewayConfig, log: Logger, keys: GatewayKeys, 
     useValidators,
     includedUpTo: 0,
     files: createFileSubmitter({ ...common, bundles, resubmitter, messageLifetimeMs }),
+    decider: new Decider({ ...common, delegate: keys.delegate }),
     sentEntries: resubmitter.entries,
-    readFeed: createFeedReader({ ...common, sentEntries: resubmitter.entries }),
+    readFeed: createFeedReader({ ...common, institutions, sentEntries: resubmitter.entries }),
     notReady: () => {
       if (directory() === undefined)
         return store.failure ?? "the gateway does not know the participants yet; try again";
@@ -212,6 +227,8 @@ async function measure({ config, institutions, metrics, store, log }: Running): 
 
 async function followChain(gateway: Running): Promise<void> {
   const { institutions, files, store, recent, metrics, log } = gateway;
+  for (const bic of institutions.keys())
+    for (const result of METRICS.holds.labels.result) metrics.holds.inc({ bic, result }, 0);
   await files.resume(institutions);
   const directory = () => gateway.scopeOf(0).directory;
   const [only = ""] = institutions.size === 1 ? institutions.keys() : [];
@@ -238,6 +255,16 @@ async function followChain(gateway: Running): Promise<void> {
   });
 }
 
+function askBank(gateway: Running, bic: string, webhook: Webhook, isSender: () => boolean): Promise<void> {
+  const institution = gateway.institutions.get(bic)!;
+  const onAnswer = (index: number, requestId: string, body: Uint8Array) =>
+    takeWebhookAnswer({ gateway, caller: { institution, index } }, requestId, body);
+  const signal = AbortSignal.any([gateway.signal]);
+  return runAsInstitution(`${bic} requests`, () =>
+    pushRequests({ ...gateway, bic, webhook, isSender, onAnswer, signal }),
+  );
+}
+
 /** The Lease's holder pushes what is on the chain. Every gateway pushes the reports that only it has. */
 async function sendWebhooks(gateway: Running): Promise<unknown> {
   const { config, store, signal } = gateway;
@@ -247,8 +274,8 @@ async function sendWebhooks(gateway: Running): Promise<unknown> {
   if (receivers.length === 0) return;
   const startHeight = store.height;
   const send = (names: readonly FeedName[]) => (cursors: Cursors, until: AbortSignal) => {
-    const feeds = receivers.flatMap((each) =>
-      names.map((name) => ({ ...gateway, ...each, name, startHeight, cursors })),
+    const feeds = receivers.flatMap(({ bic, webhook: { url, secretFile } }) =>
+      url ? names.map((name) => ({ ...gateway, bic, webhook: { url, secretFile }, name, startHeight, cursors })) : [],
     );
     return Promise.all(
       feeds.map((feed) =>
@@ -258,11 +285,20 @@ async function sendWebhooks(gateway: Running): Promise<unknown> {
   };
   const shared = ["feed", "chain-reports"] as const;
   const client = config.webhookLease && createLeaseClient(config.webhookLease);
+  let term = client ? AbortSignal.abort() : signal;
+  const lead = (cursors: Cursors, until: AbortSignal) => {
+    term = until;
+    return send(shared)(cursors, until);
+  };
   return Promise.all([
-    client && sendWhileLeader({ ...gateway, client }, send(shared)),
+    ...receivers.map(
+      ({ bic, webhook: { requestsUrl: url, secretFile } }) =>
+        url && askBank(gateway, bic, { url, secretFile }, () => !term.aborted),
+    ),
+    client && sendWhileLeader({ ...gateway, client }, lead),
     sendWithLocalCursors(
       join(config.dataDir, "webhook-cursors.json"),
-      send(["local-reports", ...(client ? [] : shared)]),
+      send(["local-reports", ...(isNettingWriter(config) ? (["netting"] as const) : []), ...(client ? [] : shared)]),
       signal,
     ),
   ]);

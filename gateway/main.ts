@@ -4,6 +4,7 @@ import type { AddressInfo, Server } from "node:net";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { pino } from "pino";
+import { applyKeyExchangePolicy } from "../lib/net/key-exchange.ts";
 import { listenHost } from "../lib/net/listen-host.ts";
 import { awaitPendingOutcomes } from "./drain-pending-outcomes.ts";
 import { openGateway } from "./gateway.ts";
@@ -28,6 +29,7 @@ const configReloadMs = 2_000;
 const graceMs = 20_000;
 
 async function main(): Promise<void> {
+  applyKeyExchangePolicy();
   const { config: file } = values;
   if (file === undefined) return void fail("--config FILE is needed");
   // Under a pod's memory limit V8 would mark the whole heap once a second, for a fifth of a busy gateway's CPU.

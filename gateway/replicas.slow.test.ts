@@ -139,7 +139,9 @@ test("every gateway reports the same status for a file, whichever accepted it", 
   await it.settle((payment) => (payment === 1 ? 9 : 0));
   const paths = ["/messages/FILE-1", "/messages/FILE-2", `/payments/${uetrAt(2)}`];
   const readStatuses = async () => ({
-    statuses: await Promise.all(paths.map(async (path) => ({ ...(await (await it.get(path)).json()), time: "" }))),
+    statuses: await Promise.all(
+      paths.map(async (path) => ({ ...(await (await it.get(path)).json()), time: "", timeline: [] })),
+    ),
     asked: /<GrpSts>.*/.exec(await (await it.post(statusRequest)).text())?.[0],
     reports: await it.feedOf("QSWADEFFXXX", "", "reports"),
     feed: await it.feedOf("QSWDSESSXXX"),

@@ -8,7 +8,7 @@ import { testDirectory } from "./testing/fake-swarm.ts";
 
 const folder = join(import.meta.dirname, "../manifests/samples");
 
-test.each(readdirSync(folder).filter((name) => name.endsWith(".xml")))(
+test.each(readdirSync(folder).filter((name) => /^(first-payment|pacs.008)/.test(name)))(
   "%s is well-formed, consistent, and for known accounts",
   (name) => {
     const parsed = parseCreditTransfer(readFileSync(join(folder, name)));

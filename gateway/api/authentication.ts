@@ -36,6 +36,12 @@ export const refuse = (status: Refusal["status"], reason: string): Refusal => ({
 /** The transport closes such a connection, so that its client presents the renewed certificate. */
 export const EXPIRED = refuse(401, "the client certificate has expired");
 
+/** Refuses an expired certificate, and a missing one unless the gateway trusts the header. */
+function checkCertificate({ config }: GatewayContext, certificate: ClientCertificate | undefined): Refusal | undefined {
+  if (certificate) return Date.now() > certificate.expires ? EXPIRED : undefined;
+  return config.allowInsecureInstitutionHeader ? undefined : refuse(401, "a client certificate is needed");
+}
+
 /** `named`: the value of `x-institution`. */
 export function authenticateCaller(
   gateway: GatewayContext,
@@ -45,11 +51,10 @@ export function authenticateCaller(
   const directory = gateway.directory();
   if (directory === undefined) return refuse(503, gateway.notReady() ?? "");
   const bic = typeof named === "string" ? normalizeBic(named) : undefined;
-  if (certificate === undefined && !gateway.config.allowInsecureInstitutionHeader)
-    return refuse(401, "a client certificate is needed");
+  const refusal = checkCertificate(gateway, certificate);
+  if (refusal) return refusal;
   if (certificate === undefined && bic === undefined)
     return refuse(401, "the header x-institution does not contain a BIC");
-  if (certificate !== undefined && Date.now() > certificate.expires) return EXPIRED;
   let caller: Caller | undefined;
   let unserved: string | undefined;
   const candidates = certificate
@@ -70,6 +75,34 @@ export function authenticateCaller(
   if (unserved !== undefined)
     return refuse(503, `this gateway does not have the key of ${unserved}; another gateway may have it`);
   return refuse(403, "this gateway does not serve this institution");
+}
+
+/** A member of an institution's compliance desk. `officer`: the subject of their certificate. */
+export type Officer = Caller & { readonly officer: string };
+
+/** Like `authenticateCaller`, for the desk. A certificate that may submit payments never decides on them. */
+export function authenticateOfficer(
+  gateway: GatewayContext,
+  certificate: ClientCertificate | undefined,
+  named: unknown,
+): Officer | Refusal {
+  const directory = gateway.directory();
+  if (directory === undefined) return refuse(503, gateway.notReady() ?? "");
+  const refusal = checkCertificate(gateway, certificate);
+  if (refusal) return refusal;
+  if (certificate && registeredFor(directory, certificate.subject).length > 0)
+    return refuse(403, "this certificate submits payments, so it cannot act for a compliance desk");
+  const [institution, other] = gateway.institutions
+    .values()
+    .filter(({ bic }) => typeof named !== "string" || bic === normalizeBic(named))
+    .filter(({ screening }) => screening && (!certificate || screening.config.desk.includes(certificate.subject)));
+  if (other) return refuse(401, "there are several desks: name one by its BIC, in the header x-institution");
+  const index = institution && directory.institution(institution.bic);
+  if (!institution || index === undefined)
+    return refuse(403, "the institution has no screening, or the caller is not in its `screening.desk`");
+  const outside = outsideZoneError(gateway.config, institution.zone);
+  const officer = certificate?.subject ?? "unauthenticated";
+  return outside ? refuse(403, outside) : { kind: "institution", institution, index, certificate, officer };
 }
 
 /** Interval at which an idle stream calls `reauthenticate`, ms. A busy one also does before each batch. */

@@ -2,6 +2,7 @@
 import { dirname, join } from "node:path";
 import type { Server, TLSSocket, TlsOptions } from "node:tls";
 import { createRevocationCheck, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
+import { explainKeyExchangeFailure } from "../../lib/net/key-exchange.ts";
 import {
   activeCaFile,
   readTls,
@@ -37,6 +38,13 @@ export function createClientTlsServer<Secure extends Server>(
     socket.once("close", () => connections.delete(socket));
     // Its handshake may have begun under the old revocation list.
     dropIfRevoked(socket);
+  });
+  let quietUntil = 0;
+  server.on("tlsClientError", (error, { remoteAddress }) => {
+    const reason = explainKeyExchangeFailure(error);
+    if (reason === undefined || performance.now() < quietUntil) return;
+    quietUntil = performance.now() + 10_000;
+    log.warn({ remoteAddress }, reason);
   });
   const renew = (texts: TlsMaterial) => {
     server.setSecureContext({ ...fixed, ...tlsOptionsOf(texts) });

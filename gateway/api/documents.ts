@@ -1,10 +1,12 @@
 /** Parses an ISO 20022 document and answers it, for both transports. */
+
 import { createHash, hash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "pino";
+import { recipientOf } from "../chain/participant-directory.ts";
+import { pendingIdIn } from "../chain/pending-lookup.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
-import { type CreditTransferParser, createCreditTransferParser } from "../iso20022/pacs008-parser.ts";
-import type { GatewayConfig } from "../runtime/config.ts";
+import { recallOf } from "../iso20022/messages/camt056.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -15,16 +17,22 @@ import {
   xmlReport,
 } from "../runtime/http-responses.ts";
 import { StorageError } from "../store/database.ts";
+import { createParserFor, parseSlices } from "../submission/parse-from.ts";
+import { awaitOutcome } from "./await-outcome.ts";
+import { answerCancellation } from "./cancellation-handler.ts";
+import { answerDecisions } from "./decision-handler.ts";
 import type { Exchange } from "./exchange.ts";
 import { handleStatusRequest } from "./pacs028-handler.ts";
 import { SMALL_BYTES } from "./quotas.ts";
-import { runStatusQuery } from "./status-query-handlers.ts";
+import { getFileStatus, runStatusQuery, TOO_MANY_UNREAD } from "./status-query-handlers.ts";
 
 export interface DocumentOptions {
   readonly isDryRun: boolean;
   readonly atomic: boolean;
   /** Answer in XML rather than JSON. */
   readonly xml: boolean;
+  /** How long to wait for the outcome of an accepted file, ms. */
+  readonly waitMs?: number;
 }
 
 export interface ParsedDocument {
@@ -37,27 +45,13 @@ export interface ParsedDocument {
 
 export const TOO_MANY_FILES = retryLater(429, 1000, "too many files are being received");
 
-/** Bytes of a file that are parsed in one step: about a millisecond for the densest markup. */
-const SLICE_BYTES = 4 * 1024;
 /** Bytes of a large document that are parsed between two pauses of a throttled institution. */
 const CHUNK_BYTES = 16 * 1024;
-
-const createParser = ({ limits }: GatewayConfig): CreditTransferParser =>
-  createCreditTransferParser({ maxBytes: limits.maxFileBytes, maxTransactions: limits.maxTransactions });
-
-/** Parses bytes of a file; false when the file is refused already. */
-function* parseSlices(parser: CreditTransferParser, bytes: Uint8Array): Generator<void, boolean> {
-  for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
-    if (at > 0) yield;
-    if (!parser.push(bytes.subarray(at, at + SLICE_BYTES))) return false;
-  }
-  return true;
-}
 
 /** Parses a large document as it arrives, at the rate that its institution is allowed. */
 export function createLargeDocumentReader({ gateway, quotas, caller }: Exchange) {
   const { bic } = caller.institution;
-  const parser = createParser(gateway.config);
+  const parser = createParserFor(caller.institution, gateway.config);
   const digest = createHash("sha256");
   let size = 0;
   let isOpen = true;
@@ -81,27 +75,40 @@ export function createLargeDocumentReader({ gateway, quotas, caller }: Exchange)
   };
 }
 
-function* parseSmallDocument(config: GatewayConfig, bytes: Uint8Array): Generator<void, ParsedDocument> {
-  const parser = createParser(config);
+function* parseSmallDocument({ gateway, caller }: Exchange, bytes: Uint8Array): Generator<void, ParsedDocument> {
+  const parser = createParserFor(caller.institution, gateway.config);
   yield* parseSlices(parser, bytes);
   return { parsed: parser.end(), digest: hash("sha256", bytes), size: bytes.length };
 }
 
 /** Parses a document that is in memory as a whole. */
 export function parseDocument(exchange: Exchange, bytes: Uint8Array): Promise<ParsedDocument> {
-  if (bytes.length <= SMALL_BYTES) return runCooperatively(parseSmallDocument(exchange.gateway.config, bytes));
+  if (bytes.length <= SMALL_BYTES) return runCooperatively(parseSmallDocument(exchange, bytes));
   const reader = createLargeDocumentReader(exchange);
   return reader.push(bytes).then(reader.end);
 }
 
-/** Submits a payment order, or answers a status request. The exchange must hold the document's slot. */
+/** Submits an order or a decision, or answers a status request. The exchange must hold the document's slot. */
 export async function answerDocument(
   exchange: Exchange,
   { parsed, digest, size }: ParsedDocument,
-  { isDryRun, atomic, xml }: DocumentOptions,
+  { isDryRun, atomic, xml, waitMs }: DocumentOptions,
 ): Promise<HttpResponse> {
-  if (parsed.kind === "other" && parsed.name.startsWith("pacs.028."))
+  if (parsed.kind === "decisions") {
+    if (!exchange.reserveCapacity(parsed.decisions.length)) return TOO_MANY_UNREAD;
+    const decisions = isDryRun ? parsed.decisions.map(({ original }) => ({ original })) : parsed.decisions;
+    return answerDecisions(exchange, { ...parsed, decisions }, xml);
+  }
+  if (parsed.kind === "status-request" && pendingIdIn(parsed.original.messageId)) {
+    const answer = await answerDecisions(exchange, { ...parsed, decisions: [{ original: parsed.original }] }, xml);
+    // The payment of a request that the ledger has forgotten may have settled.
+    if (answer.status !== 404) return answer;
+  }
+  if (parsed.kind === "status-request")
     return runStatusQuery(exchange, xml, (query) => handleStatusRequest(query, parsed));
+  const recall = !isDryRun && recallOf(parsed);
+  const cancellation = recall && (await answerCancellation(exchange, recall, xml));
+  if (cancellation) return cancellation;
   const { files } = exchange.gateway;
   const { institution } = exchange.caller;
   const file = { parsed, digest, atomic };
@@ -111,16 +118,24 @@ export async function answerDocument(
   exchange.releaseBytes();
   if (size > SMALL_BYTES && (result.kind === "rejected" || result.kind === "declined"))
     exchange.quotas.bulk.charge(institution.bic, size);
+  if (waitMs && result.kind === "accepted" && !isDryRun) {
+    const { messageId, repeated } = result;
+    // There are fewer streams than slots, so waiting payments leave the institution room for its decisions.
+    if (size <= SMALL_BYTES && exchange.takeStream()) await awaitOutcome(exchange, messageId, waitMs);
+    const current = await runStatusQuery(exchange, xml, (query) => getFileStatus(query, messageId));
+    if (current.status === 200) return { ...current, messageId, repeated };
+  }
+  const to = recipientOf(institution, exchange.gateway.directory());
   switch (result.kind) {
     case "accepted":
     case "rejected": {
       const status = result.kind === "rejected" ? 422 : isDryRun ? 200 : 202;
-      const { type, body } = await (xml ? xmlReport : jsonReport)(status, result.report);
+      const { type, body } = await (xml ? xmlReport(status, result.report, to) : jsonReport(status, result.report));
       const messageId = result.kind === "accepted" && !isDryRun ? result.messageId : undefined;
       return { status, type, body, messageId, repeated: result.repeated };
     }
     case "declined":
-      return rejectResponse(422, result.reject, xml);
+      return rejectResponse(422, result.reject, xml, to);
     case "busy":
       return retryLater(429, result.retryAfterMs, "the validators' queues are full");
     case "unavailable":

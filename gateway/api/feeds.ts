@@ -1,5 +1,7 @@
 /** Reads a caller's feed, for both transports. */
+
 import type { Directory } from "../chain/participant-directory.ts";
+import type { PublicFeed } from "../delivery/block-places.ts";
 import type { FeedEvent } from "../delivery/feed.ts";
 import { formatCursor, type Gone, parseCursor } from "../delivery/feed-cursor.ts";
 import { REAUTHENTICATE_MS, type Refusal, reauthenticate, refuse } from "./authentication.ts";
@@ -8,7 +10,7 @@ import type { Exchange } from "./exchange.ts";
 export const TOO_MANY_STREAMS = refuse(429, "too many readers wait");
 
 interface FeedRequest {
-  readonly name: "feed" | "reports";
+  readonly name: PublicFeed;
   /** The cursor as the client sent it. */
   readonly from: string;
   /** Ends the feed at once. */
@@ -34,7 +36,7 @@ export async function* readCallerFeed(
   const timer = setInterval(check, REAUTHENTICATE_MS);
   for (const each of [signal, stopWaiting]) each.addEventListener("abort", check);
   try {
-    for await (const event of gateway.readFeed(caller.index, name, start.cursor, ended.signal)) {
+    for await (const event of gateway.readFeed(caller.index, name, start.cursor, ended.signal, start)) {
       isCurrent = event.kind === "progress" && event.isCurrent;
       check();
       if (!refusal) yield event;

@@ -1,10 +1,11 @@
 /** The parts of a gateway that its handlers use. */
+
 import type { Logger } from "pino";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import type { FeedSources, ReadFeed } from "../delivery/feed.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
-import type { ClientInstitution } from "../submission/pre-signing-checks.ts";
+import type { Decider } from "../submission/decisions.ts";
 import type { FileSubmitter } from "../submission/submit.ts";
 import type { Quotas } from "./quotas.ts";
 
@@ -20,9 +21,9 @@ export interface ApiContext {
 export interface GatewayContext extends FeedSources {
   readonly config: GatewayConfig;
   readonly files: FileSubmitter;
+  readonly decider: Decider;
   readonly readFeed: ReadFeed;
   readonly validators: readonly Validator[];
-  readonly institutions: ReadonlyMap<string, ClientInstitution>;
   readonly directory: () => Directory | undefined;
   /** Returns why the gateway cannot serve now; undefined when it can. */
   readonly notReady: () => string | undefined;

@@ -1,10 +1,18 @@
 /** Answers status requests (pacs.028) with the current pacs.002. */
+
 import { readHistory } from "../chain/block-history.ts";
+import { recipientOf } from "../chain/participant-directory.ts";
+import { pendingIdIn } from "../chain/pending-lookup.ts";
 import { isDeliveryId } from "../delivery/feed-entry-builder.ts";
 import { fetchSettled, groupMessages } from "../delivery/message-fetcher.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
-import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
-import { keysOf, withoutPlaceholder } from "../iso20022/payment-keys.ts";
+import { orderTypeOf } from "../iso20022/message-table.ts";
+import type { OrderType } from "../iso20022/message-type.ts";
+import type { StatusRequest } from "../iso20022/messages/pacs028.ts";
+import type { OriginalPayment } from "../iso20022/original-payment.ts";
+import { emptyTransaction } from "../iso20022/pacs008-types.ts";
+import { keysOf, typedKey } from "../iso20022/payment-keys.ts";
+import { normalizeUuid } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, problem, rejectResponse } from "../runtime/http-responses.ts";
 import { type FilePayment, matchesQuery, type PaymentQuery } from "../store/file-record.ts";
@@ -30,35 +38,65 @@ const REJECT_REASONS: Readonly<Record<number, string>> = {
   422: "NOTSUPPORTED",
 };
 
-/** `references` are those of the request, by element name. */
 export async function handleStatusRequest(
   query: StatusQuery,
-  { references, sender }: ParseResult & { readonly kind: "other" },
+  { messageId, original, sender }: StatusRequest,
 ): Promise<HttpResponse> {
   // Banks' references overlap, so another bank's request could get the status of an unrelated payment.
   const wrongSender = checkHeaderSender(query.directory, query.institution, sender);
-  const answer = wrongSender ? problem(422, wrongSender.message) : await findStatus(query, references);
+  const answer = wrongSender ? problem(422, wrongSender.message) : await findStatus(query, original);
   const reason = wrongSender?.code ?? REJECT_REASONS[answer.status];
   if (reason === undefined) return answer;
-  const reject = { reference: references.get("MsgId"), reason, description: answer.detail ?? "", time: Date.now() };
-  return rejectResponse(answer.status, reject, query.xml);
+  const reject = { reference: messageId, reason, description: answer.detail ?? "", time: Date.now() };
+  return rejectResponse(answer.status, reject, query.xml, recipientOf(query.bank, query.directory));
 }
 
-/** A receiver never sees the sender's MsgId, only that of the delivery. */
-const isOwnFile = (messageId: string | undefined): boolean => messageId !== undefined && !isDeliveryId(messageId);
+/** A receiver never sees the sender's MsgId, only that of the delivery or the request. */
+const isOwnFile = (messageId: string | undefined): boolean =>
+  messageId !== undefined && !isDeliveryId(messageId) && !pendingIdIn(messageId);
 
-async function findStatus(query: StatusQuery, references: ReadonlyMap<string, string>): Promise<HttpResponse> {
-  const names = ["OrgnlMsgId", "OrgnlUETR", "OrgnlTxId", "OrgnlEndToEndId", "OrgnlInstrId", "DbtrAgt"];
-  const values = names.map((name) => withoutPlaceholder(references.get(name)));
-  const [messageId, uetr, transactionId, endToEndId, instructionId, debtorAgent] = values;
-  const payment = { uetr, transactionId, endToEndId, instructionId, debtorAgent };
-  const isSingle = references.get("TxInf") !== "";
-  if (isSingle && uetr)
-    return getPaymentStatus(query, { ...payment, ...keysOf(query.bank, payment) }, isOwnFile(messageId));
-  if (isSingle && (transactionId || endToEndId || instructionId)) return search(query, { ...payment, messageId });
+async function findStatus(query: StatusQuery, original: OriginalPayment): Promise<HttpResponse> {
+  const { messageId, version, ...payment } = original;
+  const { uetr, transactionId, endToEndId, instructionId } = payment;
+  const type = orderTypeOf(version);
+  if (type !== undefined && type.kind !== "pacs.008") return findOtherStatus(query, type, original);
+  if (uetr) {
+    const ask = type ? getPaymentStatus : getTransferStatus;
+    return ask(query, { ...payment, ...keysOf(query.bank, payment) }, isOwnFile(messageId));
+  }
+  if (transactionId || endToEndId || instructionId) return search(query, { ...payment, messageId });
   // A request for several payments of one file gets the file's report.
   if (messageId) return getFileStatus(query, messageId);
   return problem(422, "ask for one payment by its references, or for one file by its OrgnlMsgId");
+}
+
+/** Returns the status of the pacs.008 with a UETR or, if none is known, of the pacs.009. */
+export async function getTransferStatus(query: StatusQuery, asked: FilePayment, isOwn = false): Promise<HttpResponse> {
+  const isUnknown = ({ status }: HttpResponse) => status === 404 || status === 410;
+  const answer = await getPaymentStatus(query, asked, isOwn);
+  if (!isUnknown(answer)) return answer;
+  const [kind, statedUetr = ""] = ["pacs.009", normalizeUuid(asked.uetr ?? "")];
+  const other = await getPaymentStatus(query, { kind, statedUetr, uetr: typedKey(kind, statedUetr) }, isOwn);
+  return isUnknown(other) ? answer : other;
+}
+
+/**
+ * Finds a transaction of another type. Schemes differ in whether the references of such a request are those of a return
+ * or of its original, so the file is asked first, and a key that finds nothing is no denial.
+ */
+async function findOtherStatus(query: StatusQuery, { kind, keys, recordType }: OrderType, original: OriginalPayment) {
+  const { messageId = "", uetr: statedUetr, transactionId, instructionId, endToEndId, debtorAgent } = original;
+  const isOwn = isOwnFile(original.messageId);
+  if (recordType === "institution-transfer" && statedUetr)
+    return getPaymentStatus(query, { kind, statedUetr, uetr: typedKey(kind, statedUetr) }, isOwn);
+  if (isOwn) return getFileStatus(query, messageId);
+  for (const identifier of original.messageId === undefined ? [transactionId, instructionId].filter(Boolean) : []) {
+    const transaction = { ...emptyTransaction(), transactionId: identifier, endToEndId, debtorAgent };
+    const { uetr } = keys(query.bank, transaction, () => "");
+    const answer = uetr && (await getPaymentStatus(query, { kind, uetr }, true));
+    if (answer && answer.status !== 404 && answer.status !== 410) return answer;
+  }
+  return problem(410, `no ${kind} of yours is known by these references: ask by the OrgnlMsgId that you gave it`);
 }
 
 /** Finds a payment without its UETR: among recent payments, then in its file, then by its second reference. */
@@ -72,10 +110,11 @@ async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpRes
   if (scanned === undefined) return TRY_AGAIN;
   // An attempt from before the scanned blocks may have been followed by one that settled.
   const stored = (await store.search(institution, wanted)).filter(
-    ({ file }) => (file.receivedAfter ?? 0) >= scanned.after,
+    ({ file, at }) => (file.receivedAfter ?? 0) >= scanned.after && isWanted(wanted, file.payments[at]!),
   );
   const recent = [...stored.map(({ file, at }) => file.payments[at]!), ...scanned.payments];
-  const attempts = (recent.length > 0 ? recent : await searchFile(query, wanted)).map((one) => keysOf(bank, one));
+  const found = recent.length > 0 ? recent : await searchFile(query, wanted);
+  const attempts = found.map((one) => keysOf(bank, one));
   if (attempts.length === 0) return searchLedger(query, wanted);
   const keyed = attempts.filter(({ uetr }) => uetr !== undefined);
   if (keyed.length === 0) return getRefusalStatus(query, stored[0]!.file, stored[0]!.at);
@@ -89,10 +128,19 @@ async function search(query: StatusQuery, wanted: PaymentQuery): Promise<HttpRes
   if (verdicts === undefined) return TRY_AGAIN;
   return getPaymentStatus(
     query,
-    keyed[Math.max(0, verdicts.indexOf("settled"))] ?? { ...wanted, ...byReference[0] },
+    keyed[
+      Math.max(
+        0,
+        verdicts.findIndex((one) => one === "settled" || one === "pending"),
+      )
+    ] ?? { ...wanted, ...byReference[0] },
     true,
   );
 }
+
+/** A recall or a cover repeats references of its pacs.008, and must not answer for it. */
+const isWanted = (wanted: PaymentQuery, payment: FilePayment): boolean =>
+  payment.kind === undefined && matchesQuery(wanted, payment);
 
 /** How far back a reference is sought that is not a key of the ledger: in blocks, and in the institution's payments. */
 const MAX_SCANNED = { blocks: 4_096, payments: 10_000 };
@@ -129,7 +177,7 @@ async function scanRecentBlocks(query: StatusQuery, wanted: PaymentQuery) {
     for (const [hash, opened] of fetched ?? []) {
       const record = typeof opened === "string" ? undefined : await runCooperatively(rebuildRecord(opened, hash));
       if (typeof opened === "string") after = Math.max(after, Number(height));
-      payments.push(...(record?.payments.filter((payment) => matchesQuery(wanted, payment)) ?? []));
+      payments.push(...(record?.payments.filter((payment) => isWanted(wanted, payment)) ?? []));
     }
   });
   return signal.aborted ? undefined : { payments: payments.slice(0, MAX_ATTEMPTS), after };
@@ -138,7 +186,7 @@ async function scanRecentBlocks(query: StatusQuery, wanted: PaymentQuery) {
 async function searchFile(query: StatusQuery, { messageId, ...wanted }: PaymentQuery) {
   const file = messageId === undefined ? undefined : await rebuildFile(query, messageId, query.reserveCapacity);
   const payments = typeof file === "object" ? file.record.payments : [];
-  return payments.filter((payment) => matchesQuery(wanted, payment)).slice(0, MAX_ATTEMPTS);
+  return payments.filter((payment) => isWanted(wanted, payment)).slice(0, MAX_ATTEMPTS);
 }
 
 /** Never answers "not found": the key depends on the debtor's agent, and other references are no keys at all. */

@@ -27,6 +27,8 @@ export interface Quotas {
   readonly waiting: Quota;
   /** Payments in other responses, from before these are built until they have been read. */
   readonly responsePayments: Quota;
+  /** Statements that are being written. Each holds a block range, and the payload of a message. */
+  readonly statements: Quota;
   readonly bulk: BulkThrottle;
   /** Wakes the streams that wait for capacity. */
   readonly released: Condition;
@@ -45,6 +47,7 @@ export function createQuotas(limits: GatewayConfig["limits"]): Quotas {
     files: shared(UNITS_PER_FILE * maxConcurrentFiles),
     bytes: createGroupedQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
     messages: createGroupedQuota(12 * MAX_MESSAGE_BYTES, 2 * MAX_MESSAGE_BYTES),
+    statements: createQuota(4, 1),
     bulk: createBulkThrottle(),
     released: createCondition(),
     waiting: shared(maxWaiting),

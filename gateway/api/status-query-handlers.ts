@@ -1,13 +1,20 @@
 /** Status queries: of a file by message id, and of a payment by its keys. */
+
 import { createHash } from "node:crypto";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { isPending, isRejection } from "../../protocol/ledger/receipt-codes.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failOver } from "../chain/failover.ts";
 import { archiveScope } from "../chain/message-lookup.ts";
+import { HELD } from "../chain/message-outcome.ts";
+import { recipientOf } from "../chain/participant-directory.ts";
 import { type AgreedPayment, readPayment } from "../chain/payment-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
+import { type NettedPayments, orUnknown, type WriterApi } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -23,14 +30,24 @@ import type { Store } from "../store/idempotency-store.ts";
 import {
   type IdempotencyScope,
   NO_VERDICT,
-  OVERRIDING_REASONS,
+  overridingOutcome,
   reviewReport,
   wasSettled,
 } from "../submission/idempotency.ts";
+import { buildNettedReport } from "../submission/netted-report.ts";
+import { type ResolvedReport, resolveReport } from "../submission/pending-status.ts";
 import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild-file-from-chain.ts";
 import { reconcileUnpaid } from "../submission/reconciliation.ts";
-import { buildStatusReport, groupStatus } from "../submission/status-report-builder.ts";
+import {
+  buildStatusReport,
+  groupStatus,
+  type Outcome,
+  outcomeOfPending,
+  outcomeOfResolution,
+  PENDING_COPY,
+} from "../submission/status-report-builder.ts";
 import type { Exchange } from "./exchange.ts";
+import { type TimelineStep, timelineInFile, timelineOnLedger } from "./payment-timeline.ts";
 
 /** Maximum messages of a file that are looked up at validators per query. */
 const MAX_LOOKUPS = 8;
@@ -50,13 +67,14 @@ export async function runStatusQuery(
   xml: boolean,
   handle: (query: StatusQuery) => Promise<HttpResponse>,
 ): Promise<HttpResponse> {
-  const { store, recent } = gateway;
+  const { store, recent, netting } = gateway;
   const directory = gateway.directory();
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
   const query = {
     ...gateway.scopeOf(institution),
     timeoutMs: QUERY_TIMEOUT_MS,
     store,
+    netting,
     recent,
     bank,
     xml,
@@ -70,18 +88,25 @@ export async function runStatusQuery(
 }
 
 export const TRY_AGAIN = retryLater(503, 1000, NO_VERDICT);
-const TOO_MANY_UNREAD = retryLater(429, 1000, "too many answers have not been read");
+export const TOO_MANY_UNREAD = retryLater(429, 1000, "too many answers have not been read");
 /** Replaces a 404 for a file that is in the store: its sender might pay again under another message id. */
 const NOT_ACCEPTED_YET = retryLater(503, 1000, "the file has come, but is not accepted yet: send it again, unchanged");
 
 /** A file or one of its payments, with a report whose rejections are not reviewed yet. */
 interface Found extends Pick<RebuiltFile, "record" | "parts"> {
   readonly report: StatusReport;
+  /** Present once its pending payments are up to date. */
+  readonly states?: ResolvedReport["states"];
+  readonly timeline?: readonly TimelineStep[];
+  /** For netted payments, which have no parts: those of their cycles. */
+  readonly heights?: readonly number[];
 }
 
 /** Returns the status of a file that the institution sent. */
 export async function getFileStatus(query: StatusQuery, messageId: string): Promise<HttpResponse> {
   const { store, institution, reserveCapacity } = query;
+  const netted = await askWriter(query, (writer) => writer.findFile({ messageId }));
+  if (netted?.file) return netted.payments.length < netted.file.total ? NOT_ACCEPTED_YET : respondNetted(query, netted);
   const own = await reportOnStored(query, await store.find(institution, messageId));
   if (own && "status" in own) return own;
   // Validators also refuse the copy of a file that has settled through another gateway, if its block is gone.
@@ -93,16 +118,33 @@ export async function getFileStatus(query: StatusQuery, messageId: string): Prom
   const isUndecided = file === undefined || file.parts.some(({ kind }) => kind === "pending");
   if (own === undefined && isUndecided && store.isOpen(institution, messageId)) return NOT_ACCEPTED_YET;
   if (file !== undefined) return respondFromChain(query, file);
+  if (netted === undefined) return TRY_AGAIN;
   if (own !== undefined) return respond(query, own);
   const refused = (await store.search(institution, { messageId })).find(({ file }) => file.messages.length === 0);
   return refused ? getRefusalStatus(query, refused.file) : notFound(query, {}, "file of yours with this message id");
 }
 
+/** Resolves with undefined if the bank's netting writer cannot answer. */
+async function askWriter(
+  query: StatusQuery,
+  ask: (writer: WriterApi) => Promise<NettedPayments>,
+): Promise<NettedPayments | undefined> {
+  const writer = query.netting?.ofMember(query.institution);
+  return writer ? orUnknown(ask(writer)) : { payments: [] };
+}
+
+async function respondNetted(query: StatusQuery, netted: NettedPayments, more = {}): Promise<HttpResponse> {
+  if (!query.reserveCapacity(netted.payments.length)) return TOO_MANY_UNREAD;
+  return respond(query, { ...(await runCooperatively(buildNettedReport(netted, query))), parts: [] }, more);
+}
+
 /** A file is not rejected as a whole while another gateway may still submit the rest of it. */
 async function respondFromChain(query: StatusQuery, file: RebuiltFile): Promise<HttpResponse> {
-  const found = await withReport(file);
+  const found = await resolve(query, await withReport(query, file));
+  if (found === undefined) return TRY_AGAIN;
+  const report = withUnlisted(file, found.report);
   const mayContinue = file.record.payments.length !== file.total && Date.now() < file.record.expiry;
-  return mayContinue && found.report.status === "RJCT" ? TRY_AGAIN : respond(query, found);
+  return mayContinue && report.status === "RJCT" ? TRY_AGAIN : respond(query, { ...found, report });
 }
 
 /**
@@ -112,10 +154,32 @@ async function respondFromChain(query: StatusQuery, file: RebuiltFile): Promise<
  */
 export async function getPaymentStatus(scope: StatusQuery, asked: FilePayment, isOwn = false): Promise<HttpResponse> {
   const query = { ...scope, awaitsPending: true };
-  const { store, institution } = query;
   const uetr = asked.uetr && normalizeUuid(asked.uetr);
   if (asked.uetr !== undefined && !uetr) return problem(400, "this is not a UETR");
   const wanted = { ...asked, uetr };
+  const netted = await askWriter(query, (writer) => writer.findPayment({ uetr, reference: asked.reference }));
+  const { state, references = {} } = netted?.payments[0] ?? {};
+  const isWanted = state !== undefined && (uetr !== undefined || matchesQuery(wanted, references));
+  if (isWanted && (state === "open" || state === "settled")) return respondNetted(query, netted!, { uetr });
+  // A netted attempt that did not pay must not hide an ordinary one.
+  const answer = await getOrdinaryStatus(
+    query,
+    wanted,
+    isOwn || (isWanted && state !== "received"),
+    netted === undefined,
+  );
+  if (!netted || ![404, 410, 422].includes(answer.status)) return answer;
+  return isWanted && !(isOwn && state === "received") ? respondNetted(query, netted, { uetr }) : answer;
+}
+
+async function getOrdinaryStatus(
+  query: StatusQuery,
+  wanted: FilePayment,
+  isOwn: boolean,
+  mayBeNetted: boolean,
+): Promise<HttpResponse> {
+  const { store, institution } = query;
+  const { uetr } = wanted;
   const attempts = uetr === undefined ? [] : await store.search(institution, { uetr });
   // A refusal does not hide an attempt that may settle.
   const place =
@@ -123,20 +187,24 @@ export async function getPaymentStatus(scope: StatusQuery, asked: FilePayment, i
     attempts.find(({ file }) => file.messages.length > 0);
   const file = await reportOnStored(query, place?.file);
   if (file && "status" in file) return file;
-  const own = file && place && narrow(file, place.at);
-  if (own && own.report.status !== "RJCT") return respond(query, own, { uetr });
+  const own = file && place && (await narrow(query, file, place.at));
+  if (file && !own) return TRY_AGAIN;
+  const isCopy = own?.report.transactions[0]?.reason === PENDING_COPY.reason;
+  if (own && !isCopy && own.report.status !== "RJCT") return respond(query, own, { uetr });
 
   // Another file may have made the payment: before this one, or since then and through any gateway.
   const sent = await readPayment(query, "sent", wanted, store.appliedHeight);
   if (sent === "no-quorum") return TRY_AGAIN;
-  if (own && sent?.reason !== 0) return respondAboutPayment(query, own, uetr);
+  const supersedes = sent && (!isRejection(sent.reason) || (isCopy && sent.pending));
+  if (mayBeNetted && !supersedes) return TRY_AGAIN;
+  if (own && !supersedes) return respondAboutPayment(query, own, uetr);
   const onChain = sent && (await findOnChain(query, wanted, sent));
   if (onChain === "full") return TOO_MANY_UNREAD;
   // A sender may have given one reference to two payments, of which the other one settled.
   const isOther = onChain && uetr === undefined && !matchesQuery(wanted, onChain.record.payments[0]!);
   if (isOther) return notFound(query, wanted, PAYMENT);
   if (onChain) return respondAboutPayment(query, onChain, uetr);
-  if (sent?.reason === 0) return settledStatus(query, wanted, sent);
+  if (sent && (sent.pending || !isRejection(sent.reason))) return agreedStatus(query, wanted, sent);
 
   if (place && store.isOpen(institution, place.file.messageId)) return NOT_ACCEPTED_YET;
   const refused = attempts.find((one) => one.file.messages.length === 0);
@@ -147,19 +215,31 @@ export async function getPaymentStatus(scope: StatusQuery, asked: FilePayment, i
 async function getReceivedStatus(query: StatusQuery, wanted: FilePayment, isOwn: boolean): Promise<HttpResponse> {
   const received = await readPayment(query, "received", wanted, query.store.appliedHeight);
   if (received === "no-quorum") return TRY_AGAIN;
-  if (received?.reason !== 0) return notFound(query, wanted, PAYMENT);
+  // A queue shows that its bank is short of funds, so the creditor learns of a queued payment only once it settles.
+  // A notice is no payment, and its sender may give it any UETR as its key.
+  if (!received || !(received.reason === 0 || received.pending?.reason === HELD))
+    return notFound(query, wanted, PAYMENT);
   const [own] = (await wasSettled(query, [{ uetr: wanted.uetr, since: 0 }])) ?? [];
-  if (own === undefined || own === "settled") return TRY_AGAIN;
+  if (own === undefined || own === "settled" || own === "pending") return TRY_AGAIN;
   if (isOwn)
     return problem(422, "you received a payment with this reference; none that you sent is known to have settled");
-  return settledStatus(query, wanted, received);
+  return agreedStatus(query, wanted, received);
 }
 
 /** Repeats only the reference that the ledger matched: the others may be those of a different payment. */
-function settledStatus(query: StatusQuery, wanted: FilePayment, agreed: AgreedPayment): Promise<HttpResponse> {
-  const { uetr, reference, transactionId, endToEndId } = wanted;
+function agreedStatus(query: StatusQuery, wanted: FilePayment, agreed: AgreedPayment): Promise<HttpResponse> {
+  const { uetr, reference, transactionId, endToEndId, kind, statedUetr } = wanted;
   const second = query.bank.secondReference === "TxId" ? { transactionId } : { endToEndId };
-  return ledgerStatus(query, uetr ? { uetr } : { reference, ...second }, { status: "ACSC", reason: undefined }, agreed);
+  const { pending, reason: code, height, reasonCode = "" } = agreed;
+  const outcome =
+    pending && isPending(code)
+      ? outcomeOfPending(pending)
+      : outcomeOfResolution(
+          query.directory,
+          { height, code, reasonCode },
+          pending && readRecord(pending.record, 0).currency,
+        );
+  return ledgerStatus(query, uetr ? { uetr, kind, statedUetr } : { reference, ...second }, outcome, agreed);
 }
 
 /** DU01 rejects a message id without judging the payment, which may have settled at any earlier time. */
@@ -168,8 +248,8 @@ async function respondAboutPayment(query: StatusQuery, found: Found, uetr: strin
   const payment = found.record.payments[0]!;
   const [verdict] = (await wasSettled(query, [{ ...payment, since: 0 }])) ?? [];
   if (verdict === undefined) return TRY_AGAIN;
-  const reason = OVERRIDING_REASONS[verdict];
-  return reason ? ledgerStatus(query, payment, { status: "RJCT", reason }) : respond(query, found, { uetr });
+  const outcome = overridingOutcome(verdict);
+  return outcome ? ledgerStatus(query, payment, outcome) : respond(query, found, { uetr });
 }
 
 const PAYMENT = "payment from or to you with this reference";
@@ -182,20 +262,30 @@ export async function getRefusalStatus(query: StatusQuery, file: FileRecord, at?
   return respond(query, { record, parts: [], report });
 }
 
-async function respond(query: StatusQuery, { record, parts, report }: Found, more = {}): Promise<HttpResponse> {
-  const reviewed = await reviewReport(query, record, report);
+async function resolve(query: StatusQuery, found: Found): Promise<Found | undefined> {
+  const resolved = found.states ? found : await resolveReport(query, found.record, found.report);
+  return resolved && { ...found, ...resolved };
+}
+
+async function respond(query: StatusQuery, found: Found, more = {}): Promise<HttpResponse> {
+  const { record, parts, timeline } = found;
+  const { report, states } = (await resolve(query, found)) ?? {};
+  const reviewed = report && (await reviewReport(query, record, report));
   if (reviewed === undefined) return TRY_AGAIN;
-  const heights = parts.flatMap((part) => (part.kind === "settled" ? [part.height] : []));
-  return query.xml ? xmlReport(200, reviewed) : jsonReport(200, reviewed, { ...more, heights });
+  const heights = found.heights ?? parts.flatMap((part) => (part.kind === "settled" ? [part.height] : []));
+  const later = new Set(states?.values().flatMap((state) => (state.kind === "resolved" ? [state.height] : [])));
+  return query.xml
+    ? xmlReport(200, reviewed, recipientOf(query.bank, query.directory))
+    : jsonReport(200, reviewed, { ...more, heights: [...heights, ...later], timeline });
 }
 
 /** The answer is the same whether or not another institution has such a payment, so its existence does not leak. */
 async function notFound(query: StatusQuery, wanted: FilePayment, what: string): Promise<HttpResponse> {
   const questions = [{ uetr: wanted.uetr }, { reference: wanted.reference }].map((key) => ({ ...key, since: 0 }));
   const [byUetr, byReference] = (await wasSettled(query, questions)) ?? [];
-  if (byUetr === undefined || byUetr === "settled") return TRY_AGAIN;
-  if (byReference === "settled")
-    return ledgerStatus(query, wanted, { status: "RJCT", reason: OVERRIDING_REASONS.settled });
+  if (byUetr === undefined || byUetr === "settled" || byUetr === "pending") return TRY_AGAIN;
+  if (byReference === "settled" || byReference === "pending")
+    return ledgerStatus(query, wanted, overridingOutcome(byReference)!);
   if (byUetr === "not-settled") return problem(404, `no ${what} has settled, or is known to this gateway`);
   return problem(410, `no ${what} has settled within the duplicate window; whether one did before is no longer known`);
 }
@@ -211,7 +301,14 @@ async function reportOnStored(
   // A sender that sees "accepted" does not retry. Only the chain shows whether another gateway submitted the file.
   if (!state.answered && state.parts.every(({ kind }) => kind === "pending")) return undefined;
   if (!query.reserveCapacity(state.payments.length)) return TOO_MANY_UNREAD;
-  const report = await runCooperatively(buildStatusReport(state, state, "now", await findOrderedParts(query, state)));
+  const report = await runCooperatively(
+    buildStatusReport(
+      state,
+      { parts: state.parts, directory: query.directory },
+      "now",
+      await findOrderedParts(query, state),
+    ),
+  );
   return { record: state, parts: state.parts, report };
 }
 
@@ -219,43 +316,48 @@ async function reportOnStored(
 async function findOnChain(
   query: StatusQuery,
   { uetr, reference }: FilePayment,
-  { messageKey, reason }: AgreedPayment,
+  { messageKey, reason, pending }: AgreedPayment,
 ): Promise<Found | "full" | undefined> {
   const archive = archiveScope(query);
   const message =
     (await rebuildSettledMessage(query, messageKey, query.reserveCapacity)) ??
     (archive && (await rebuildSettledMessage(archive, messageKey, query.reserveCapacity)));
   if (message === undefined || message === "full") return message;
-  const found = await withReport(message);
+  const found = await withReport(query, message);
+  const isAgreed = ({ status, reason: why, pendingId }: TransactionStatus) =>
+    pendingId
+      ? !pending || pendingId === toHex(pending.id)
+      : !pending && (isRejection(reason) ? why !== undefined : status === "ACSC");
   const at = found.record.payments.findIndex(
     (payment, i) =>
       (uetr === undefined ? payment.reference === reference : payment.uetr === uetr) &&
-      found.report.transactions[i]?.status === (reason === 0 ? "ACSC" : "RJCT"),
+      isAgreed(found.report.transactions[i]!),
   );
-  return at < 0 ? undefined : narrow(found, at);
+  return at < 0 ? undefined : narrow(query, found, at);
 }
 
-async function withReport({ record, parts, unlisted, total }: RebuiltFile): Promise<Found> {
-  const report = await runCooperatively(buildStatusReport(record, { parts }, "now"));
+async function withReport({ directory }: StatusQuery, { record, parts }: RebuiltFile): Promise<Found> {
+  const report = await runCooperatively(buildStatusReport(record, { parts, directory }, "now"));
+  // The chain does not say when the file came; it was shortly before its expiry.
+  return { record: { ...record, received: record.expiry }, parts, report: { ...report, time: Date.now() } };
+}
+
+/** Extends a report's status to the payments that it does not list. */
+function withUnlisted({ record, unlisted, total }: RebuiltFile, report: StatusReport): StatusReport {
   const isComplete = record.payments.length === total;
   const others = isComplete || unlisted.length > 0 ? unlisted : (["RJCT"] as const);
   const onChain = groupStatus([...report.transactions, ...others.map((each) => ({ status: each }))]);
   // Only a message's content shows whether its gateway refused other payments of the file.
   const status = onChain === "ACSC" && !isComplete ? "ACSP" : onChain;
   const note = isComplete ? undefined : "payments that are not listed may not have reached the ledger: ask for each";
-  // The chain does not say when the file came; it was shortly before its expiry.
-  return {
-    record: { ...record, received: record.expiry },
-    parts,
-    report: { ...report, time: Date.now(), status, note },
-  };
+  return { ...report, status, note };
 }
 
 /** Narrows a file to one payment. The report gets its own id, or banks would discard such reports as duplicates. */
-function narrow({ record, parts, report }: Found, at: number): Found {
+async function narrow(query: StatusQuery, { record, parts, report }: Found, at: number): Promise<Found | undefined> {
   const transactions = report.transactions.slice(at, at + 1);
   const id = createHash("sha256").update(`${report.messageId}/${at}`).digest("hex");
-  return {
+  const one = await resolve(query, {
     record: { ...record, payments: record.payments.slice(at, at + 1) },
     parts,
     report: {
@@ -265,7 +367,8 @@ function narrow({ record, parts, report }: Found, at: number): Found {
       note: undefined,
       transactions,
     },
-  };
+  });
+  return one && { ...one, timeline: timelineInFile({ record, parts }, at, one.states?.values().next().value) };
 }
 
 /** Finds pending messages that are already in a block. One validator's reply suffices for this intermediate status. */
@@ -286,22 +389,28 @@ async function findOrderedParts({ validators }: StatusQuery, state: FileState): 
 
 /** Reports from the ledger's keys alone, so with the references of the request. */
 async function ledgerStatus(
-  { xml, directory, institution }: StatusQuery,
-  { uetr, reference, instructionId, endToEndId, transactionId }: FilePayment,
-  outcome: Pick<TransactionStatus, "status" | "reason">,
+  { xml, bank, directory, institution, recent }: StatusQuery,
+  { uetr, reference, instructionId, endToEndId, transactionId, kind, statedUetr }: FilePayment,
+  outcome: Outcome,
   agreed?: AgreedPayment,
 ): Promise<HttpResponse> {
   const from = directory.institutions.get(agreed?.sender ?? institution)?.bic;
-  const body = { uetr, ...outcome, heights: agreed ? [agreed.height] : [], from };
+  const timeline =
+    agreed && timelineOnLedger(agreed, agreed.pending && recent.resolutionOf(toHex(agreed.pending.id))?.time);
+  const body = { uetr, type: kind, ...outcome, heights: agreed ? [agreed.height] : [], from, timeline };
   if (!xml) return { status: 200, type: "application/json", body: `${JSON.stringify(body)}\n` };
-  return xmlReport(200, {
+  const report = {
     messageId: `L${outcome.status[0]}${(uetr ?? reference)?.replaceAll("-", "")}`,
     time: Date.now(),
-    version: undefined,
+    version: kind && `${kind}.001`,
     original: { messageId: undefined, creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined },
     status: outcome.status,
     reasons: [],
-    note: agreed && agreed.sender !== institution ? `you received this payment from ${from}` : undefined,
-    transactions: [{ instructionId, endToEndId, transactionId, uetr, ...outcome }],
-  });
+    note:
+      agreed && agreed.sender !== institution
+        ? `you ${outcome.status === "ACSC" ? "received" : "were asked about"} this payment from ${from}`
+        : undefined,
+    transactions: [{ instructionId, endToEndId, transactionId, uetr, statedUetr, ...outcome }],
+  };
+  return xmlReport(200, report, recipientOf(bank, directory));
 }

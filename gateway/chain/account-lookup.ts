@@ -1,8 +1,7 @@
-/** Quorum read of an institution's accounts. */
+/** Quorum reads of an institution's state, which changes with every block. */
 import { setTimeout } from "node:timers/promises";
-import type { GetAccountsResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "./participant-directory.ts";
-import { quorumRead, type ReplyTally } from "./quorum-read.ts";
+import { identityOfReply, quorumRead, type ReplyTally } from "./quorum-read.ts";
 import type { Validator } from "./validator-client.ts";
 
 const QUERY_TIMEOUT_MS = 2_000;
@@ -11,21 +10,25 @@ const READ_DEADLINE_MS = 3_000;
 const RETRY_DELAY_MS = 25;
 
 /** Returns the accounts as of the newest block on which enough validators agree; undefined when too few do. */
-export async function readAccounts(
+export const readAccounts = (
   validators: readonly Validator[],
   directory: () => Directory | undefined,
   institution: number,
-): Promise<GetAccountsResponse | undefined> {
+) => readUntilAgreed(validators, directory, ({ getAccounts }, options) => getAccounts({ institution }, options));
+
+/** Repeats a query until F + 1 voting power has returned the same reply; undefined after three seconds. */
+export async function readUntilAgreed<Reply>(
+  validators: readonly Validator[],
+  directory: () => Directory | undefined,
+  ask: (client: Validator["client"], options: { readonly timeoutMs: number }) => Promise<Reply>,
+): Promise<Reply | undefined> {
   const tally: ReplyTally = new Map();
   const began = performance.now();
-  const identityOf = (states: GetAccountsResponse) =>
-    JSON.stringify(states, (_, value) => (typeof value === "bigint" ? String(value) : value));
   while (performance.now() - began < READ_DEADLINE_MS) {
     const known = directory();
     if (known === undefined) return undefined;
-    const query = ({ getAccounts }: Validator["client"]) =>
-      getAccounts({ institution }, { timeoutMs: QUERY_TIMEOUT_MS });
-    const agreed = await quorumRead(validators, known, query, identityOf, tally);
+    const query = (client: Validator["client"]) => ask(client, { timeoutMs: QUERY_TIMEOUT_MS });
+    const agreed = await quorumRead(validators, known, query, identityOfReply, tally);
     if (agreed !== undefined) return agreed;
     await setTimeout(RETRY_DELAY_MS);
   }

@@ -137,13 +137,25 @@ async function streamFromValidator(
 const identities = new WeakMap<SettledBlock, string>();
 
 /** Returns a digest of all report fields that the gateway relies on. */
-function identityOf({ height, time, block, receiptsRoot, messages }: SettledBlock): string {
+function identityOf({ height, time, block, receiptsRoot, messages, resolutions }: SettledBlock): string {
   const bytes = [block, receiptsRoot];
   const numbers = [Number(height), Number(time), block.length, receiptsRoot.length, messages.length];
-  for (const { institution, messageKey, message, settled, rejected, reasons, creditors } of messages) {
+  for (const { institution, messageKey, message, settled, rejected, reasons, creditors, asked } of messages) {
     bytes.push(messageKey, message, reasons);
     numbers.push(institution, settled, rejected, messageKey.length, message.length, reasons.length, creditors.length);
     for (const creditor of creditors) numbers.push(creditor);
+    numbers.push(asked.length);
+    for (const one of asked) numbers.push(one);
+  }
+  numbers.push(resolutions.length);
+  for (const { payment: one, code, reasonCode } of resolutions) {
+    if (one === undefined) return "malformed";
+    numbers.push(code, one.sender, one.receiver, one.index, one.reason);
+    numbers.push(Number(one.height), Number(one.time), Number(one.deadline));
+    for (const field of [one.id, one.record, one.messageKey, one.message, Buffer.from(reasonCode)]) {
+      bytes.push(field);
+      numbers.push(field.length);
+    }
   }
   return createHash("sha256").update(new Float64Array(numbers)).update(Buffer.concat(bytes)).digest("base64");
 }

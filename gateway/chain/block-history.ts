@@ -1,13 +1,15 @@
 /** Reads an institution's part of the chain from any height: from memory, the archive, or a quorum of validators. */
+
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { followSettlements } from "./block-follower.ts";
 import { archiveScope, type LookupScope } from "./message-lookup.ts";
+import { agreedHeight } from "./quorum-read.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 
 export interface HistoryPage {
-  /** Blocks with the messages that the institution sent or received, and no others. */
+  /** Blocks with the messages and resolutions that concern the institution, and no others. */
   readonly blocks: SettledBlock[];
   /** The last height covered; below the requested one if no source answered. */
   last: number;
@@ -36,10 +38,15 @@ export async function readHistory(
   const add: AddBlock = (block) => {
     page.last = Math.min(end, Number(block.height));
     const messages = block.messages.filter(
-      (one) => one.institution === institution || one.creditors.includes(institution),
+      (one) =>
+        one.institution === institution || one.creditors.includes(institution) || one.asked.includes(institution),
     );
-    if (messages.length > 0 && block.height <= end) page.blocks.push({ ...block, messages });
-    count += messages.length;
+    const resolutions = block.resolutions.filter(
+      ({ payment }) => payment?.sender === institution || payment?.receiver === institution,
+    );
+    const size = messages.length + resolutions.length;
+    if (size > 0 && block.height <= end) page.blocks.push({ ...block, messages, resolutions });
+    count += size;
     return count < PAGE.messages && page.last < end;
   };
   if (from >= recent.first) return recent.from(from).every(add) ? { ...page, last: end } : page;
@@ -115,10 +122,5 @@ export async function readSettledHeight({ validators, directory, institution, ti
       heights.set(seat, Math.max(heights.get(seat) ?? 0, Number(settledHeight)));
     }),
   );
-  let power = 0;
-  for (const [seat, height] of [...heights].sort(([, a], [, b]) => b - a)) {
-    power += directory.powers.get(seat) ?? 0;
-    if (power > directory.faultPower) return height;
-  }
-  return undefined;
+  return agreedHeight(directory, heights);
 }

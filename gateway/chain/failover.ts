@@ -14,6 +14,8 @@ const UNRESPONSIVE_PENALTY_MS = 60_000;
 const penalizedUntil = new WeakMap<FailoverTarget, number>();
 /** Interval at which the connection of an unanswered request is checked. */
 const SILENCE_CHECK_MS = 100;
+/** How long another site's preferred target may keep a request from the own validators. */
+const PREFERRED_PATIENCE_MS = 1_500;
 
 export function markUnresponsive(target: FailoverTarget): void {
   penalizedUntil.set(target, performance.now() + UNRESPONSIVE_PENALTY_MS);
@@ -23,17 +25,25 @@ export function markResponsive(target: FailoverTarget): void {
   penalizedUntil.delete(target);
 }
 
-/** Returns the own site's targets, then other sites', each starting at `first`. Silent and unresponsive ones come last. */
-function failoverOrder<Target extends FailoverTarget>(targets: readonly Target[], first: number): readonly Target[] {
-  const now = performance.now();
-  const preferred = [false, true].flatMap((remote) => {
-    const group = targets.filter(({ isRemote = false }) => isRemote === remote);
+export const isFailing = (target: FailoverTarget): boolean =>
+  target.isSilent?.() || (penalizedUntil.get(target) ?? 0) > performance.now();
+
+/**
+ * Yields the preferred targets, the own site's, then other sites', the latter two starting at `first`. Silent and
+ * unresponsive ones come last. It is lazy, because the check for silence pings every target.
+ */
+function* failoverOrder<Target extends FailoverTarget>(
+  targets: readonly Target[],
+  first: number,
+  preferred: readonly Target[],
+) {
+  yield* preferred;
+  const others = [false, true].flatMap((remote) => {
+    const group = targets.filter((target) => (target.isRemote ?? false) === remote && !preferred.includes(target));
     return [...group.splice(first % group.length), ...group];
   });
-  const { early = [], late = [] } = Object.groupBy(preferred, (target) =>
-    target.isSilent?.() || (penalizedUntil.get(target) ?? 0) > now ? "late" : "early",
-  );
-  return [...early, ...late];
+  const { early = [], late = [] } = Object.groupBy(others, (target) => (isFailing(target) ? "late" : "early"));
+  yield* [...early, ...late];
 }
 
 /**
@@ -47,6 +57,7 @@ export async function failOver<Target extends FailoverTarget, Result>(
   first: number,
   attempt: (target: Target) => Promise<Result | undefined>,
   remotePatienceMs = Number.POSITIVE_INFINITY,
+  preferred: readonly Target[] = [],
 ): Promise<Result | undefined> {
   let result: Result | undefined;
   const found = Promise.withResolvers<void>();
@@ -56,12 +67,13 @@ export async function failOver<Target extends FailoverTarget, Result>(
   };
   const attempts: Promise<void>[] = [];
   let patience = remotePatienceMs;
-  for (const target of failoverOrder(targets, first)) {
+  for (const target of failoverOrder(targets, first, preferred)) {
     const ended = attempt(target).then(keep, () => {});
     attempts.push(ended);
     if (target.isRemote && patience <= 0) continue;
     const start = performance.now();
-    const isLate = () => target.isRemote && performance.now() - start >= patience;
+    const limit = preferred.includes(target) ? PREFERRED_PATIENCE_MS : patience;
+    const isLate = () => target.isRemote && performance.now() - start >= limit;
     const silent = Promise.withResolvers<void>();
     const timer = setInterval(() => (target.isSilent?.() || isLate()) && silent.resolve(), SILENCE_CHECK_MS);
     await Promise.race([found.promise, ended, silent.promise]);

@@ -1,4 +1,4 @@
-/** The institutions' ed25519 keys, and the salts of private payloads, which must be reproducible. */
+/** The institutions' keys, and the salts of private payloads, which must be reproducible. */
 import { createHmac, hash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -157,7 +157,9 @@ async function saltsOf(reference: KeyReference, { sign }: Signer): Promise<Salts
   const again = await sign(saltsBytes);
   if (signed.kind === "failed") return signed;
   if (again.kind === "failed") return again;
-  return bytesEqual(signed.signature, again.signature)
-    ? { kind: "ok", salts: deriveSalts(signed.signature) }
+  // A second signature is randomized.
+  const secret = signed.signature.subarray(0, 64);
+  return bytesEqual(secret, again.signature.subarray(0, 64))
+    ? { kind: "ok", salts: deriveSalts(secret) }
     : { kind: "failed", reason: "the device gives the same bytes another signature each time, against RFC 8032" };
 }

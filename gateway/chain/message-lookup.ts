@@ -6,6 +6,7 @@ import {
   type MessageOutcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { isAllRejected } from "./message-outcome.ts";
 import type { Directory } from "./participant-directory.ts";
 import { fetchMessage } from "./private-payload-fetcher.ts";
 import { oncePerValidator, quorumRead } from "./quorum-read.ts";
@@ -47,8 +48,8 @@ export async function isArchived(scope: LookupScope, { key, paid, records }: Uns
 
 /** State of a message id on the chain. */
 type PriorSubmission =
-  /** The same payments, with one reason byte for each; empty when all settled. */
-  | { readonly kind: "settled"; readonly height: number; readonly reasons: Uint8Array; readonly valueDate: number }
+  /** The same payments. */
+  | { readonly kind: "settled"; readonly height: number; readonly outcome: MessageOutcome; readonly valueDate: number }
   | { readonly kind: "other" }
   /** Something settled under the id, and validators no longer serve it. */
   | { readonly kind: "forgotten" }
@@ -68,12 +69,12 @@ export async function findPriorSubmission(
   if (agreed === undefined || !("outcome" in agreed)) return { kind: agreed ? "forgotten" : "unknown" };
   const { height, outcome } = agreed;
   // A fully rejected message leaves its id free for another, which may still settle.
-  if (acceptedHash && outcome.settled === 0 && !bytesEqual(outcome.message, acceptedHash)) return { kind: "unknown" };
+  if (acceptedHash && isAllRejected(outcome) && !bytesEqual(outcome.message, acceptedHash)) return { kind: "unknown" };
   const opened = await fetchMessage(payloadSources(scope), outcome, height, scope.timeoutMs);
-  if (opened === undefined) return { kind: outcome.settled > 0 ? "forgotten" : "unknown" };
+  if (opened === undefined) return { kind: isAllRejected(outcome) ? "unknown" : "forgotten" };
   const isSame = paymentsDigest(opened.message.records, opened.items) === paid;
   const { valueDate } = readRecord(opened.message.records, 0);
-  return isSame ? { kind: "settled", height: Number(height), reasons: outcome.reasons, valueDate } : { kind: "other" };
+  return isSame ? { kind: "settled", height: Number(height), outcome, valueDate } : { kind: "other" };
 }
 
 /** Reads a settled message that validators know. If its block is gone, only the archive has its outcome. */
@@ -84,7 +85,7 @@ export async function readSettledMessage(scope: LookupScope, key: Uint8Array) {
   return archived?.height === known?.height ? archived : known;
 }
 
-/** Quorum read of a message whose block is gone: at least one of its payments settled, and `rejected` did not. */
+/** Quorum read of a message whose block is gone: `rejected` of its records moved no money there, and may be pending. */
 function readPrunedMessage(
   { validators, directory, institution, timeoutMs }: LookupScope,
   messageKey: Uint8Array,

@@ -1,9 +1,13 @@
 /** The chain's directory, as agreed by more than F voting power. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { Calendar } from "../../protocol/ledger/business-days.ts";
+import { currencyOf } from "../../protocol/ledger/currencies.ts";
 import type { GetDirectoryResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Participants } from "../iso20022/agent-routing.ts";
+import { BANK_PROFILES, type Recipient } from "../iso20022/bank-profiles.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
+import type { KeyProfile } from "../iso20022/payment-keys.ts";
 
 interface DirectoryInstitution {
   readonly index: number;
@@ -11,9 +15,12 @@ interface DirectoryInstitution {
   readonly bic: string;
   readonly key: Uint8Array;
   readonly certificateSubject: string;
+  readonly lei?: string | undefined;
   readonly suspended: boolean;
   /** The key that signs bundles for the institution, and the largest payment it may sign, in minor units by currency. */
-  readonly delegate: { readonly key: Uint8Array; readonly limits: ReadonlyMap<string, bigint> } | undefined;
+  readonly delegate:
+    | { readonly key: Uint8Array; readonly limits: ReadonlyMap<string, bigint>; readonly decides: boolean }
+    | undefined;
   /** Agents that are paid through the institution: BICs, and members of clearing systems such as `USABA/021000021`. */
   readonly reachableParties: readonly string[];
 }
@@ -22,6 +29,12 @@ interface DirectoryAccount {
   readonly institution: number;
   /** ISO 4217 alphabetic code. */
   readonly currency: string;
+  /** Empty for the main account in its currency. */
+  readonly name: string;
+  /** Empty if it has none. */
+  readonly iban: string;
+  readonly confirmInstant?: boolean;
+  readonly queue?: boolean;
 }
 
 export interface Directory extends Participants {
@@ -33,10 +46,15 @@ export interface Directory extends Participants {
   readonly expiryWindow: number;
   /** How long the ledger remembers a settled payment at least, ms. */
   readonly duplicateWindow: number;
+  /** Business days by ISO 4217 numeric code. */
+  readonly calendars: ReadonlyMap<number, Calendar>;
   /** Voting power by seat. */
   readonly powers: ReadonlyMap<string, number>;
+  readonly regionOf: ReadonlyMap<string, string>;
   /** Residency zones by seat: a payment of a zone goes to validators of that zone only. */
   readonly zonesOf: ReadonlyMap<string, readonly string[]>;
+  /** BICs of the banks that have a netting writer. */
+  readonly nettingMembers: readonly string[];
   /** Voting power that may be faulty (F): a reply is trusted when more than this agrees on it. */
   readonly faultPower: number;
   /** The chain that this one continues, and the newest block that both have; undefined if it began empty. */
@@ -47,6 +65,16 @@ export interface Directory extends Participants {
 export function missingZoneError({ zones }: Pick<Directory, "zones">, zone: string | undefined): string | undefined {
   if (zone === undefined || zones.includes(zone)) return undefined;
   return `the chain has no residency zone ${zone}, which the gateway's configuration names`;
+}
+
+/** Returns how a bank is addressed; undefined without a profile. Its own number is the first that is routed to it. */
+export function recipientOf(bank: KeyProfile | undefined, directory: Directory | undefined): Recipient | undefined {
+  if (bank?.profile === undefined) return undefined;
+  const profile = BANK_PROFILES[bank.profile];
+  const parties = directory?.institutions.get(directory.institution(bank.bic) ?? -1)?.reachableParties;
+  const number =
+    profile.memberSystem && parties?.find((one) => one.startsWith(`${profile.memberSystem}/`) && !one.endsWith("*"));
+  return { profile, agent: number ?? bank.bic };
 }
 
 export interface DirectoryReply {
@@ -94,18 +122,30 @@ function identityOf(response: GetDirectoryResponse): string {
       toHex(one.key),
       one.certificateSubject,
       one.suspended,
+      one.lei,
       one.reachableParties,
       one.delegate && [
         toHex(one.delegate.key),
+        one.delegate.decides,
         one.delegate.limits.map(({ currency, payment }) => [currency, String(payment)]),
       ],
     ]),
-    response.accounts.map((one) => [one.index, one.institution, one.currency]),
+    response.accounts.map((one) => [
+      one.index,
+      one.institution,
+      one.currency,
+      one.name,
+      one.iban,
+      one.confirmInstant,
+      one.queue,
+    ]),
     response.zones,
-    response.members.map((one) => [one.seat, String(one.power), one.zones]),
+    response.nettingMembers,
+    response.members.map((one) => [one.seat, String(one.power), one.region, one.zones]),
     String(response.faultPower),
     String(response.expiryWindow),
     String(response.duplicateWindow),
+    response.calendars.map(readCalendar),
     response.restored && [toHex(response.restored.chainId), String(response.restored.height)],
   ]);
 }
@@ -116,40 +156,62 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
   const byBic = new Map<string, number>();
   const byParty = new Map<string, number>();
   for (const institution of response.institutions) {
-    const { index, bic, key, certificateSubject, suspended, reachableParties, delegate: by } = institution;
+    const { index, bic, key, lei, certificateSubject, suspended, reachableParties, delegate: by } = institution;
     const normal = normalizeBic(bic) ?? bic;
     const delegate = by && {
       key: by.key,
+      decides: by.decides,
       limits: new Map(by.limits.map(({ currency, payment }) => [currency, payment])),
     };
-    institutions.set(index, { index, bic: normal, key, certificateSubject, suspended, reachableParties, delegate });
+    institutions.set(index, {
+      index,
+      bic: normal,
+      key,
+      lei,
+      certificateSubject,
+      suspended,
+      reachableParties,
+      delegate,
+    });
     byBic.set(normal, index);
     for (const party of [...reachableParties, normal]) byParty.set(party, index);
   }
   const accounts = new Map<number, DirectoryAccount>();
   const byOwner = new Map<string, number>();
-  for (const { index, institution, currency } of response.accounts) {
-    accounts.set(index, { institution, currency });
-    const owner = `${institution}/${currency}`;
-    if (!byOwner.has(owner)) byOwner.set(owner, index);
+  for (const { index, institution, currency, name, iban, confirmInstant, queue } of response.accounts) {
+    accounts.set(index, { institution, currency, name, iban, confirmInstant, queue });
+    for (const id of iban ? [name, iban] : [name]) {
+      const key = `${institution}/${currency}/${id}`;
+      if (!byOwner.has(key)) byOwner.set(key, index);
+    }
   }
   return {
     chainId: response.chainId,
     institutions,
     accounts,
     zones: response.zones,
+    nettingMembers: response.nettingMembers,
     expiryWindow: Number(response.expiryWindow),
     duplicateWindow: Number(response.duplicateWindow),
+    calendars: new Map(response.calendars.map(readCalendar)),
     powers: new Map(response.members.map(({ seat, power }) => [seat, Number(power)])),
+    regionOf: new Map(response.members.map(({ seat, region }) => [seat, region])),
     zonesOf: new Map(response.members.map(({ seat, zones }) => [seat, zones])),
     faultPower: Number(response.faultPower),
     restored: response.restored && { chainId: response.restored.chainId, height: Number(response.restored.height) },
     institution: (bic) => byBic.get(bic),
     agent: (name) => (name.includes("/") ? findMember(byParty, name) : findBank(byParty, name)),
     clearingSystems: [...new Set(byParty.keys().flatMap((party) => party.match(/^[^/]+(?=\/)/) ?? []))],
-    account: (institution, currency) => byOwner.get(`${institution}/${currency}`),
+    account: (institution, currency, id = "") => byOwner.get(`${institution}/${currency}/${id}`),
+    currencies: (institution) =>
+      response.accounts.flatMap((one) => (one.institution === institution ? one.currency : [])),
   };
 }
+
+const readCalendar = ({ currency, days }: GetDirectoryResponse["calendars"][number]): [number, Calendar] => [
+  currencyOf(currency)?.numeric ?? 0,
+  days.map(({ date, closesAt, height }) => ({ date, closesAt: Number(closesAt), height: Number(height) || undefined })),
+];
 
 /** Finds a bank by BIC. A branch without an entry of its own belongs to its head office, whose BIC ends in `XXX`. */
 function findBank(parties: ReadonlyMap<string, number>, name: string): number | undefined {

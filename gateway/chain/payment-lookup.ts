@@ -1,12 +1,20 @@
 /** Quorum reads of payments by their keys. */
+
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
-import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { isRejection } from "../../protocol/ledger/receipt-codes.ts";
+import {
+  type PendingPayment,
+  GetMessageResponse_State as State,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { archiveScope, type LookupScope } from "./message-lookup.ts";
-import { oncePerValidator, quorumRead } from "./quorum-read.ts";
+import { identityOfReply, oncePerValidator, quorumRead } from "./quorum-read.ts";
 import type { Validator } from "./validator-client.ts";
+
+/** Stands for the height of a payment that is held, queued or scheduled. */
+export const PENDING_HEIGHT = -1;
 
 /** What a validator's answer covers. Times are block times, ms since the Unix epoch. */
 export interface LedgerHorizon {
@@ -33,14 +41,15 @@ export async function readExecutedHeights<Payment extends PaymentKeys, Judgement
     const some = payments.slice(from, from + maxMessagePayments);
     const keys = await runCooperatively(encodeKeys(some));
     const query = async ({ findPayments }: Validator["client"]) => {
-      const { heights, pending, settledHeight, horizon } = await findPayments(
+      const { heights, pending, pendingIds, settledHeight, horizon } = await findPayments(
         { institution, keys, withPending },
         { timeoutMs },
       );
       if (horizon === undefined || heights.length !== some.length) return undefined;
       const [forgottenUntil, time] = [Number(horizon.forgottenUntil), Number(horizon.time)];
       const covered = { forgottenUntil, time, settledHeight: Number(settledHeight) };
-      const heightAt = (at: number) => Number(heights[at]) || (pending[at] ? Number.POSITIVE_INFINITY : 0);
+      const heightAt = (at: number) =>
+        Number(heights[at]) || (pendingIds[at]?.length ? PENDING_HEIGHT : pending[at] ? Number.POSITIVE_INFINITY : 0);
       const judged = some.map((payment, at) => judge(payment, heightAt(at), covered));
       return judged.every((one) => one !== undefined) ? judged : undefined;
     };
@@ -67,13 +76,17 @@ export interface AgreedPayment {
   readonly height: number;
   /** Its receipt code. */
   readonly reason: number;
+  /** Present while it is pending, and while validators keep the block that ended it. */
+  readonly pending?: PendingPayment | undefined;
+  readonly reasonCode?: string;
   /** One validator's hint, outside the quorum: those that no longer keep the block return zeros. */
   readonly messageKey: Uint8Array;
 }
 
 /**
  * Quorum read of an executed payment that the institution sent or received: by its UETR, or without one by its second
- * reference. Returns undefined only if validators that have executed block `minHeight` agree that none has settled.
+ * reference. Returns undefined only if validators that have executed block `minHeight` agree that none has settled or
+ * is pending.
  */
 export async function readPayment(
   scope: LookupScope,
@@ -85,24 +98,39 @@ export async function readPayment(
   let mayBeForgotten = false;
   const key = uetr === undefined ? { reference: uuidToBytes(reference) } : { uetr: uuidToBytes(uetr) };
   const method = side === "sent" ? "getPayment" : "getReceivedPayment";
-  const ask = oncePerValidator((client) =>
-    client[method]({ institution, ...key }, { timeoutMs }).catch(() => undefined),
-  );
+  const ask = oncePerValidator((client) => client[method]({ institution, ...key }, { timeoutMs }));
   const executed = async (client: Validator["client"]): Promise<AgreedPayment | undefined> => {
     const answer = await ask(client);
-    if (answer?.state !== State.SETTLED) return undefined;
+    if (answer.state !== State.SETTLED) return undefined;
     const { sender, height, reason, messageKey } = answer;
     return { sender: side === "sent" ? institution : sender, height: Number(height), reason, messageKey };
   };
+  const waited = async (client: Validator["client"]): Promise<AgreedPayment | undefined> => {
+    const answer = await ask(client);
+    if (answer.pending === undefined) return executed(client);
+    const { pending, reasonCode, state } = answer;
+    // An outcome counts only once its block has settled.
+    const { height, reason } = state === State.SETTLED ? answer : pending;
+    return {
+      sender: pending.sender,
+      height: Number(height),
+      reason,
+      messageKey: pending.messageKey,
+      pending,
+      reasonCode,
+    };
+  };
   const denies = async (client: Validator["client"]) => {
-    const { state, reason, horizon } = (await ask(client)) ?? {};
+    const { state, reason, horizon, pending } = await ask(client);
     mayBeForgotten ||= (horizon?.forgottenUntil ?? 0) > 0;
-    const mayBePaid = state === State.ORDERED || (state === State.SETTLED && reason === 0);
+    const mayBePaid =
+      state === State.ORDERED || (state === State.SETTLED ? !isRejection(reason) : pending !== undefined);
     return !mayBePaid && horizon !== undefined && horizon.height >= minHeight ? true : undefined;
   };
-  const agreed = await quorumRead(validators, directory, executed, (one) =>
-    [one.sender, one.height, one.reason].join("/"),
-  );
+  const identityOf = ({ messageKey, ...agreed }: AgreedPayment) => identityOfReply(agreed);
+  const agreed =
+    (await quorumRead(validators, directory, waited, identityOf)) ??
+    (await quorumRead(validators, directory, executed, identityOf));
   if (agreed === undefined && !(await quorumRead(validators, directory, denies, String))) return "no-quorum";
   // A second reference may be used again after the duplicate window, so only a UETR identifies an older payment.
   const archive = uetr === undefined ? undefined : archiveScope(scope);

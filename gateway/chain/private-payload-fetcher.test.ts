@@ -13,8 +13,8 @@ import type { Validator } from "./validator-client.ts";
 const payments = Array.from({ length: 5 }, (_, amount) => {
   const item = { salt: new Uint8Array(16), content: Buffer.from(`payment ${amount}`) };
   const entry = new Uint8Array(entryLength);
-  const commitment = privateLeaf(item, sha256).subarray(0, 24);
-  const accounts = { debtor: 0, creditor: 1, amount, currency: 978, purpose: 0, valueDate: 0 };
+  const commitment = privateLeaf(item, sha256);
+  const accounts = { debtor: 0, creditor: 1, amount, currency: 978, valueDate: 0 };
   writeRecord(entry, 0, { uetr: new Uint8Array(16), ...accounts, commitment });
   return { message: hashEntry(entry), signed: entry, content: encodePrivatePayload([item]) };
 });

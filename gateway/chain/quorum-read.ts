@@ -9,7 +9,8 @@ export type ReplyTally = Map<string, Set<string>>;
 /**
  * Returns the reply on which more than F voting power agrees; undefined if there is none. `query` resolves with
  * undefined to abstain; `identityOf` is equal for matching replies. Resolves as soon as no outstanding reply can
- * matter, so a hung validator causes no delay.
+ * matter, so a hung validator causes no delay. Let `query` reject for an unreachable validator: an abstention counts as
+ * a reply, and could end the read before the others have answered.
  */
 export function quorumRead<T>(
   validators: readonly Validator[],
@@ -48,4 +49,21 @@ export function oncePerValidator<T>(request: (client: Validator["client"]) => Pr
     replies.set(client, reply);
     return reply;
   };
+}
+
+/** Returns a text that is equal for replies with equal fields. */
+export const identityOfReply = (reply: unknown): string =>
+  JSON.stringify(reply, function (name, value) {
+    if (this[name] instanceof Uint8Array) return Buffer.from(this[name]).toString("base64");
+    return typeof value === "bigint" ? String(value) : value;
+  });
+
+/** Returns the greatest height that seats with more than F voting power reach; undefined if too few are listed. */
+export function agreedHeight({ powers, faultPower }: Directory, bySeat: ReadonlyMap<string, number>) {
+  let power = 0;
+  for (const [seat, height] of [...bySeat].sort(([, a], [, b]) => b - a)) {
+    power += powers.get(seat) ?? 0;
+    if (power > faultPower) return height;
+  }
+  return undefined;
 }

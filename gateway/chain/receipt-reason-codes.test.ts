@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { receiptTable } from "../../protocol/ledger/receipt-codes.ts";
+import { isRejection, receiptTable } from "../../protocol/ledger/receipt-codes.ts";
 import { isReasonCode, REASONS } from "../iso20022/reason-codes.ts";
 import { reasonOf } from "./receipt-reason-codes.ts";
 
@@ -21,14 +21,12 @@ function sources(): string {
   return [...gateway, ...others].map((path) => readFileSync(path, "utf8")).join("\n");
 }
 
-test("every ledger receipt except settled has a reason in the table, which is reported to institutions", () => {
+test("every ledger rejection has a reason in the table, which is reported to institutions", () => {
   for (const { code, name, reason, help } of receiptTable) {
-    if (name === "settled") continue;
+    if (!isRejection(code)) continue;
     expect(isReasonCode(reason), `${name}: ${reason}`).toBe(true);
     expect(reasonOf(code)).toEqual({ code: reason, message: help });
   }
-  const reasons = receiptTable.map(({ reason }) => reason);
-  expect(new Set(reasons).size, "two receipts with one reason").toBe(reasons.length);
   expect(reasonOf(receiptTable.length).code).toBe("NARR");
 });
 

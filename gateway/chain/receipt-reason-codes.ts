@@ -2,10 +2,13 @@
 import { receiptOf } from "../../protocol/ledger/receipt-codes.ts";
 import type { StatusReason } from "../iso20022/pacs002-status-writer.ts";
 
-/** Returns the reason for a receipt code other than 0. */
-export function reasonOf(code: number): StatusReason {
+/** Returns the reason for a rejection. `given`: the ISO code of the bank that ended a pending payment. */
+export function reasonOf(code: number, given = ""): StatusReason {
   const receipt = receiptOf(code);
   if (receipt === undefined || receipt.reason === "")
     return { code: "NARR", message: `the ledger rejected the payment with code ${code}` };
-  return { code: receipt.reason, message: receipt.help };
+  // From a gateway these codes mean that an earlier attempt was executed, which another bank must not be able to claim.
+  if (given === "DU01" || given === "DU03")
+    return { code: receipt.reason, message: `${receipt.help} It takes it for a duplicate.` };
+  return { code: given || receipt.reason, message: receipt.help };
 }

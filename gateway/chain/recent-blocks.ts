@@ -1,6 +1,9 @@
 /** What a gateway keeps in memory of the blocks that it has followed. They hold no private data. */
+
 import { EventEmitter, once } from "node:events";
-import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { createCache } from "../../lib/cache.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { PendingPayment, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 /** Outcomes kept for readers of feeds, at about 600 bytes each. */
 const MAX_OUTCOMES = 20_000;
@@ -11,13 +14,28 @@ const MAX_KEYS = 250_000;
 const fingerprintOf = (institution: number, [a = 0, b = 0, c = 0, d = 0]: Uint8Array): number =>
   ((a | (b << 8) | (c << 16) | (d << 24)) ^ institution) & 0x3fff_ffff;
 
-const weightOf = ({ messages }: SettledBlock): number =>
-  messages.reduce((sum, { reasons }) => sum + 1 + (reasons.length >> 9), 2);
+const weightOf = ({ messages, resolutions }: SettledBlock): number =>
+  messages.reduce((sum, { reasons }) => sum + 1 + (reasons.length >> 9), 2 + resolutions.length);
+
+/** The end of a pending payment in a settled block. `time` and `payment` are known while the block is recent. */
+export interface Resolved {
+  readonly kind: "resolved";
+  readonly height: number;
+  readonly time?: number | undefined;
+  /** Receipt code, and the ISO reason of the bank that ended it, or "". */
+  readonly code: number;
+  readonly reasonCode: string;
+  readonly payment?: PendingPayment | undefined;
+}
 
 export class RecentBlocks {
   /** Every block with messages from `first` to `height` is here. */
   first = 1;
   height = 0;
+  /** Open holds whose requests were built here, by pending id, so that deciding them needs no lookup. */
+  readonly requested = createCache<string, Pick<PendingPayment, "record" | "receiver" | "reason">>(MAX_OUTCOMES);
+  private readonly resolved = new Map<string, Resolved>();
+  private readonly waiting = new Map<string, Set<() => void>>();
   private blocks: SettledBlock[] = [];
   private weight = 0;
   private keys = { all: new Set<number>(), since: 0 };
@@ -28,6 +46,8 @@ export class RecentBlocks {
   skipTo(height: number, now: number): void {
     if (height === this.height) return;
     [this.first, this.height, this.blocks, this.weight] = [height + 1, height, [], 0];
+    this.resolved.clear();
+    this.requested.clear();
     this.keys.since = now;
     this.olderKeys.since = now;
   }
@@ -51,13 +71,48 @@ export class RecentBlocks {
       const oldest = this.blocks.shift()!;
       this.weight -= weightOf(oldest);
       this.first = Number(oldest.height) + 1;
+      for (const { payment } of oldest.resolutions) this.resolved.delete(toHex(payment!.id));
     }
-    if (block.messages.length > 0) {
+    if (block.messages.length + block.resolutions.length > 0) {
       this.blocks.push(block);
       this.weight += weightOf(block);
     }
     this.height = Number(block.height);
+    for (const { payment, code, reasonCode } of block.resolutions) {
+      const id = toHex(payment!.id);
+      this.resolved.set(id, {
+        kind: "resolved",
+        height: this.height,
+        time: Number(block.time),
+        code,
+        reasonCode,
+        payment,
+      });
+      this.requested.delete(id);
+      for (const wake of this.waiting.get(id) ?? []) wake();
+    }
     this.events.emit("block");
+  }
+
+  /** Returns the resolution of a pending id, hexadecimal, if one of these blocks has it. */
+  resolutionOf(id: string): Resolved | undefined {
+    return this.resolved.get(id);
+  }
+
+  /** Like `resolutionOf`, but waits up to this time for the block. */
+  awaitResolution(id: string, timeoutMs: number): Promise<Resolved | undefined> {
+    return new Promise((resolve) => {
+      if (this.resolved.has(id)) return resolve(this.resolved.get(id));
+      const waiters = this.waiting.get(id) ?? new Set();
+      const wake = () => {
+        clearTimeout(timer);
+        waiters.delete(wake);
+        if (waiters.size === 0) this.waiting.delete(id);
+        resolve(this.resolved.get(id));
+      };
+      const timer = setTimeout(wake, timeoutMs).unref();
+      this.waiting.set(id, waiters.add(wake));
+    });
   }
 
   from(height: number): readonly SettledBlock[] {

@@ -13,7 +13,7 @@ import {
   messageSignedBytes,
   recordLength,
   recordOffset,
-  setSignature,
+  withSignature,
   writeRecord,
 } from "../../protocol/codec/payment-message.ts";
 import {
@@ -22,10 +22,12 @@ import {
   type PrivateItem,
   privateLeaf,
 } from "../../protocol/codec/private-payload.ts";
+import { accountMask, termsOffset } from "../../protocol/codec/record-types.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { endOfDate } from "../iso20022/field-validation.ts";
-import type { CreditTransfer, Transaction, Version } from "../iso20022/pacs008-types.ts";
+import type { CreditTransfer } from "../iso20022/message-type.ts";
+import type { Transaction } from "../iso20022/pacs008-types.ts";
 import type { Payment } from "../iso20022/pacs008-validation.ts";
 import { writePrivateFields } from "../iso20022/private-fields.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
@@ -67,23 +69,19 @@ export interface BuildOptions {
   /** ms since the Unix epoch. */
   readonly expiry: number;
   readonly salts: Salts;
+  /** See `PrivateFields.creationTime`. */
+  readonly withCreationTime?: boolean;
 }
 
 /** Maximum private bytes per message: the message and its private payload reach the zone's members in one push. */
 export const maxPrivateBytes = 2 * 1024 * 1024;
 
 /** True when a payment's private content fits the limit for one payment. */
-export function fitsPrivateContent(
-  version: Version,
-  messageId: string,
-  groupPaymentType: string,
-  transaction: Transaction,
-): boolean {
+export function fitsPrivateContent(transfer: CreditTransfer, transaction: Transaction): boolean {
   const { paymentType, terms, parties } = transaction;
-  // Shortcut: a UTF-16 unit takes at most three bytes, or two as an escaped quote, and the references are short.
-  if (paymentType.length + groupPaymentType.length + terms.length + parties.length < maxPrivateContentBytes / 4)
-    return true;
-  const content = writePrivateFields(version, messageId, groupPaymentType, transaction, Number.MAX_SAFE_INTEGER);
+  // Shortcut: a UTF-16 unit takes at most three bytes, or two as an escaped quote, and all else is short.
+  if (paymentType.length + terms.length + parties.length < maxPrivateContentBytes / 4) return true;
+  const content = writePrivateFields(transfer, transaction, true, Number.MAX_SAFE_INTEGER);
   return Buffer.byteLength(content) <= maxPrivateContentBytes;
 }
 
@@ -99,7 +97,7 @@ export function* buildMessages(
   let contents: Uint8Array[] = [];
   let bytes = 0;
   for (const payment of payments) {
-    const content = contentOf(transfer, messageId, payment);
+    const content = contentOf(transfer, options, payment);
     // A message expires as a whole, so payments with different deadlines go into different messages.
     const hasOtherExpiry = !options.atomic && payment.expiry !== chunk[0]?.expiry;
     const isFull = chunk.length === maxMessagePayments || bytes + content.length > maxPrivateBytes;
@@ -119,8 +117,13 @@ export function* buildMessages(
   return messages;
 }
 
-function contentOf({ version, group }: CreditTransfer, messageId: string, payment: Payment, filePayments?: number) {
-  return Buffer.from(writePrivateFields(version, messageId, group.paymentType, payment.transaction, filePayments));
+function contentOf(
+  transfer: CreditTransfer,
+  { withCreationTime = false }: BuildOptions,
+  payment: Payment,
+  filePayments?: number,
+) {
+  return Buffer.from(writePrivateFields(transfer, payment.transaction, withCreationTime, filePayments));
 }
 
 function* buildPart(
@@ -133,7 +136,7 @@ function* buildPart(
 ): Generator<void, UnsignedMessage> {
   const total = transfer.transactions.length;
   // Other gateways know the file only from the chain, and must not take a part for the whole.
-  if (payments.length < total) contents[0] = contentOf(transfer, messageId, payments[0]!, total);
+  if (payments.length < total) contents[0] = contentOf(transfer, options, payments[0]!, total);
   const key = messageKey(messageId, part, sha256);
   const salts = options.salts.for(options.institution, key, payments.length);
   // Every byte is written below. Node's pool saves a single payment an allocation.
@@ -149,13 +152,18 @@ function* buildPart(
     writeRecord(records, at, {
       uetr: uuidToBytes(payment.uetr),
       reference: payment.reference === undefined ? undefined : uuidToBytes(payment.reference),
+      type: payment.type,
+      instant: payment.instant,
+      urgent: payment.urgent,
+      review: payment.review,
+      notBefore: payment.notBefore,
+      rejectAt: payment.rejectAt,
       debtor: payment.debtorAccount,
       creditor: payment.creditorAccount,
       amount: Number(payment.amount),
       currency: payment.currency,
-      purpose: 0,
       valueDate: payment.valueDate,
-      commitment: leaf.subarray(0, 24),
+      commitment: leaf,
     });
     yield;
   }
@@ -176,14 +184,21 @@ function* buildPart(
   return { key, count: payments.length, paid, expiry: fields.expiry, fields, records, leaves, privatePayload };
 }
 
+/** A record up to its flags, without the times that share the words of its accounts and amount. */
+const DIGESTED_BITS = Buffer.alloc(recordOffset.flags, 0xff);
+DIGESTED_BITS.writeUInt32LE(accountMask, recordOffset.debtor);
+DIGESTED_BITS.writeUInt32LE(accountMask, recordOffset.creditor);
+DIGESTED_BITS[termsOffset.notBefore.low] = 0;
+
 /**
  * Returns two digests, hexadecimal: of debtors, creditors, amounts and references, and of the creditors' accounts.
  * Dates and other private content are excluded, because they may differ in a retried file.
  */
 export function paymentsDigest(records: Uint8Array, items: readonly Pick<PrivateItem, "content">[] = []): string {
-  const heads: Uint8Array[] = [];
-  for (let at = 0; at < records.length; at += recordLength) heads.push(records.subarray(at, at + recordOffset.purpose));
-  const payments = hash("sha256", Buffer.concat(heads));
+  const heads = Buffer.allocUnsafe((records.length / recordLength) * DIGESTED_BITS.length);
+  for (let at = 0, to = 0; at < records.length; at += recordLength)
+    for (let i = 0; i < DIGESTED_BITS.length; i++) heads[to++] = records[at + i]! & DIGESTED_BITS[i]!;
+  const payments = hash("sha256", heads);
   // The references are hashed first, so that equal digests do not reveal payments to the same account.
   let accounts = payments;
   for (const { content } of items) {
@@ -208,10 +223,10 @@ export function toSigned(unsigned: UnsignedMessage, message: Uint8Array, hash: U
 
 /** Signs all payments at once, because a device makes few signatures per second. Undefined if signing fails. */
 export async function signMessage(unsigned: UnsignedMessage, { sign }: Signer): Promise<SignedMessage | undefined> {
-  const message = encodeUnsigned(unsigned);
-  const signed = await sign(messageSignedBytes(message, sha256));
+  const bytes = encodeUnsigned(unsigned);
+  const signed = await sign(messageSignedBytes(bytes, sha256));
   if (signed.kind === "failed") return undefined;
-  setSignature(message, signed.signature);
+  const message = withSignature(bytes, signed.signature);
   return toSigned(unsigned, message, messageHash(message, sha256));
 }
 

@@ -2,7 +2,7 @@
 
 import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
 import type { Logger } from "pino";
-import { createSession } from "../../lib/net/http2-session.ts";
+import { createSession, type Session } from "../../lib/net/http2-session.ts";
 import { pinToSite } from "../../lib/net/site-tls.ts";
 import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
@@ -17,6 +17,7 @@ import {
   type TlsMaterial,
   watchTlsFiles,
 } from "../runtime/tls-certificate-reload.ts";
+import { avoidMaker, nearestMaker } from "./batch-makers.ts";
 import { type FailoverTarget, failOver, markResponsive, markUnresponsive } from "./failover.ts";
 import { agreeOnDirectory, type Directory, type DirectoryReply } from "./participant-directory.ts";
 import { createSharedDecoding } from "./shared-decoding.ts";
@@ -24,9 +25,12 @@ import { createSharedDecoding } from "./shared-decoding.ts";
 /** One validator's settlement service. */
 export interface Validator extends FailoverTarget {
   readonly seat: string;
+  /** Absent for the gateway's own site. */
+  readonly site?: string | undefined;
   /** The seat's voting power in the configuration; 1 if absent. */
   readonly power?: number | undefined;
   readonly client: Client<typeof SettlementService>;
+  readonly roundTripMs?: Session["roundTripMs"];
 }
 
 /** An archiver serves the same reads. One with a zone is asked only for private payloads. */
@@ -92,8 +96,10 @@ export function connectValidators(
     const transport = createValidatorTransport(url, session, MAX_RESPONSE_BYTES);
     const validator: { -readonly [field in keyof Validator]: Validator[field] } = {
       seat,
+      site,
       client: createClient(SettlementService, isArchive ? forChain(transport, chain) : shareDecoding(transport)),
       isSilent: session.isSilent,
+      roundTripMs: session.roundTripMs,
       isRemote: isArchive || site !== undefined,
     };
     return { validator, end: session.end };
@@ -149,12 +155,16 @@ export interface SubmitOptions {
   readonly timeoutMs: number;
   /** Index of the validator that is asked first. */
   readonly first: number;
+  /** If present, the nearest batch maker of a large swarm is asked before that one. */
+  readonly directory?: Directory | undefined;
   /** No further validator is asked once this aborts. */
   readonly signal?: AbortSignal;
 }
 
 /** Timeout for each validator that is queried only to cross-check another's claim that it knows the message. */
 const CROSS_CHECK_TIMEOUT_MS = 3_000;
+/** A larger message, with its private payload, is worth a batch of its own, and would use up a maker's bandwidth. */
+const MAX_MAKER_BYTES = 256 * 1024;
 /**
  * Returns how many validators with a full queue are tried. The same blocks drain all queues, so another is unlikely to
  * have capacity, and reading the message would add to its load. But the number must exceed F: Byzantine validators
@@ -186,7 +196,7 @@ export async function submitWithFailover(
   const refusals: (SubmitResult & { readonly kind: "refused" })[] = [];
   let executed: SubmitResult | undefined;
   const maxBusy = maxBusyAttempts(validators.length);
-  const fresh = await failOver(validators, options.first, async (validator) => {
+  const attempt = async (validator: Validator) => {
     if (busy.length >= maxBusy || options.signal?.aborted) return undefined;
     const { seat, client } = validator;
     try {
@@ -218,7 +228,10 @@ export async function submitWithFailover(
       reason = `${seat}: ${failure.message}`;
     }
     return undefined;
-  });
+  };
+  const maker = message.length + content.length > MAX_MAKER_BYTES ? [] : nearestMaker(validators, options.directory);
+  const fresh = await failOver(validators, options.first, attempt, undefined, maker);
+  if (fresh !== undefined && fresh.seat !== maker[0]?.seat) avoidMaker(maker, "declined");
   if (fresh !== undefined) return fresh;
   if (executed !== undefined) return executed;
   // A bank reads DU03 as "paid", so one validator's word is not enough for it.

@@ -8,6 +8,11 @@ const CURSORS_PER_BLOCK = 2n ** 23n;
 export const cursorOf = ({ height, position }: { readonly height: number; readonly position: number }): bigint =>
   BigInt(height) * CURSORS_PER_BLOCK + BigInt(position);
 
+export const placeOf = (cursor: bigint) => ({
+  height: Number(cursor / CURSORS_PER_BLOCK),
+  position: Number(cursor % CURSORS_PER_BLOCK),
+});
+
 export const lastCursorOfBlock = (height: number): bigint => cursorOf({ height: height + 1, position: -1 });
 
 /** Returns the height of the first block that may have an entry after this cursor. */
@@ -17,6 +22,23 @@ export const heightAfter = (cursor: bigint): number => Math.max(1, Number((curso
 export const chainPrefix = ({ chainId }: Pick<Directory, "chainId">): string => toHex(chainId.subarray(0, 4));
 
 export const formatCursor = (chain: Directory, cursor: bigint): string => `${chainPrefix(chain)}-${cursor}`;
+
+/** In `requests`: the senders that are read up to another place than the cursor's, each with that place. */
+export type Behind = readonly (readonly [sender: number, cursor: bigint])[];
+
+export interface Resume {
+  readonly cursor: bigint;
+  readonly behind?: Behind;
+}
+
+/** Returns the cursor that continues after an entry. */
+export function formatCursorAfter(
+  chain: Directory,
+  entry: Parameters<typeof cursorOf>[0] & { readonly resume?: Resume },
+): string {
+  const { cursor = cursorOf(entry), behind = [] } = entry.resume ?? {};
+  return formatCursor(chain, cursor) + behind.map(([sender, at]) => `.${sender}-${at}`).join("");
+}
 
 /** Why a feed cannot continue from a cursor. */
 export interface Gone {
@@ -28,15 +50,16 @@ export interface Gone {
 }
 
 /** Returns undefined for text that is not a cursor. "0" stands for the oldest entry. */
-export function parseCursor(
-  chain: Directory,
-  text: string,
-): { readonly kind: "ok"; readonly cursor: bigint } | Gone | undefined {
+export function parseCursor(chain: Directory, text: string): ({ readonly kind: "ok" } & Resume) | Gone | undefined {
   if (text === "0") return { kind: "ok", cursor: 0n };
-  const [, prefix, digits] = /^([0-9a-f]{8})-(\d{1,22})$/.exec(text) ?? [];
+  const [, prefix, digits, lanes] = /^([0-9a-f]{8})-(\d{1,22})((?:\.\d{1,10}-\d{1,22}){0,4096})$/.exec(text) ?? [];
   if (digits === undefined) return undefined;
   const cursor = BigInt(digits);
-  if (prefix === chainPrefix(chain)) return { kind: "ok", cursor };
+  const behind = Array.from(
+    lanes!.matchAll(/(\d+)-(\d+)/g),
+    ([, sender, at]) => [Number(sender), BigInt(at!)] as const,
+  );
+  if (prefix === chainPrefix(chain)) return { kind: "ok", cursor, ...(behind.length > 0 && { behind }) };
   const { restored } = chain;
   if (restored === undefined || prefix !== chainPrefix(restored))
     return { kind: "gone", detail: "the cursor is of another chain", cursor: 0n };

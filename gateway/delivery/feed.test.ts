@@ -115,7 +115,8 @@ test("a bank that polls with an old cursor has the blocks after it read once", a
   const [last] = await it.feedOf(newcomer);
   const streams = it.gateway.validators.map(({ client }) => vi.spyOn(client, "watchSettlements"));
   expect(await it.feedOf(newcomer, `?from=${last?.cursor}`)).toEqual([]);
-  for (const stream of streams) expect(stream).not.toHaveBeenCalled();
+  // The gateway's own stream of new blocks may open only now.
+  expect(streams.flatMap(({ mock }) => mock.calls).filter(([{ bics }]) => !bics?.length)).toEqual([]);
 });
 
 test("a reader that disconnects frees its place", async () => {

@@ -1,4 +1,5 @@
 /** A settled message is delivered unless every validator that may hold it says that it does not. */
+import { setTimeout as delay } from "node:timers/promises";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
@@ -14,11 +15,12 @@ const outcome = { message: hashEntry(entry), settled: 1, rejected: 0 } as Messag
 const directory = readDirectory(testDirectory());
 
 /** Fetches the message from validators that each fail their n-th request with the given error, or else serve it. */
-async function search(answer: (seat: string, request: number) => Code | undefined, changes: object = {}) {
+async function search(answer: (seat: string, request: number) => Code | undefined, changes: object = {}, options = {}) {
   const validators = ["a", "b", "c", "d"].map((seat) => {
     let request = 0;
-    const getPrivate = async () => {
+    const getPrivate = async (_: unknown, { timeoutMs }: { readonly timeoutMs: number }) => {
       const code = answer(seat, ++request);
+      if (code === Code.DeadlineExceeded) await delay(timeoutMs);
       if (code !== undefined) throw new ConnectError("not served", code);
       return { signed: [entry], contents: [new Uint8Array()] };
     };
@@ -26,7 +28,7 @@ async function search(answer: (seat: string, request: number) => Code | undefine
   });
   const signal = AbortSignal.timeout(5_000);
   const scope = { validators, directory, institution: 0, timeoutMs: 1_000, ...changes };
-  const [found] = (await fetchSettled(() => scope, [outcome], 1n, signal, { retryMs: 0 }))!.values();
+  const [found] = (await fetchSettled(() => scope, [outcome], 1n, signal, { retryMs: 0, ...options }))!.values();
   return typeof found === "object" ? "found" : found;
 }
 
@@ -36,6 +38,12 @@ test("a message is found however long all validators are unreachable", async () 
 
 test("seats outside a residency zone cannot deny its payments", async () => {
   expect(await search((seat) => (seat === "d" ? Code.Unavailable : Code.NotFound))).toBe("delayed");
+});
+
+test("a reader of requests waits briefly for a zone that hangs, and asks again until it answers", async () => {
+  const hangs = (request: number) => (request <= 5 ? Code.DeadlineExceeded : undefined);
+  const answer = (seat: string, request: number) => (seat === "d" ? hangs(request) : Code.NotFound);
+  expect(await search(answer, { timeoutMs: 600_000 }, { patienceMs: 20, retryMs: 5, awaitsZone: true })).toBe("found");
 });
 
 test("a message is gone once its possible holders deny it, even if other validators are unreachable", async () => {

@@ -1,9 +1,12 @@
 /** Fetches settled messages for a feed, and retries while neither validators nor archives serve them. */
+
 import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { isReceived } from "../../protocol/ledger/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
+import { HELD, receiptAt, recordCount } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { fetchMessages, MAX_FETCH_MESSAGES, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 
@@ -21,7 +24,7 @@ export type FetchedMessage = MessageWithPayload | "delayed" | "erased";
 export function groupMessages<Item extends { readonly outcome: MessageOutcome }>(items: readonly Item[]) {
   const groups: { readonly group: Item[]; payments: number }[] = [];
   for (const item of items) {
-    const [last, payments] = [groups.at(-1), item.outcome.settled + item.outcome.rejected];
+    const [last, payments] = [groups.at(-1), recordCount(item.outcome)];
     if (last && last.group.length < MAX_FETCH_MESSAGES && last.payments + payments <= MAX_GROUP_PAYMENTS) {
       last.group.push(item);
       last.payments += payments;
@@ -32,27 +35,36 @@ export function groupMessages<Item extends { readonly outcome: MessageOutcome }>
 
 /**
  * Returns a group of one block's messages by their names, hexadecimal; undefined if they exceed `maxBytes`. Some are
- * missing only if the signal aborts. `isRecipient`: only the payments to the scope's institution are needed.
+ * missing only if the signal aborts or `isWanted` returns false. `isRecipient`: only the payments to
+ * the scope's institution are needed. `patienceMs`: how long a validator is waited for at most.
+ * `awaitsZone`: retries instead of returning "delayed".
  */
 export async function fetchSettled(
   scopeOf: () => LookupScope,
   outcomes: readonly MessageOutcome[],
   height: bigint,
   signal: AbortSignal,
-  { isRecipient = false, maxBytes = 0, retryMs = 250 } = {},
+  {
+    isRecipient = false,
+    awaitsZone = false,
+    maxBytes = 0,
+    retryMs = 250,
+    patienceMs = Number.POSITIVE_INFINITY,
+    isWanted = (): boolean => true,
+  } = {},
 ): Promise<ReadonlyMap<string, FetchedMessage> | undefined> {
   const found = new Map<string, FetchedMessage>();
   let [missing, denied, gone] = [outcomes, 0, 0];
   for (let round = 0; missing.length > 0; round++) {
     if (round > 0) await sleep(Math.min(round, MAX_BACKOFF_FACTOR) * retryMs, signal);
-    if (signal.aborted) break;
+    if (signal.aborted || !isWanted()) break;
     const scope = scopeOf();
     const options = { recipient: isRecipient ? scope : undefined, maxBytes };
     const { opened, absentAt, behindAt, isTooLarge } = await fetchMessages(
       payloadSources(scope),
       missing,
       height,
-      scope.timeoutMs,
+      Math.min(scope.timeoutMs, patienceMs),
       options,
     );
     if (isTooLarge) return undefined;
@@ -68,17 +80,18 @@ export async function fetchSettled(
     denied = holders === "any" || mayBeArchived ? 0 : denied + 1;
     gone = holders === "none" && archives.length === 0 ? gone + 1 : 0;
     const isErased = gone >= (scope.directory.powers.keys().every((seat) => absentAt.has(seat)) ? 1 : DENIED_ROUNDS);
-    if (!isErased && denied < DENIED_ROUNDS) continue;
+    if (!isErased && (awaitsZone || denied < DENIED_ROUNDS)) continue;
     for (const { message } of missing) found.set(toHex(message), isErased ? "erased" : "delayed");
     break;
   }
   return found;
 }
 
-function hasUnknownAccount({ accounts }: Directory, { reasons }: MessageOutcome, opened?: MessageWithPayload): boolean {
+function hasUnknownAccount({ accounts }: Directory, outcome: MessageOutcome, opened?: MessageWithPayload): boolean {
   for (let at = 0; opened && at < opened.message.header.count; at++) {
     const { debtor, creditor } = readRecord(opened.message.records, at);
-    if (!reasons[at] && !(accounts.has(debtor) && accounts.has(creditor))) return true;
+    const code = receiptAt(outcome, at);
+    if ((isReceived(code) || code === HELD) && !(accounts.has(debtor) && accounts.has(creditor))) return true;
   }
   return false;
 }

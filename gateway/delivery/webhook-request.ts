@@ -33,8 +33,16 @@ export function* signWebhook(
   return signatures.join(" ");
 }
 
-/** Rejects unless the receiver answers 2xx. A redirect is not followed: it could lead to a host that is not allowed. */
-export async function postWebhook(webhook: Webhook, message: WebhookMessage, signal: AbortSignal): Promise<void> {
+/**
+ * Rejects unless the receiver answers 2xx. A redirect is not followed: it could lead to a host that is not allowed.
+ * With `maxBytes` it returns the response's body, and rejects a longer one.
+ */
+export async function postWebhook(
+  webhook: Webhook,
+  message: WebhookMessage,
+  signal: AbortSignal,
+  maxBytes = 0,
+): Promise<Buffer> {
   const { origin, pathname, search, username, password } = new URL(webhook.url);
   const credentials = Buffer.from(`${unescaped(username)}:${unescaped(password)}`).toString("base64");
   const timestamp = Math.floor(Date.now() / 1000);
@@ -56,6 +64,14 @@ export async function postWebhook(webhook: Webhook, message: WebhookMessage, sig
     redirect: "error",
     signal,
   });
-  await response.body?.cancel();
+  if (!response.ok || maxBytes === 0) await response.body?.cancel();
   if (!response.ok) throw new Error(`the answer is ${response.status}`);
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  for await (const chunk of (maxBytes > 0 && response.body) || []) {
+    size += chunk.length;
+    if (size > maxBytes) throw new Error(`the answer has more than ${maxBytes} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
 }

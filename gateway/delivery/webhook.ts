@@ -1,9 +1,11 @@
 /** Pushes a feed to a webhook: entry by entry, in order, at least once. */
+
 import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
-import type { FeedEvent, FeedName, FeedSources, ReadFeed } from "./feed.ts";
+import type { FeedName } from "./block-places.ts";
+import type { FeedEvent, FeedSources, ReadFeed } from "./feed.ts";
 import { chainPrefix, cursorOf, formatCursor, heightAfter, lastCursorOfBlock, parseCursor } from "./feed-cursor.ts";
 import type { FeedEntry } from "./feed-entry-builder.ts";
 import type { Cursors } from "./webhook-cursors.ts";
@@ -36,10 +38,13 @@ export async function pushFeed(options: PushOptions): Promise<void> {
   const cursor = () => parseCursor(chain, cursors.get(key) ?? "")?.cursor ?? lastCursorOfBlock(options.startHeight);
   const advance = (to: bigint) => void cursors.set(key, formatCursor(chain, to > cursor() ? to : cursor()));
   advance(0n);
+  // The cursor of `netting` stays at its last entry.
+  let currentAt = 0;
   let gap = { cursor: 0n, since: 0 };
 
   async function pushInOrder(institution: number): Promise<void> {
     for await (const event of oneByOne(options.readFeed(institution, name, cursor(), signal))) {
+      if (event.kind === "progress" && event.isCurrent) currentAt = recent.height + 1;
       if (event.kind === "gone") {
         if (gap.cursor !== cursor()) gap = { cursor: cursor(), since: performance.now() };
         const isBeforeRestore = event.cursor <= lastCursorOfBlock(chain.restored?.height ?? 0);
@@ -68,7 +73,9 @@ export async function pushFeed(options: PushOptions): Promise<void> {
   await Promise.all([
     repeat(pushInOrder),
     repeat((institution) => pushDelayed(options, institution)),
-    repeat(() => metrics.webhookLag.set(labels, Math.max(0, recent.height + 1 - heightAfter(cursor())))),
+    repeat(() =>
+      metrics.webhookLag.set(labels, Math.max(0, recent.height + 1 - Math.max(currentAt, heightAfter(cursor())))),
+    ),
   ]);
   metrics.webhookLag.remove(labels);
 }
@@ -116,6 +123,7 @@ async function deliver(options: PushOptions, entry: FeedEntry): Promise<boolean>
   const { directory, timeoutMs } = options.scopeOf(0);
   const headers = {
     "x-feed-cursor": formatCursor(directory, cursorOf(entry)),
+    "x-entry-kind": entry.kind,
     "x-message-name": entry.name,
     "x-message-id": entry.messageId,
   };

@@ -25,7 +25,7 @@ const payment = (n: number) => ({
 });
 const payments = (length: number) => Array.from({ length }, (_, n) => payment(n));
 const statusRequest = (n: number) => ({
-  xml: `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03"><FIToFIPmtStsReq><GrpHdr><MsgId>ASK</MsgId></GrpHdr><TxInf><OrgnlUETR>${uetrAt(n)}</OrgnlUETR></TxInf></FIToFIPmtStsReq></Document>`,
+  xml: `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03"><FIToFIPmtStsReq><GrpHdr><MsgId>ASK</MsgId><CreDtTm>2026-11-23T09:00:00Z</CreDtTm></GrpHdr><TxInf><OrgnlUETR>${uetrAt(n)}</OrgnlUETR></TxInf></FIToFIPmtStsReq></Document>`,
 });
 
 /** Holds all files back before their submission. */
@@ -187,9 +187,13 @@ test("a feed call that never sends its request ends when its caller loses access
 test("an idle call keeps neither its last request nor its last response in memory", async () => {
   const [session, large] = [open(), frameDocuments([{ xml: "<<".repeat(500_000) }])];
   const feeds = Array.from({ length: 8 }, () => openFeed(session, Feed.DELIVERIES, "", asReceiver));
+  // Counts bytes down from each frame's length prefix, because a parser would keep them.
+  const unread = feeds.map(() => 0);
   let received = 0;
-  for (const { stream } of feeds)
-    stream.on("data", (chunk) => {
+  for (const [index, { stream }] of feeds.entries())
+    stream.on("data", (chunk: Buffer) => {
+      while (unread[index]! < chunk.length) unread[index]! += 5 + chunk.readUInt32BE(unread[index]! + 1);
+      unread[index]! -= chunk.length;
       received += chunk.length;
     });
   const before = measure();
@@ -200,7 +204,7 @@ test("an idle call keeps neither its last request nor its last response in memor
   }
   await it.post(writeFile({ payments: [{ after: longestRemittance }] }));
   await it.settle();
-  await until(() => received > 8 * longestRemittance.length);
+  await until(() => received > 8 * longestRemittance.length && unread.every((bytes) => bytes === 0));
   await expect.poll(() => measure() - before, { timeout: 5_000 }).toBeLessThan(4_000_000);
 });
 

@@ -1,4 +1,5 @@
 /** `WatchFeed`: a feed's entries in batches. */
+
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
@@ -10,18 +11,24 @@ import {
 } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { describeGone, readCallerFeed } from "../api/feeds.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { cursorOf, formatCursor } from "../delivery/feed-cursor.ts";
+import type { PublicFeed } from "../delivery/block-places.ts";
+import { formatCursorAfter } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type Call, errorOf, RESPONSE_BYTES, STOPPING } from "./call.ts";
 
-const NAMES: Partial<Record<Feed, "feed" | "reports">> = { [Feed.DELIVERIES]: "feed", [Feed.REPORTS]: "reports" };
-const KINDS = {
-  "pacs.008": EntryKind.DOCUMENT,
-  "pacs.002": EntryKind.DOCUMENT,
+const NAMES: Partial<Record<Feed, PublicFeed>> = {
+  [Feed.DELIVERIES]: "feed",
+  [Feed.REPORTS]: "reports",
+  [Feed.REQUESTS]: "requests",
+  [Feed.NETTING]: "netting",
+};
+const KINDS: Readonly<Record<string, EntryKind>> = {
   delayed: EntryKind.DELAYED,
   erased: EntryKind.ERASED,
-} as const;
+  request: EntryKind.REQUEST,
+  outcome: EntryKind.OUTCOME,
+};
 
 /** Always ends with an error. After `stopWaiting` that is UNAVAILABLE, once the feed is up to date. */
 export async function* watchFeed(
@@ -30,7 +37,11 @@ export async function* watchFeed(
   stopWaiting: AbortSignal,
 ): AsyncGenerator<MessageInitShape<typeof WatchFeedResponseSchema>> {
   const name = NAMES[feed];
-  if (name === undefined) throw new ConnectError("feed must be FEED_DELIVERIES or FEED_REPORTS", Code.InvalidArgument);
+  if (name === undefined)
+    throw new ConnectError(
+      "feed must be FEED_DELIVERIES, FEED_REPORTS, FEED_REQUESTS or FEED_NETTING",
+      Code.InvalidArgument,
+    );
   const chain = exchange.gateway.scopeOf(exchange.caller.index).directory;
   let caughtUp = false;
   for await (const event of readCallerFeed(exchange, { name, from: cursor || "0", signal, stopWaiting })) {
@@ -77,15 +88,16 @@ function* encodeBatch(chain: Directory, entries: readonly FeedEntry[], first: nu
     bytes += xml.length;
     batch.push({
       $typeName: "gateway.v1.FeedEntry",
-      cursor: formatCursor(chain, cursorOf(entry)),
+      cursor: formatCursorAfter(chain, entry),
       uetrs: [...entry.uetrs],
       xml,
-      kind: KINDS[entry.kind],
+      kind: KINDS[entry.kind] ?? EntryKind.DOCUMENT,
       name: entry.name,
       messageId: entry.messageId,
       sender: entry.from,
       height: BigInt(entry.height),
       settled: entry.settled,
+      deadline: entry.deadline ?? "",
     });
     yield;
   }

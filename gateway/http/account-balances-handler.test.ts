@@ -22,6 +22,10 @@ test("a bank sees its balances and limits as of a block, despite one Byzantine v
         paymentLimit: "5000.00",
         dayLimit: "10000.00",
         paidToday: "2.50",
+        businessDate: "2026-11-23",
+        held: "0.00",
+        queued: "0.00",
+        queuedPayments: 0,
       },
       {
         currency: "USD",
@@ -31,6 +35,10 @@ test("a bank sees its balances and limits as of a block, despite one Byzantine v
         paymentLimit: null,
         dayLimit: null,
         paidToday: "0.00",
+        businessDate: "2026-11-23",
+        held: "0.00",
+        queued: "0.00",
+        queuedPayments: 0,
       },
     ],
   });

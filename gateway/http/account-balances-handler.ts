@@ -1,21 +1,30 @@
 /** An institution's balances and limits, by quorum read. */
+
 import { currencyOf } from "../../protocol/ledger/currencies.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
+import { formatDate } from "../iso20022/field-validation.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { type HttpResponse, retryLater } from "../runtime/http-responses.ts";
 
 export async function getAccountsResponse(gateway: GatewayContext, institution: number): Promise<HttpResponse> {
   const states = await readAccounts(gateway.validators, gateway.directory, institution);
   if (states === undefined) return retryLater(503, 1000, "too few validators agree on these accounts");
-  const accounts = states.accounts.map(({ currency, balance, debitCap, paymentLimit, dayLimit, paidToday }) => {
+  const accounts = states.accounts.map((account) => {
+    const { currency, balance, debitCap, paymentLimit, dayLimit, paidToday, held } = account;
     const digits = currencyOf(currency)?.digits ?? 0;
     const money = (amount: bigint) => formatMinorUnits(amount, digits);
     return {
       currency,
+      name: account.name || undefined,
+      iban: account.iban || undefined,
+      businessDate: formatDate(account.businessDate),
       balance: money(balance),
       debitCap: money(debitCap),
-      available: money(balance + debitCap),
+      held: money(held),
+      available: money(balance + debitCap - held),
+      queued: money(account.queued),
+      queuedPayments: account.queuedPayments,
       paymentLimit: paymentLimit === undefined ? null : money(paymentLimit),
       dayLimit: dayLimit === undefined ? null : money(dayLimit),
       paidToday: money(paidToday),

@@ -1,9 +1,11 @@
 /** Serves a feed over HTTP as newline-delimited JSON from a cursor: as a page, a long poll or a stream. */
+
 import type { ServerResponse } from "node:http";
 import type { Exchange } from "../api/exchange.ts";
 import { describeGone, readCallerFeed, TOO_MANY_STREAMS } from "../api/feeds.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { cursorOf, formatCursor, type Gone } from "../delivery/feed-cursor.ts";
+import type { PublicFeed } from "../delivery/block-places.ts";
+import { formatCursorAfter, type Gone } from "../delivery/feed-cursor.ts";
 import type { FeedEntry } from "../delivery/feed-entry-builder.ts";
 import { encodeChunks, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { type HttpResponse, onResponseClosed, problem, retryLater, writeChunks } from "../runtime/http-responses.ts";
@@ -17,7 +19,7 @@ const HEARTBEAT_MS = 15_000;
  */
 export async function serveFeed(
   exchange: Exchange,
-  query: FeedQuery & { readonly name: "feed" | "reports" },
+  query: FeedQuery & { readonly name: PublicFeed },
   response: ServerResponse,
   stopping: AbortSignal,
 ): Promise<HttpResponse | undefined> {
@@ -75,9 +77,9 @@ function goneResponse(chain: Directory, gone: Gone): HttpResponse {
 
 function* serializeEntries(chain: Directory, entries: readonly FeedEntry[]): Generator<string> {
   for (const entry of entries) {
-    const { kind, height, position, name, messageId, from, settled, uetrs, xml } = entry;
-    const cursor = formatCursor(chain, cursorOf(entry));
-    yield `${JSON.stringify({ cursor, kind, height, position, name, messageId, from, settled, uetrs }).slice(0, -1)},"xml":"`;
+    const { kind, height, position, name, messageId, from, settled, deadline, uetrs, xml } = entry;
+    const cursor = formatCursorAfter(chain, entry);
+    yield `${JSON.stringify({ cursor, kind, height, position, name, messageId, from, settled, deadline, uetrs }).slice(0, -1)},"xml":"`;
     for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
     yield '"}\n';
   }

@@ -18,8 +18,8 @@ function* serializeInstitutions({ institutions, accounts }: Directory): Generato
     yield "";
   }
   let before = '{"institutions":[';
-  for (const { index, bic, suspended, reachableParties } of institutions.values()) {
-    yield before + JSON.stringify({ bic, currencies: currencies.get(index) ?? [], suspended, reachableParties });
+  for (const { index, bic, lei, suspended, reachableParties } of institutions.values()) {
+    yield before + JSON.stringify({ bic, lei, currencies: currencies.get(index) ?? [], suspended, reachableParties });
     before = ",";
   }
   yield "]}\n";

@@ -12,13 +12,13 @@ test("the OpenAPI document has security schemes, and a schema for every response
   const served = await (await it.get("/openapi.json")).text();
   const { openapi, components, paths } = JSON.parse(served);
   expect([openapi, components.securitySchemes.clientCertificate.type]).toEqual(["3.1.0", "mutualTLS"]);
-  expect(Object.keys(paths)).toHaveLength(11);
+  expect(Object.keys(paths)).toHaveLength(24);
   expect(paths["/iso20022"].post).toHaveProperty(["requestBody", "content", "application/xml"]);
   expect(paths["/iso20022"].post).toHaveProperty("responses.429.headers.retry-after");
   const contract = await loadContract(it.base);
   for (const path in paths)
     for (const method in paths[path])
-      for (const [status, { content }] of Object.entries<{ content: object }>(paths[path][method].responses))
+      for (const [status, { content = {} }] of Object.entries<{ content: object }>(paths[path][method].responses))
         for (const type of Object.keys(content))
           expect(() => contract(method, path, Number(status), type)("null")).toThrow("violates its schema");
 });
@@ -61,7 +61,7 @@ test("invalid parameters are named, and execute nothing", async () => {
     });
   }
   expect(await (await it.post(writeFile(), asSender, "?dryrun")).json()).toMatchObject({
-    detail: "nothing was executed: the only parameter here is `dry-run`, alone or `true`",
+    detail: "nothing was executed: the only parameters here are `wait` and `dry-run`, alone or `true`",
   });
   expect((await it.post(writeFile(), { ...asSender, "x-atomicity": "all" })).status).toBe(400);
   expect((await it.post(writeFile(), asSender, "?dry-run&dry-run")).status).toBe(400);

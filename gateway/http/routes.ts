@@ -2,6 +2,7 @@
  * The gateway's API. Fastify routes and validates requests. Bodies bypass its parsers and serializers: a file or a
  * report can have 200,000 payments, and must be processed in time slices and with backpressure.
  */
+
 import type { RequestListener } from "node:http";
 import swagger from "@fastify/swagger";
 import {
@@ -14,11 +15,19 @@ import {
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from "fastify-type-provider-zod";
 import type { Logger } from "pino";
 import { checkHostAndOrigin } from "../../lib/net/host-origin-check.ts";
-import { authenticateCaller, type Caller, certificateOf, EXPIRED } from "../api/authentication.ts";
+import {
+  authenticateCaller,
+  authenticateOfficer,
+  type Caller,
+  certificateOf,
+  EXPIRED,
+  type Officer,
+} from "../api/authentication.ts";
 import { answerFailure } from "../api/documents.ts";
 import { Exchange } from "../api/exchange.ts";
 import type { ApiContext } from "../api/handler-context.ts";
-import { getFileStatus, getPaymentStatus, runStatusQuery } from "../api/status-query-handlers.ts";
+import { getTransferStatus } from "../api/pacs028-handler.ts";
+import { getFileStatus, runStatusQuery } from "../api/status-query-handlers.ts";
 import { runAsInstitution } from "../runtime/fair-cpu-scheduler.ts";
 import {
   type HttpResponse,
@@ -30,17 +39,36 @@ import {
   wantsXml,
 } from "../runtime/http-responses.ts";
 import { getAccountsResponse } from "./account-balances-handler.ts";
+import { decideHold, getDecision, getParticipants, listHolds, listVerdicts } from "./desk-handlers.ts";
+import * as desk from "./desk-schemas.ts";
 import { serveFeed } from "./feed-handler.ts";
+import { getNettedProof } from "./netted-proof-handler.ts";
 import { OPENAPI_OPTIONS } from "./openapi.ts";
 import { getInstitutionsResponse } from "./participant-directory-handler.ts";
+import { getPendingResponse } from "./pending-payments-handler.ts";
 import { PROBES } from "./probes.ts";
 import * as schemas from "./schemas.ts";
+import { serveStatement } from "./statement-handler.ts";
 import { handleFileUpload, withConnectionClose } from "./upload.ts";
 
 const INVALID_PATH = problem(400, "the path is not valid");
 
 /** Returns the request listener of the client port. `stopping` returns the signal that ends long polls and streams. */
 export async function createRouter(context: ApiContext, stopping: () => AbortSignal): Promise<RequestListener> {
+  return (await createApp(context, stopping)).routing;
+}
+
+/** Returns the OpenAPI document that every gateway serves, as JSON. */
+export async function describeApi(): Promise<string> {
+  // Routes use their gateway only when they are called.
+  const app = await createApp({ gateway: { config: {} } } as ApiContext, () => AbortSignal.abort());
+  return JSON.stringify(app.swagger());
+}
+
+async function createApp(
+  context: ApiContext,
+  stopping: () => AbortSignal,
+): Promise<Pick<FastifyInstance, "routing" | "swagger">> {
   const { gateway, log } = context;
   const app = fastify({
     exposeHeadRoutes: false,
@@ -83,8 +111,9 @@ export async function createRouter(context: ApiContext, stopping: () => AbortSig
     return send(reply, { status: 200, type: "application/json", body: document });
   });
   await app.register(async (scope) => addInstitutionRoutes(scope, context, stopping));
+  await app.register(async (scope) => addDeskRoutes(scope, context));
   await app.ready();
-  return app.routing;
+  return app;
 }
 
 /** Returns the response, or undefined if it has streamed one itself. */
@@ -118,6 +147,7 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
       isDryRun: query["dry-run"] !== undefined,
       atomic: raw.headers["x-atomicity"] === "message",
       xml: !wantsJson(raw),
+      waitMs: Math.ceil(1000 * (query.wait ?? 0)),
     };
     return serve(reply, (exchange) => handleFileUpload(exchange, raw, options));
   });
@@ -127,15 +157,25 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
     ),
   );
   app.get("/payments/:uetr", { schema: schemas.getPayment }, ({ params, raw }, reply) =>
-    serve(reply, (exchange) => runStatusQuery(exchange, wantsXml(raw), (query) => getPaymentStatus(query, params))),
+    serve(reply, (exchange) => runStatusQuery(exchange, wantsXml(raw), (query) => getTransferStatus(query, params))),
+  );
+  app.get("/payments/:uetr/netting-proof", { schema: schemas.getNettedProof }, ({ params }, reply) =>
+    serve(reply, (exchange) => getNettedProof(exchange, params.uetr)),
   );
   app.get("/accounts", { schema: schemas.listAccounts }, (_, reply) =>
     serve(reply, ({ caller }) => getAccountsResponse(gateway, caller.index)),
   );
+  app.get("/pending", { schema: schemas.listPending }, ({ query }, reply) =>
+    serve(reply, (exchange) => getPendingResponse(exchange, query)),
+  );
+  for (const document of ["statement", "report", "notifications"] as const)
+    app.get(`/accounts/:currency/${document}`, { schema: schemas.statements[document] }, ({ params, query }, reply) =>
+      serve(reply, (exchange) => serveStatement(exchange, { ...params, ...query, document }, reply.raw)),
+    );
   app.get("/institutions", { schema: schemas.listInstitutions }, (_, reply) =>
     serve(reply, () => getInstitutionsResponse(gateway.directory())),
   );
-  for (const name of ["feed", "reports"] as const)
+  for (const name of ["feed", "reports", "requests", "netting"] as const)
     app.get(`/institutions/:bic/${name}`, { schema: schemas.feeds[name] }, ({ query }, reply) =>
       serve(reply, (exchange) =>
         // A share of its own, so that a bank's feeds do not delay its new files.
@@ -144,6 +184,38 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
         ),
       ),
     );
+}
+
+function addDeskRoutes(scope: FastifyInstance, context: ApiContext): void {
+  const app = scope.withTypeProvider<ZodTypeProvider>();
+  const serve = (reply: FastifyReply, handle: Handler) => void runHandler(context, reply, handle);
+  scope.decorateRequest("caller", null);
+  scope.addHook("onRequest", (request, reply, done) => {
+    const { socket, headers } = request.raw;
+    const caller = authenticateOfficer(context.gateway, certificateOf(socket), headers["x-institution"]);
+    if (caller === EXPIRED) reply.raw.setHeader("connection", "close");
+    if (caller.kind === "refused") return send(reply, problem(caller.status, caller.reason));
+    // An officer's browser would present the certificate for any page that posts here.
+    if (headers.origin !== undefined) return send(reply, problem(403, "web pages cannot act for a desk"));
+    request.setDecorator("caller", caller);
+    done();
+  });
+  app.get("/desk/holds", { schema: desk.listHolds }, ({ query }, reply) =>
+    serve(reply, (exchange) => listHolds(exchange, query)),
+  );
+  app.get("/desk/holds/:id/decision", { schema: desk.getDecision }, ({ params }, reply) =>
+    serve(reply, (exchange) => getDecision(exchange, params.id)),
+  );
+  for (const action of ["release", "reject"] as const)
+    app.post(`/desk/holds/:id/${action}`, { schema: desk.decide[action] }, (request, reply) =>
+      serve(reply, (exchange) =>
+        decideHold(exchange, request.params.id, action, request.getDecorator<Officer>("caller").officer),
+      ),
+    );
+  app.get("/desk/verdicts", { schema: desk.listVerdicts }, ({ query }, reply) =>
+    serve(reply, (exchange) => listVerdicts(exchange, query)),
+  );
+  app.get("/desk/participants", { schema: desk.getParticipants }, (_, reply) => serve(reply, getParticipants));
 }
 
 /** Runs a handler on the caller's share of CPU time, and holds its reserved capacity until the response is read. */

@@ -1,5 +1,6 @@
 /** Parameters and responses of every operation. They validate requests and generate the OpenAPI document. */
 import { z } from "zod";
+import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 
 const text = (description: string) => z.string().describe(description);
 const time = z.string().meta({ format: "date-time" });
@@ -10,21 +11,70 @@ const amount = z
 const heights = z.array(z.int()).describe("Heights of the blocks that executed the payments");
 const reason = z.object({ code: text("ExternalStatusReason1Code"), message: z.string() }).meta({ id: "Reason" });
 const status = z
-  .enum(["ACTC", "ACSP", "ACSC", "PART", "RJCT"])
-  .describe("ACTC accepted, ACSP ordered, ACSC settled, PART partly rejected, RJCT rejected");
+  .enum(["ACTC", "ACSP", "PDNG", "ACSC", "PART", "RJCT"])
+  .describe(
+    "ACTC accepted, ACSP ordered, PDNG held, queued or scheduled, ACSC settled, PART partly rejected, RJCT rejected",
+  );
+
+const type = text("The message reported on, such as pacs.004; absent for pacs.008").optional();
 
 const problem = z.object({ status: z.int(), detail: z.string() }).meta({ id: "Problem", description: "RFC 9457" });
 const cursorGone = problem
   .extend({ from: text("Cursor to resume from"), restoredHeight: z.int().optional() })
   .meta({ id: "CursorGone" });
 
+const date = z.string().regex(/^\d{4}-\d\d-\d\d$/);
+const waiting = z.object({
+  waitsFor: z
+    .enum(["decision", "funds", "date", "review"])
+    .describe("Held for the creditor's bank, queued, scheduled, or held for the sender's compliance desk"),
+  deadline: time.optional().describe("Block time at which it is rejected or, if it is scheduled, executed"),
+});
+const pendingId = text("Names an attempt that is or was pending");
+const progress = {
+  settlementDate: date.optional().describe("Business date on which it was booked"),
+  pendingId: pendingId.optional(),
+  pending: waiting.optional(),
+};
+const timeline = z
+  .array(
+    z
+      .object({
+        event: z.enum(["received", "held", "queued", "scheduled", "under-review", "settled", "delivered", "rejected"]),
+        height: z.int().optional(),
+        time: time.optional(),
+      })
+      .meta({ id: "TimelineStep" }),
+  )
+  .describe("Steps of one payment, as far as this gateway knows them");
+
+export const pendingPayment = waiting
+  .extend({
+    pendingId,
+    type: text("customer-transfer, institution-transfer or return"),
+    uetr: text("Its key for /payments: the UETR of a pacs.008, else derived from its references"),
+    from: text("BIC"),
+    to: text("BIC"),
+    amount,
+    currency: text("ISO 4217"),
+    urgent: z.boolean(),
+    since: time,
+    requestId: text("For a held payment: the OrgnlMsgId with which the creditor's bank decides it").optional(),
+  })
+  .meta({ id: "PendingPayment" });
+
+const cancellation = z.object({ messageId: z.string(), status: z.literal("CNCL") }).meta({ id: "Cancellation" });
+
 const paymentStatus = z
   .object({
     instructionId: z.string().optional(),
     endToEndId: z.string().optional(),
     transactionId: z.string().optional(),
-    uetr: z.string().optional(),
+    uetr: text("The key in the ledger: the UETR of a pacs.008, else derived").optional(),
+    statedUetr: text("The UETR in a document other than pacs.008").optional(),
+    note: text("What could not be checked").optional(),
     status: status.exclude(["PART"]),
+    ...progress,
     reason: reason.optional(),
   })
   .meta({ id: "PaymentStatus" });
@@ -32,6 +82,7 @@ const paymentStatus = z
 const statusReport = z
   .object({
     messageId: text("MsgId of the file; absent if it could not be read").optional(),
+    type,
     status,
     time,
     reasons: z.array(reason).describe("Why the whole file was rejected"),
@@ -39,13 +90,17 @@ const statusReport = z
     payments: z.array(paymentStatus),
     uetr: text("Present in a report on one payment").optional(),
     heights: heights.optional(),
+    timeline: timeline.optional(),
   })
   .meta({ id: "StatusReport" });
 
 const ledgerStatus = z
   .object({
     uetr: text("Absent if a pacs.028 did not name it").optional(),
-    status: status.extract(["ACSC", "RJCT"]),
+    type,
+    status: status.extract(["PDNG", "ACSC", "RJCT"]),
+    ...progress,
+    timeline: timeline.optional(),
     reason: reason.optional(),
     heights,
     from: text("BIC of the sender").optional(),
@@ -55,18 +110,25 @@ const ledgerStatus = z
 const account = z
   .object({
     currency: text("ISO 4217"),
+    name: text("Absent for the main account in the currency").optional(),
+    iban: z.string().optional(),
+    businessDate: date,
     balance: amount,
     debitCap: amount,
+    held: amount,
     available: amount,
+    queued: amount,
+    queuedPayments: z.int(),
     paymentLimit: amount.nullable(),
     dayLimit: amount.nullable(),
     paidToday: amount,
   })
-  .meta({ id: "Account" });
+  .meta({ id: "Account", description: "`available` is `balance` plus `debitCap` minus `held`" });
 
 const institution = z
   .object({
     bic: z.string(),
+    lei: z.string().optional(),
     currencies: z.array(z.string()),
     suspended: z.boolean(),
     reachableParties: z.array(z.string()),
@@ -77,16 +139,17 @@ const feedEntry = z
   .object({
     cursor: text("Pass it as `from` to continue after this entry, at any gateway"),
     kind: z
-      .enum(["pacs.008", "pacs.002", "delayed", "erased"])
+      .enum(ENTRY_KINDS)
       .describe(
-        "`delayed`: the content waits for a residency zone; read this entry again later. `erased`: it is no longer kept",
+        "`request`: the pacs.008 of a held payment. `outcome`: its final pacs.002. `batch`: several messages under the root `Batch`. `delayed`: the content waits for a residency zone; read this entry again later. `erased`: it is no longer kept",
       ),
     height: z.int(),
     position: z.int().describe("Orders the entries of a block"),
     name: text("Name and version of the XML, such as pacs.008.001.08"),
     messageId: text("MsgId of the XML"),
     from: text("BIC of the instructing institution"),
-    settled: time,
+    settled: time.describe("Time of the block"),
+    deadline: time.optional().describe("When a request times out"),
     uetrs: z.array(z.string()),
     xml: z.string(),
   })
@@ -105,7 +168,11 @@ const JSON_TYPE = "application/json";
 const PROBLEM_TYPE = "application/problem+json";
 
 /** Describes a response by the schema of each media type and the description of each header. */
-function describeResponse(description: string, bodies: Record<string, z.ZodType>, headers?: Record<string, string>) {
+export function describeResponse(
+  description: string,
+  bodies: Record<string, z.ZodType>,
+  headers?: Record<string, string>,
+) {
   return {
     description,
     content: mapValues(bodies, (schema) => ({ schema })),
@@ -115,8 +182,10 @@ function describeResponse(description: string, bodies: Record<string, z.ZodType>
 
 const mapValues = <From, To>(record: Record<string, From>, convert: (value: From) => To) =>
   Object.fromEntries(Object.entries(record).map(([key, value]) => [key, convert(value)]));
-const describeProblem = (description: string, headers?: Record<string, string>) =>
+export const describeProblem = (description: string, headers?: Record<string, string>) =>
   describeResponse(description, { [PROBLEM_TYPE]: problem }, headers);
+const describeEmpty = (description: string, headers: Record<string, string>) =>
+  Object.assign(z.null().describe(description), { headers: describeResponse(description, {}, headers).headers });
 const describeText = (description: string) => describeResponse(description, { "text/plain": z.string() });
 
 const xml = { "application/xml": text("An ISO 20022 document") };
@@ -135,7 +204,7 @@ const errors = {
   401: describeProblem("The request does not identify one institution"),
   503: describeProblem("Temporarily unavailable; retry here or at another gateway", retryAfter),
 };
-const lookupErrors = {
+export const lookupErrors = {
   ...errors,
   400: describeProblem("A parameter is invalid"),
   404: describeProblem("Not found among the caller's records"),
@@ -155,22 +224,30 @@ export const submitFile = {
   querystring: z.strictObject(
     {
       "dry-run": z.enum(["", "true"]).optional().describe("Check the file as if it were sent, and make no payment"),
+      wait: z.coerce.number().min(0).max(30).optional().describe("Seconds to wait for the outcome, also of a hold"),
     },
-    "the only parameter here is `dry-run`, alone or `true`",
+    "the only parameters here are `wait` and `dry-run`, alone or `true`",
   ),
   headers: z.object({
     "x-atomicity": z.enum(["payment", "message"]).optional().describe("`message`: settle all payments or none"),
   }),
   response: {
     ...lookupErrors,
-    200: describeResponse("The pacs.002 for a pacs.028 or a dry run", paymentReport, repeated),
+    200: describeResponse(
+      "The pacs.002 for a pacs.028, a decision, `wait` or a dry run; the camt.029 of a cancellation",
+      { ...xml, [JSON_TYPE]: z.union([statusReport, ledgerStatus, cancellation]) },
+      repeated,
+    ),
     202: describeResponse("Accepted: pacs.002 ACTC or PART", fileReport, {
       ...repeated,
       location: "Path of the file's status",
       "x-message-id": "MsgId of the file, percent-encoded",
     }),
     400: describeResponse("The request is invalid; admi.002 for a pacs.028", rejection),
-    404: describeResponse("admi.002: the pacs.028 refers to an unknown payment or file", rejection),
+    404: describeResponse(
+      "admi.002: the pacs.028 or pacs.002 refers to an unknown payment, file or request",
+      rejection,
+    ),
     410: describeResponse("admi.002: whether the subject of the pacs.028 has settled is no longer known", rejection),
     415: describeProblem("The body is not uncompressed XML"),
     422: describeResponse("pacs.002 RJCT; admi.002 if not a payment order", { ...fileReport, ...rejection }, repeated),
@@ -191,13 +268,79 @@ export const getPayment = {
   response: { ...statusErrors, 200: describeResponse("pacs.002", paymentReport) },
 };
 
+export const getNettedProof = {
+  operationId: "getNettedProof",
+  summary: "Proof that a netted payment of the caller was in a settled cycle",
+  params: getPayment.params,
+  response: {
+    ...statusErrors,
+    200: describeResponse("The file for `swarm netting verify`", { [JSON_TYPE]: z.looseObject({}) }),
+  },
+};
+
 export const listAccounts = {
   operationId: "listAccounts",
-  summary: "The caller's balances and limits after the newest block, and what was paid today (UTC)",
+  summary: "The caller's balances and limits after the newest block, and what was paid on the business day",
   response: {
     ...errors,
     200: describeResponse("Accounts", { [JSON_TYPE]: z.object({ height: z.int(), time, accounts: z.array(account) }) }),
   },
+};
+
+export const listPending = {
+  operationId: "listPendingPayments",
+  summary: "Pending payments that the caller has sent or has to decide, oldest first",
+  querystring: z.object({
+    after: z.string().max(200).default("").describe("`next` of the previous page"),
+    limit: z.coerce.number().int().min(1).max(1000).default(100),
+  }),
+  response: {
+    ...lookupErrors,
+    200: describeResponse("One page", {
+      [JSON_TYPE]: z.object({ payments: z.array(pendingPayment), next: text("Absent on the last page").optional() }),
+    }),
+  },
+};
+
+const nextCursor = { "x-cursor": "Pass it as `from` for the notifications that follow" };
+const describeStatement = <Query extends z.ZodRawShape>(
+  operationId: string,
+  summary: string,
+  query: Query,
+  more = {},
+) => ({
+  operationId,
+  summary,
+  params: z.object({ currency: text("ISO 4217") }),
+  // Strict, so that a misspelt parameter does not return another account's or day's document.
+  querystring: z.strictObject({
+    account: text("Name of the account; default: the main one").optional(),
+    details: flag("`false` leaves out personal data, and all references but the UETR"),
+    ...query,
+  }),
+  response: {
+    ...lookupErrors,
+    200: describeResponse("The document, streamed. It is complete only with its closing tag", xml, nextCursor),
+    410: describeProblem("The blocks are not kept, or the cursor is of another chain"),
+    501: describeProblem("The site has no archive"),
+    ...more,
+  },
+});
+
+export const statements = {
+  statement: describeStatement(
+    "getStatement",
+    "camt.053: an account's bookings and balances of a closed business day",
+    { date: z.iso.date().optional().describe("Business date; default: the newest that has closed") },
+    { 409: describeProblem("The day has not closed yet") },
+  ),
+  report: describeStatement("getIntradayReport", "camt.052: the open business day, as far as it is archived", {}),
+  notifications: describeStatement(
+    "getNotifications",
+    "camt.054: an account's next bookings",
+    { from: text("Cursor to continue after; default: the start of the open day").optional() },
+    { 204: describeEmpty("No bookings up to the cursor", nextCursor) },
+  ),
 };
 
 export const listInstitutions = {
@@ -221,7 +364,9 @@ const feed = {
 
 export const feeds = {
   feed: { ...feed, operationId: "readFeed", summary: "Settled payments to the institution, as pacs.008" },
-  reports: { ...feed, operationId: "readReports", summary: "Final pacs.002 of what the institution sent" },
+  reports: { ...feed, operationId: "readReports", summary: "Reports on what the institution sent or decided" },
+  netting: { ...feed, operationId: "readNetting", summary: "Deliveries and final reports of netted payments" },
+  requests: { ...feed, operationId: "readRequests", summary: "Held payments that wait for the institution's pacs.002" },
 };
 
 function describePublic(operationId: string, summary: string, response: object) {

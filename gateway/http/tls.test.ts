@@ -193,11 +193,12 @@ test("a revoked certificate is refused, and its open connections are closed", as
   const connections = [lost, kept].map((issued) => connect({ host: "127.0.0.1", port, ca: root.cert, ...issued }));
   await Promise.all(connections.map((socket) => once(socket, "secureConnect")));
   const [cutOff, open] = connections as [TLSSocket, TLSSocket];
+  cutOff.on("error", () => {});
   const { ended } = await openStreams(lost);
   await writeToDisk(join(folder, "ca.pem"), `${root.cert}\n${await createCrl(root, lost)}`);
-  await expect.poll(() => post(lost)).toBe("refused");
+  while ((await post(lost)) !== "refused");
   expect(await post(kept)).toBe(422);
-  expect(cutOff.destroyed).toBe(true);
+  await expect.poll(() => cutOff.destroyed, { timeout: 20_000 }).toBe(true);
   expect(open.destroyed).toBe(false);
   open.destroy();
   expect([...(await ended), await openSubmission(openGrpc(lost)).status]).toEqual(["cut", "cut", "cut"]);

@@ -15,8 +15,17 @@ export interface Participants {
   agent(name: string): number | undefined;
   /** Codes of the clearing systems in which agents have numbers, such as `USABA`. */
   readonly clearingSystems: readonly string[];
-  /** Returns the index of an institution's settlement account in a currency. */
-  account(institution: number, currency: string): number | undefined;
+  /** Returns the index of an institution's settlement account in a currency; by default of its main one. */
+  account(institution: number, currency: string, nameOrIban?: string): number | undefined;
+  /** Returns the currencies of an institution's accounts, oldest account first. */
+  currencies(institution: number): readonly string[];
+}
+
+/** Indexes of the accounts to debit and to credit, and their alphabetic currency. */
+export interface Route {
+  readonly debtor: number;
+  readonly creditor: number;
+  readonly currency: string;
 }
 
 const wrongAgent = (agent: string, message: string): Finding => ({
@@ -27,14 +36,15 @@ const wrongAgent = (agent: string, message: string): Finding => ({
 
 /**
  * Returns the indexes of the accounts to debit and to credit, or the payment's fault. They are the same account if both
- * agents are behind one institution. `sender` is the authenticated institution, `currency` an alphabetic code.
+ * agents are behind one institution. `sender` is the authenticated institution, `wanted` an alphabetic currency code.
+ * A notice has none, and takes the first in which both have an account.
  */
 export function routePayment(
   participants: Participants,
   sender: number | undefined,
   { instructingAgent, instructedAgent, debtorAgent, creditorAgent }: Transaction,
-  currency: string,
-): { readonly debtor: number; readonly creditor: number } | Finding {
+  wanted: string | undefined,
+): Route | Finding {
   const institutionOf = (agent: string | undefined) => (agent === undefined ? undefined : participants.agent(agent));
   const isOtherParticipant = (agent: string | undefined) => (institutionOf(agent) ?? sender) !== sender;
   if (sender === undefined) return wrongAgent("InstgAgt", "the sender is not a participant");
@@ -51,8 +61,11 @@ export function routePayment(
   if (payee === sender && isOtherParticipant(creditorAgent))
     return wrongAgent("InstdAgt", "the sender instructs itself to pay another participant");
 
+  const isShared = (code: string) => [sender, payee].every((one) => participants.account(one, code) !== undefined);
+  const currency = wanted ?? participants.currencies(sender).find(isShared);
+  if (currency === undefined) return wrongAgent("InstdAgt", "sender and receiver have no currency in common");
   const [debtor, creditor] = [participants.account(sender, currency), participants.account(payee, currency)];
-  if (debtor !== undefined && creditor !== undefined) return { debtor, creditor };
+  if (debtor !== undefined && creditor !== undefined) return { debtor, creditor, currency };
   const message = `the ${debtor === undefined ? "sender" : "receiver"} has no settlement account in ${currency}`;
   return { code: "AM03", element: "IntrBkSttlmAmt/@Ccy", message };
 }

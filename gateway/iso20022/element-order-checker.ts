@@ -46,6 +46,11 @@ export class ChildOrderChecker {
     return undefined;
   }
 
+  /** True if the parent's newest child has the same name as the one before. */
+  isRepeated(depth: number): boolean {
+    return this.times[depth]! > 1;
+  }
+
   /** Checks an element of another namespace, of which one is allowed; false for any further one. */
   checkForeignChild(depth: number): boolean {
     const isFirst = this.last[depth] === -1;

@@ -41,7 +41,8 @@ export function parseDateTime(text: string): number | undefined {
 
 const HOUR_MS = 3_600_000;
 
-function dayAt(time: number): number {
+/** Returns the UTC date, yyyymmdd, of ms since the Unix epoch. */
+export function dayAt(time: number): number {
   const date = new Date(time);
   return date.getUTCFullYear() * 10_000 + (date.getUTCMonth() + 1) * 100 + date.getUTCDate();
 }

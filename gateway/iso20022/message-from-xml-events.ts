@@ -3,26 +3,19 @@ import { hash } from "node:crypto";
 import { type SaxesAttributeNS, SaxesParser, type SaxesTagNS } from "saxes";
 import { ChildOrderChecker } from "./element-order-checker.ts";
 import { escapeXml } from "./escape.ts";
+import type { Part } from "./field-mapping.ts";
 import { agentName, normalizeBic } from "./field-validation.ts";
 import { type Binding, createForeignElement, type ForeignElement, XSI } from "./foreign-elements.ts";
 import { isIban } from "./iban.ts";
 import { isoNamespaceOf } from "./market-profiles.ts";
+import { type MessageType, messageTypeOf } from "./message-table.ts";
 import { isFinerThan } from "./money.ts";
-import {
-  type CreditTransfer,
-  emptyGroup,
-  emptyTransaction,
-  type GroupHeader,
-  type Header,
-  messageNameOf,
-  type Transaction,
-  type Version,
-} from "./pacs008-types.ts";
-import { withoutPlaceholder } from "./payment-keys.ts";
-import { debtorAgentIn } from "./private-fields.ts";
+import { emptyGroup, emptyTransaction, type Header, type Transaction, type Version } from "./pacs008-types.ts";
+import { concludeReading, type ParseResult } from "./parse-result.ts";
+import { subjectOf, withoutPlaceholder } from "./payment-keys.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
 import { collapse } from "./schema/simple-type-validation.ts";
-import { type Element, type Part, treeOf, UNKNOWN } from "./schema-element-tree.ts";
+import { type Element, treeOf, UNKNOWN } from "./schema-element-tree.ts";
 import { MAX_DETAILS, XmlBuffer } from "./xml-buffer.ts";
 
 /** Deeper than any ISO 20022 message, supplementary data included. */
@@ -40,33 +33,15 @@ const MAX_BINDINGS = 64;
 const STOP = new Error("the document is refused");
 
 const NAMESPACE = /^urn:iso:std:iso:20022:tech:xsd:([a-z]{4}\.\d{3}\.\d{3}\.\d{2})$/;
-/** References that are needed to answer a message of another kind. */
-const REFERENCES = new Set(["MsgId", "OrgnlMsgId", "OrgnlUETR", "OrgnlTxId", "OrgnlEndToEndId", "OrgnlInstrId"]);
+/** Longest XML of the group that is kept, in UTF-16 units: each transaction's private payload repeats it. */
+const MAX_GROUP_DETAILS = 16 * 1024;
+
+export type { ParseResult };
 
 export interface ParseLimits {
   readonly maxBytes: number;
   readonly maxTransactions: number;
 }
-
-/** The outcome of parsing. A refusal keeps what was read of the group header, for the answer. */
-export type ParseResult =
-  | { readonly kind: "parsed"; readonly transfer: CreditTransfer }
-  | {
-      readonly kind: "refused";
-      readonly finding: Finding;
-      readonly version: Version | undefined;
-      readonly group: GroupHeader;
-    }
-  /**
-   * Another message, e.g. `pacs.004.001.10`, with the references found in it by element name. One to an original message
-   * or payment is empty when there are several, and so is `TxInf`. `DbtrAgt` is named as in `Transaction`.
-   */
-  | {
-      readonly kind: "other";
-      readonly name: string;
-      readonly references: ReadonlyMap<string, string>;
-      readonly sender: Header["sender"];
-    };
 
 /** Handles the parser's events for one document. This is a class because every tag calls back into shared state. */
 export class Reader {
@@ -80,10 +55,9 @@ export class Reader {
   private scope = 0;
   private namespace = "";
   private version: Version | undefined;
-  /** Message name of a document that is not pacs.008. */
-  private other: string | undefined;
+  /** Undefined for a message that is not in the table. */
+  private type: MessageType | undefined;
   private documents = 0;
-  private readonly references = new Map<string, string>();
   private text = "";
   /** True when the current tag has attributes. */
   private hasAttributes = false;
@@ -93,7 +67,7 @@ export class Reader {
   private foreign: ForeignElement | undefined;
   private foreignDepth = 0;
   private readonly kept = new XmlBuffer();
-  private part: Part | "group" | undefined;
+  private part: Part | undefined;
   /** Depth of the element whose XML is being kept; 0 when none is. */
   private partDepth = 0;
   private currency = "";
@@ -106,6 +80,7 @@ export class Reader {
     messageId: undefined,
     sender: undefined,
     messageDefinition: undefined,
+    creationTime: undefined,
     copy: undefined,
   };
   private readonly group = emptyGroup();
@@ -164,21 +139,20 @@ export class Reader {
 
   finish(): ParseResult {
     if (this.open) this.advance(() => this.sax.close());
-    const { version, header, group, transactions, groupFindings: findings, references } = this;
-    if (this.open && this.other !== undefined)
-      return { kind: "other", name: this.other, references, sender: header.sender };
-    if (version === undefined) this.refuse("FF01", "", "there is no pacs.008 Document in the file");
-    else if ((header.messageDefinition ?? messageNameOf(version)) !== messageNameOf(version))
+    const { version, header, group, transactions, groupFindings: findings } = this;
+    if (version === undefined) {
+      this.refuse("FF01", "", "there is no ISO 20022 Document in the file");
+      return { kind: "refused", finding: this.finding!, version, group };
+    }
+    if ((header.messageDefinition ?? version) !== version)
       this.refuse(
         "FF01",
         "AppHdr/MsgDefIdr",
         "the business application header names another message than the document",
       );
-    if (this.finding !== undefined || version === undefined)
-      return { kind: "refused", finding: this.finding!, version, group };
     if (group.messageId === "NONREF") this.nameByHeader();
     const content = hash("sha256", this.identities);
-    return { kind: "parsed", transfer: { version, header, group, transactions, content, findings } };
+    return concludeReading(this.type, { version, header, group, transactions, content, findings }, this.finding);
   }
 
   /** T2 writes `NONREF` into every group header, and identifies a message by its business application header. */
@@ -225,22 +199,28 @@ export class Reader {
 
   /** Handles an element of the envelope, the header's root, or the document's root. */
   private openEnvelopeElement(tag: SaxesTagNS, depth: number): void {
-    if (tag.local === "AppHdr") return this.enterScope(tag.uri, depth);
+    if (tag.local === "AppHdr") return this.enterScope(tag, depth);
     if (tag.local !== "Document") return;
     const namespace = isoNamespaceOf(tag.uri);
     const name = NAMESPACE.exec(namespace)?.[1];
     if (++this.documents > 1) return this.refuse("FF01", "Document", "there is more than one document in the file");
-    if (name === undefined || name.startsWith("pacs.008.")) {
-      if (name === undefined || treeOf(namespace) === undefined)
-        return this.refuse("FF01", "Document", "the document is not a pacs.008.001 of version 02 to 13");
-      this.version = Number(name.slice(-2));
-    } else this.other = name;
-    this.enterScope(tag.uri, depth);
+    if (name === undefined) return this.refuse("FF01", "Document", "the namespace is not that of an ISO 20022 message");
+    this.version = name;
+    this.type = messageTypeOf(name);
+    if (this.type !== undefined && treeOf(namespace) === undefined)
+      return this.refuse(
+        "FF01",
+        "Document",
+        `${this.type.kind}.001 is read in versions ${this.type.versions.join(", ")}`,
+      );
+    this.enterScope(tag, depth);
   }
 
-  private enterScope(namespace: string, depth: number): void {
-    const tree = treeOf(isoNamespaceOf(namespace));
-    if (tree === undefined && this.other === undefined) return;
+  private enterScope({ uri: namespace, local }: SaxesTagNS, depth: number): void {
+    const found = treeOf(isoNamespaceOf(namespace));
+    // A header in a message's namespace must not add transactions to the document.
+    const tree = found?.name === local ? found : undefined;
+    if (tree === undefined && local === "AppHdr") return;
     this.scope = depth;
     this.namespace = namespace;
     this.elements[depth] = tree ?? UNKNOWN;
@@ -268,12 +248,14 @@ export class Reader {
   }
 
   private enter(role: Element["use"]["role"]): void {
-    if (role === "group-payment-type") {
-      this.part = "group";
-      this.partDepth = this.depth;
-    } else if (role === "transaction") {
-      if (this.transactions.length >= this.limits.maxTransactions)
-        return this.refuse("AM18", "CdtTrfTxInf", `the file has more than ${this.limits.maxTransactions} payments`);
+    if (role === "group-payment-type" || role === "group-details") this.partDepth = this.depth;
+    else if (role === "unsupported") this.addFinding("AG03", this.depth, "the element is not supported here");
+    else if (role === "single" && this.siblings.isRepeated(this.depth - 1))
+      this.addFinding("AG03", this.depth, "only one such element is supported here");
+    else if (role === "transaction") {
+      const max = Math.min(this.limits.maxTransactions, this.type?.maxTransactions ?? Number.POSITIVE_INFINITY);
+      if (this.transactions.length >= max)
+        return this.refuse("AM18", this.names[this.depth]!, `the file has more transactions than ${max}`);
       this.transaction = emptyTransaction();
       this.transactions.push(this.transaction);
       this.kept.begin();
@@ -319,7 +301,7 @@ export class Reader {
     else if (element.content.value !== undefined) this.storeValue(element, depth);
     else this.checkComplete(element, depth);
     if (this.partDepth > 0) this.kept.push(element.end);
-    if (depth === this.partDepth) this.endPart();
+    if (depth === this.partDepth) this.endPart(element, depth);
     if (element.use.role === "transaction") this.endTransaction(depth);
     if (depth === this.scope) this.scope = 0;
     this.text = "";
@@ -359,13 +341,13 @@ export class Reader {
     // The element is closed, but text after its last child is still its own.
     if (!isSpace(this.text)) this.addFinding("CH17", depth, "text is not admitted between elements");
     const missing = this.siblings.missing(element, depth);
-    if (missing === undefined) return;
+    if (missing === undefined || element.use.role === "signature") return;
     if (!element.content.isChoice) return this.addFinding("CH21", depth, "the element is missing", `/${missing}`);
     const names = element.content.inOrder.map(({ name }) => name).join(", ");
     this.addFinding("CH21", depth, `one of ${names} is missing`);
   }
 
-  /** Reads fields of headers without a known schema, and references of other messages. */
+  /** Reads fields of headers without a known schema, and the id of a message that is not in the table. */
   private storeReference(name: string, depth: number): void {
     if (this.names[depth - 1] === "AppHdr" && this.scope === 0) {
       if (name === "BizMsgIdr") this.header.messageId = this.text;
@@ -373,20 +355,8 @@ export class Reader {
       if (name === "CpyDplct") this.header.copy = collapse(this.text);
     } else if (name === "BICFI" && this.names[depth - 3] === "Fr" && this.names[depth - 4] === "AppHdr") {
       this.header.sender = collapse(this.text);
-    } else if (this.other !== undefined) this.storeOtherReference(name, depth);
-  }
-
-  private storeOtherReference(name: string, depth: number): void {
-    const { references, names, text } = this;
-    if (name === "TxInf") references.set(name, references.has(name) ? "" : "one");
-    if (text.length > (name === "OrgnlUETR" ? 36 : 35)) return;
-    if (name === "BICFI" && names[depth - 2] === "DbtrAgt") references.set("DbtrAgt", text);
-    if (name === "Cd" && names[depth - 1] === "ClrSysId") this.clearingSystem = text;
-    if (name === "MmbId" && names[depth - 3] === "DbtrAgt" && !references.has("DbtrAgt"))
-      references.set("DbtrAgt", `${this.clearingSystem}/${text}`);
-    if (!REFERENCES.has(name)) return;
-    const first = references.get(name) ?? text;
-    references.set(name, first === text || name === "MsgId" ? first : "");
+    } else if (name === "MsgId" && this.scope > 0 && this.version !== undefined && this.type === undefined)
+      this.group.messageId ??= this.text;
   }
 
   /** Checks that text between elements is only white space. */
@@ -406,8 +376,9 @@ export class Reader {
     if (this.transaction !== undefined) {
       this.transaction.instructingAgent ??= this.group.instructingAgent;
       this.transaction.instructedAgent ??= this.group.instructedAgent;
-      this.transaction.debtorAgent ??= debtorAgentIn(this.transaction);
+      this.type?.complete?.(this.transaction, this.group, this.header);
       this.identities += identityOf(this.transaction);
+      if (this.type?.kind !== "pacs.008") this.identities += `${this.type?.kind}\0${subjectOf(this.transaction)}`;
     }
     if (this.identities.length > HASH_BATCH_LENGTH) this.identities = hash("sha256", this.identities);
     this.transaction = undefined;
@@ -448,17 +419,19 @@ export class Reader {
     this.foreign = undefined;
   }
 
-  private endPart(): void {
+  private endPart({ use }: Element, depth: number): void {
     this.partDepth = 0;
-    if (this.part !== "group") return;
-    this.group.paymentType = this.kept.drain();
-    this.part = undefined;
+    if (this.transaction !== undefined) return;
+    const field = use.role === "group-details" ? "details" : "paymentType";
+    const xml = (this.group[field] ?? "") + this.kept.drain();
+    if (xml.length <= MAX_GROUP_DETAILS) this.group[field] = xml;
+    else this.addFinding("CH16", depth, `the element is longer than ${MAX_GROUP_DETAILS} characters`);
   }
 
   /** Joins what was kept of a part. Called when another part begins or the payment ends. */
   private flushPart(): void {
     const { part, transaction } = this;
-    if (part === undefined || part === "group" || transaction === undefined) return;
+    if (part === undefined || transaction === undefined) return;
     transaction[part] += this.kept.drain();
     this.part = undefined;
   }

@@ -26,7 +26,7 @@ function prefixed(xml: string): string {
 
 test.each([2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13])("pacs.008.001 version %i is read", (version) => {
   const transfer = parsed(writeFile({ version }));
-  expect(transfer.version).toBe(version);
+  expect(transfer.version).toBe(`pacs.008.001.${String(version).padStart(2, "0")}`);
   expect(transfer.findings).toEqual([]);
   expect(transfer.group).toMatchObject({
     messageId: "FILE-1",
@@ -137,10 +137,10 @@ test.each([
   expect(refusal(document)).toMatchObject({ code: "FF01" });
 });
 
-test("another message type is reported with its name and references", () => {
+test("another message type is declined by its id", () => {
   const file =
-    "<Document xmlns='urn:iso:std:iso:20022:tech:xsd:pacs.004.001.10'><PmtRtr><GrpHdr><MsgId>R-1</MsgId></GrpHdr></PmtRtr></Document>";
-  expect(parse(file)).toEqual({ kind: "other", name: "pacs.004.001.10", references: new Map([["MsgId", "R-1"]]) });
+    "<Document xmlns='urn:iso:std:iso:20022:tech:xsd:pacs.007.001.10'><FIToFIPmtRvsl><GrpHdr><MsgId>R-1</MsgId></GrpHdr></FIToFIPmtRvsl></Document>";
+  expect(parse(file)).toMatchObject({ kind: "declined", reason: "NOTSUPPORTED", reference: "R-1" });
 });
 
 test("bytes that are invalid in their encoding are refused, at any position", () => {

@@ -1,5 +1,5 @@
 /**
- * Parses pacs.008 as a stream: bytes in, a typed message or the first fault out. Any namespace prefix is accepted, with
+ * Parses a document as a stream: bytes in, a typed message or the first fault out. Any namespace prefix is accepted, with
  * or without an envelope and a business application header. DTDs and entities other than XML's five are refused; size,
  * depth and count are bounded.
  */

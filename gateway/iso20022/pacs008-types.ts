@@ -1,8 +1,11 @@
-/** A pacs.008 as read: fields for what settlement needs, XML for everything else, which is delivered unchanged. */
+/**
+ * A document as read: fields for what settlement needs, XML for everything else, which is delivered unchanged. The
+ * names are those of pacs.008; each module of `messages/` maps its elements to them.
+ */
 import type { Finding } from "./reason-codes.ts";
 
-/** `pacs.008.001.NN`: 2 … 13. */
-export type Version = number;
+/** A message's name with its version, e.g. `pacs.008.001.08`. */
+export type Version = string;
 
 /** The fields of a business application header that matter here. */
 export interface Header {
@@ -11,12 +14,23 @@ export interface Header {
   /** `BizMsgIdr`. */
   messageId: string | undefined;
   messageDefinition: string | undefined;
+  creationTime: string | undefined;
   /** `COPY`, `CODU` or `DUPL`. */
   copy: string | undefined;
 }
 
+/** What a group or a transaction says about an earlier message. */
+interface OriginalMessage {
+  originalMessageId?: string | undefined;
+  /** `OrgnlMsgNmId`, which is free text. */
+  originalVersion?: string | undefined;
+  originalCreationTime?: string | undefined;
+  status?: string | undefined;
+  reasonCode?: string | undefined;
+}
+
 /** The group header, as written. */
-export interface GroupHeader {
+export interface GroupHeader extends OriginalMessage {
   /** `MsgId`; where that is `NONREF`, the header's `BizMsgIdr`. */
   messageId: string | undefined;
   creationTime: string | undefined;
@@ -34,10 +48,24 @@ export interface GroupHeader {
   instructedAgent: string | undefined;
   /** XML of the group's `PmtTpInf`, which applies to every payment without one of its own. */
   paymentType: string;
+  /** XML of other elements outside the transactions that are delivered, such as a case. */
+  details?: string;
+  caseId?: string | undefined;
 }
 
-/** One `CdtTrfTxInf`, as written. */
-export interface Transaction {
+/** One transaction, as written. */
+export interface Transaction extends OriginalMessage {
+  originalUetr?: string | undefined;
+  originalTransactionId?: string | undefined;
+  originalInstructionId?: string | undefined;
+  originalAmount?: string | undefined;
+  caseId?: string | undefined;
+  /** Debtor and creditor where they are banks, named like agents. */
+  debtorBank?: string | undefined;
+  creditorBank?: string | undefined;
+  debtorNumber?: string | undefined;
+  /** `SttlmPrty`. */
+  priority: string | undefined;
   instructionId: string | undefined;
   endToEndId: string | undefined;
   transactionId: string | undefined;
@@ -66,7 +94,7 @@ export interface Transaction {
   /** Number of an account without an IBAN, and the name that stands for an account. */
   creditorNumber: string | undefined;
   creditorProxy: string | undefined;
-  /** XML of `PmtTpInf`, without namespace prefixes. */
+  /** XML of the elements between the references and the amount, such as `PmtTpInf`, without namespace prefixes. */
   paymentType: string;
   /** XML of the elements between the settlement date and the instructing agent: priorities, instructed amount, charges. */
   terms: string;
@@ -104,7 +132,7 @@ export const PRESENT: Readonly<Record<string, number>> = Object.fromEntries(
 );
 
 /** A file with well-formed XML. */
-export interface CreditTransfer {
+export interface ReadDocument {
   readonly version: Version;
   readonly header: Header;
   readonly group: GroupHeader;
@@ -115,18 +143,10 @@ export interface CreditTransfer {
   readonly findings: readonly Finding[];
 }
 
-/** Returns the namespace of a version of pacs.008. */
-export function namespaceOf(version: Version): string {
-  return `urn:iso:std:iso:20022:tech:xsd:${messageNameOf(version)}`;
-}
+export const namespaceOf = (version: Version): string => `urn:iso:std:iso:20022:tech:xsd:${version}`;
 
-/** Returns the message name of a version, e.g. `pacs.008.001.08`. */
-export function messageNameOf(version: Version): string {
-  return `pacs.008.001.${String(version).padStart(2, "0")}`;
-}
-
-/** The first version whose payments carry a UETR. */
-export const FIRST_VERSION_WITH_UETR = 8;
+/** Returns a version's name, e.g. `pacs.008.001.08` for `pacs.008` and 8. */
+export const versionOf = (kind: string, number: number): Version => `${kind}.001.${String(number).padStart(2, "0")}`;
 
 export function emptyGroup(): GroupHeader {
   return {
@@ -156,6 +176,7 @@ export function emptyTransaction(): Transaction {
     amount: undefined,
     currency: undefined,
     settlementDate: undefined,
+    priority: undefined,
     earliestTime: undefined,
     rejectionTime: undefined,
     acceptanceTime: undefined,

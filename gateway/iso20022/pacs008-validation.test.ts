@@ -30,7 +30,7 @@ test("a good file becomes payments in minor units with accounts and dates", () =
   const checked = check(writeFile({ payments: [euros, dollars] }));
   const valueDate = 20_261_123;
   if (checked.kind === "refused") throw new Error(JSON.stringify(checked.findings));
-  expect(checked.payments.map(({ transaction, reference, ...rest }) => rest)).toEqual([
+  expect(checked.payments).toMatchObject([
     { index: 0, uetr: uetrAt(1), debtorAccount: 0, creditorAccount: 6, amount: 123_450n, currency: 978, valueDate },
     { index: 1, uetr: uetrAt(2), debtorAccount: 1, creditorAccount: 3, amount: 1n, currency: 840, valueDate },
   ]);
@@ -143,13 +143,13 @@ test.each([
 const now = Date.UTC(2026, 10, 23, 13);
 
 test.each([
-  ["tomorrow", { date: "2026-11-25" }, "DT04 IntrBkSttlmDt"],
+  ["tomorrow", { date: "2026-11-25" }, undefined],
   ["yesterday", { date: "2026-11-22" }, "DT05 IntrBkSttlmDt"],
   ["today", { date: "2026-11-23" }, undefined],
   ["today, further east", { date: "2026-11-24" }, undefined],
   ["rejected from noon on", { date: "2026-11-23", before: timed("RjctTm", "12:00:00Z") }, "TM01 SttlmTmReq/RjctTm"],
   ["rejected from two o'clock on", { date: "2026-11-23", before: timed("RjctTm", "14:00:00Z") }, undefined],
-  ["two o'clock at the earliest", { date: "2026-11-23", before: timed("FrTm", "14:00:00Z") }, "DT04 SttlmTmReq/FrTm"],
+  ["two o'clock at the earliest", { date: "2026-11-23", before: timed("FrTm", "14:00:00Z") }, undefined],
   ["noon at the earliest", { date: "2026-11-23", before: timed("FrTm", "13:00:00+01:00") }, undefined],
 ] as const)("a payment for %s is checked against the clock", (_, payment, expected) => {
   const file = writeFile({ payments: [{ date: "2026-11-23" }, payment] }).replace(

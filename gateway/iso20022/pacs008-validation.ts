@@ -3,18 +3,20 @@
  * in a payment refuses that payment only.
  */
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import type { RecordTerms } from "../../protocol/codec/record-types.ts";
 import { type Currency, currencyOf } from "../../protocol/ledger/currencies.ts";
-import { checkHeaderSender, type Participants, routePayment } from "./agent-routing.ts";
-import { checkCrossElementRules } from "./cross-element-rules.ts";
-import { daysOf, endOfDate, formatDate, parseDate, parseDateTime } from "./field-validation.ts";
-import { checkProfile, profileOf, type TimeLimit } from "./market-profiles.ts";
+import { checkHeaderSender, type Participants } from "./agent-routing.ts";
+import { parseDate, parseDateTime } from "./field-validation.ts";
+import { checkProfile } from "./market-profiles.ts";
+import { type CreditTransfer, keysAt } from "./message-type.ts";
 import { parseDecimal, type Scaled, toMinorUnits } from "./money.ts";
-import type { CreditTransfer, GroupHeader, Transaction } from "./pacs008-types.ts";
-import { keysOf, type SecondReference } from "./payment-keys.ts";
+import type { GroupHeader, Transaction } from "./pacs008-types.ts";
+import type { KeyProfile } from "./payment-keys.ts";
 import type { Finding, ReasonCode } from "./reason-codes.ts";
+import { checkTimes, type TimeContext, timeContextAt } from "./settlement-times.ts";
 
 /** A payment that may be signed. */
-export interface Payment {
+export interface Payment extends RecordTerms {
   /** Position in the file, from 0. */
   readonly index: number;
   readonly uetr: string;
@@ -31,6 +33,10 @@ export interface Payment {
   /** ms since the Unix epoch, after which the payment may not settle; undefined when only the file's expiry applies. */
   readonly expiry: number | undefined;
   readonly transaction: Transaction;
+  /** Name of the market whose rules it follows. */
+  readonly scheme?: string | undefined;
+  /** What could not be checked, for the response. */
+  readonly note?: string;
 }
 
 /** A payment that is refused, with its first fault. */
@@ -38,7 +44,7 @@ export interface RefusedPayment {
   readonly index: number;
   readonly finding: Finding;
   /** Deadline of a payment that came too late, ms since the Unix epoch. */
-  readonly deadline?: number;
+  readonly deadline?: number | undefined;
 }
 
 export type ValidationResult =
@@ -60,24 +66,21 @@ export function* validateIncrementally(
   participants: Participants,
   fits: (transaction: Transaction) => boolean = () => true,
   now?: number,
-  secondReference: SecondReference = "TxId",
+  { secondReference, profile }: Omit<KeyProfile, "bic"> = { secondReference: "TxId" },
 ): Generator<void, ValidationResult> {
   const { group } = transfer;
   const context: Context = {
     transfer,
     group,
-    senderBic: sender,
+    bank: { bic: sender, secondReference, profile },
     sender: participants.institution(sender),
     participants,
     fits,
     groupDate: group.settlementDate === undefined ? undefined : parseDate(group.settlementDate),
     dates: new Map(),
-    now: now ?? 0,
-    latest: now === undefined ? Number.POSITIVE_INFINITY : now + MAX_CLOCK_SKEW_MS,
-    days: now === undefined ? [0, Number.POSITIVE_INFINITY] : daysOf(now),
+    times: timeContextAt(now),
     sums: [],
     unreadableAmounts: 0,
-    secondReference,
   };
   const payments: Payment[] = [];
   const refused: RefusedPayment[] = [];
@@ -100,25 +103,17 @@ interface Sum {
 interface Context {
   readonly transfer: CreditTransfer;
   readonly group: GroupHeader;
-  readonly senderBic: string;
+  readonly bank: KeyProfile;
   readonly sender: number | undefined;
   readonly participants: Participants;
   readonly fits: (transaction: Transaction) => boolean;
   readonly groupDate: number | undefined;
-  readonly secondReference: SecondReference;
   readonly dates: Map<string, number | undefined>;
-  readonly now: number;
-  /** The latest time that a time stamp may name, ms: a later one comes from a wrong clock or a missing time zone. */
-  readonly latest: number;
-  /** The days on which a payment may settle, yyyymmdd. */
-  readonly days: readonly [first: number, last: number];
+  readonly times: TimeContext;
   readonly sums: Sum[];
   /** Number of payments with unreadable amounts; with any, the sums cannot be checked. */
   unreadableAmounts: number;
 }
-
-/** How far a bank's clock may be ahead of this one, ms. An instant payment can gain that much time. */
-const MAX_CLOCK_SKEW_MS = 1_000;
 
 /** Checks what the schema cannot express about a group header; all its required elements are present. */
 function checkGroup(context: Context): Finding[] {
@@ -129,14 +124,20 @@ function checkGroup(context: Context): Finding[] {
     findings.push({ code, element: `GrpHdr/${element}`, message });
   };
 
-  if (group.messageId?.trim() === "") addFinding("CH16", "MsgId", "the message id is empty");
+  const { paths } = transfer.type;
+  if (group.messageId?.trim() === "")
+    findings.push({ code: "CH16", element: paths.messageId, message: "the message id is empty" });
+  if (transfer.transactions.length === 0)
+    return [{ code: "CH21", element: paths.transaction, message: "the element is missing" }];
+  // The other rules are about the group header of a pacs message, whose schema demands this element.
+  if (group.settlementMethod === undefined) return findings;
   if (group.settlementMethod !== "CLRG")
     addFinding(
       "AG03",
       "SttlmInf/SttlmMtd",
       `${group.settlementMethod} is not supported here as a settlement method, only CLRG`,
     );
-  if (group.expiry !== undefined && (parseDateTime(group.expiry) ?? 0) <= context.now)
+  if (group.expiry !== undefined && (parseDateTime(group.expiry) ?? 0) <= context.times.now)
     addFinding("TM01", "XpryDtTm", "the expiry has passed");
   const [declared, count] = [Number(group.numberOfTransactions), transfer.transactions.length];
   if (declared !== count) addFinding("AM18", "NbOfTxs", `the header says ${declared}, the file has ${count} payments`);
@@ -157,10 +158,11 @@ function checkSums(context: Context, addFinding: AddFinding): void {
   if (group.controlSum !== undefined && parseDecimal(group.controlSum) !== sum)
     addFinding("AM10", "CtrlSum", "the control sum is not the sum of the payments");
   if (group.totalAmount === undefined) return;
+  const total = `Ttl${context.transfer.type.paths.amount}`;
   if (sums.length !== 1 || sums[0]!.currency !== group.totalCurrency) {
-    addFinding("AM03", "TtlIntrBkSttlmAmt", "the total is not in the currency of the payments");
+    addFinding("AM03", total, "the total is not in the currency of the payments");
   } else if (parseDecimal(group.totalAmount) !== sum) {
-    addFinding("AM09", "TtlIntrBkSttlmAmt", "the total is not the sum of the payments");
+    addFinding("AM09", total, "the total is not the sum of the payments");
   }
 }
 
@@ -168,85 +170,87 @@ type Amount = { readonly minor: bigint; readonly currency: Currency };
 
 /** Checks one payment; the first fault is the one reported. */
 function checkTransaction(context: Context, transaction: Transaction, index: number): Payment | RefusedPayment {
-  const refuse = (code: ReasonCode, element: string, message: string): RefusedPayment => ({
+  const { group, transfer, bank } = context;
+  const { type } = transfer;
+  const refuse: Refuse = (code, element, message) => ({
     index,
-    finding: {
-      code,
-      element: element.startsWith("GrpHdr/") ? element : `CdtTrfTxInf[${index + 1}]/${element}`,
-      message,
-    },
+    finding: { code, element: pathOf(transfer, index, element), message },
   });
-  const amount = readAmount(context, transaction, refuse);
+  const amount =
+    type.paths.amount === undefined ? undefined : readAmount(context, transaction, type.paths.amount, refuse);
   const [schemaFinding] = transaction.findings;
   if (schemaFinding !== undefined) return { index, finding: schemaFinding };
 
-  if ("finding" in amount) return amount;
-  const { group, transfer } = context;
-  const profile = profileOf(group, transaction);
-  const rule = checkCrossElementRules(transaction) ?? checkProfile(profile, transaction, transfer.transactions.length);
+  if (amount !== undefined && "finding" in amount) return amount;
+  const market = type.market?.(group, transaction);
+  const rule = type.check?.(transaction, group) ?? checkProfile(market, transaction, transfer.transactions.length);
   if (rule !== undefined) return refuse(rule.code, rule.element, rule.message);
   if (!context.fits(transaction)) return refuse("CH16", "RmtInf", "the payment's details are too long");
 
-  const { senderBic: bic, secondReference } = context;
-  const { uetr, reference } = keysOf({ bic, secondReference }, transaction);
+  const { uetr, reference } = keysAt(bank, transfer, index);
   if (uetr === undefined) {
-    const other = secondReference === "none" ? "" : `, and ${secondReference} too`;
+    const other = bank.secondReference === "none" ? "" : `, and ${bank.secondReference} too`;
     return refuse("CH21", "PmtId/UETR", `the element is missing${other}`);
   }
 
   const valueDate = dateOf(context, transaction.settlementDate);
   if (valueDate === undefined)
-    return refuse("CH21", "IntrBkSttlmDt", "neither the payment nor the group has a settlement date");
-  const [first, last] = context.days;
-  if (valueDate > last)
-    return refuse("DT04", "IntrBkSttlmDt", "the date is in the future, and payments are not kept until then");
-  if (valueDate < first)
-    return { ...refuse("DT05", "IntrBkSttlmDt", "the date has passed"), deadline: endOfDate(valueDate) };
-  const { earliestTime } = transaction;
-  if (earliestTime !== undefined && timeOn(valueDate, earliestTime) > context.latest)
-    return refuse("DT04", "SttlmTmReq/FrTm", "the time is in the future, and payments are not kept until then");
-  const timer = profile?.timeLimit && timerOf(profile.timeLimit, group, transaction);
-  if (timer !== undefined && timer.start > context.latest)
-    return refuse("DT04", timer.element, "the time stamp is in the future: check the clock and the time zone");
-  const deadline = deadlineOf(transaction, timer, valueDate);
-  if (deadline !== undefined && deadline.time <= context.now)
-    return { ...refuse("TM01", deadline.element, deadline.passed), deadline: deadline.time };
-  const accounts = routePayment(context.participants, context.sender, transaction, amount.currency.code);
-  if ("code" in accounts) return refuse(accounts.code, accounts.element, accounts.message);
+    return refuse("CH21", type.paths.date, "neither the payment nor the group has a settlement date");
+  const times = checkTimes(context.times, transfer, transaction, valueDate, market?.timeLimit);
+  if ("code" in times) return { ...refuse(times.code, times.element, times.message), deadline: times.deadline };
+  const route = type.route(context.participants, context.sender, transaction, amount?.currency.code);
+  if ("code" in route)
+    return refuse(route.code, route.code === "AM03" ? `${type.paths.amount}/@Ccy` : route.element, route.message);
   return {
     index,
     uetr,
     reference,
-    debtorAccount: accounts.debtor,
-    creditorAccount: accounts.creditor,
-    amount: amount.minor,
-    currency: amount.currency.numeric,
+    debtorAccount: route.debtor,
+    creditorAccount: route.creditor,
+    amount: amount?.minor ?? 0n,
+    currency: (amount?.currency ?? currencyOf(route.currency))?.numeric ?? 0,
     valueDate,
-    expiry: deadline?.time,
+    type: type.recordType,
+    scheme: market?.name,
+    instant: market?.timeLimit !== undefined,
+    urgent: transaction.priority === "URGT" || transaction.priority === "HIGH",
+    notBefore: times.notBefore,
+    rejectAt: times.rejectAt,
+    expiry: times.expiry,
     transaction,
   };
+}
+
+/** Returns the path of an element of the transaction at a position. One of the document's own header stays as it is. */
+export function pathOf({ type: { paths } }: CreditTransfer, index: number, element: string): string {
+  const isInHeader = element.split("/")[0] === paths.messageId.split("/")[0];
+  return isInHeader ? element : `${paths.transaction}[${index + 1}]/${element}`;
 }
 
 type Refuse = (code: ReasonCode, element: string, message: string) => RefusedPayment;
 
 const MAX_MINOR_UNITS = 2n ** 53n - 1n;
 
-function readAmount(context: Context, transaction: Transaction, refuse: Refuse): Amount | RefusedPayment {
+function readAmount(
+  context: Context,
+  transaction: Transaction,
+  element: string,
+  refuse: Refuse,
+): Amount | RefusedPayment {
   const scaled = transaction.amount === undefined ? undefined : parseDecimal(transaction.amount);
   if (scaled === undefined) {
     context.unreadableAmounts += 1;
-    return refuse("AM12", "IntrBkSttlmAmt", "the amount cannot be read");
+    return refuse("AM12", element, "the amount cannot be read");
   }
   addToSums(context.sums, transaction.currency ?? "", scaled);
   const currency = currencyOf(transaction.currency ?? "");
   if (currency === undefined || currency.isFormer)
-    return refuse("AM03", "IntrBkSttlmAmt/@Ccy", "there is no such currency");
+    return refuse("AM03", `${element}/@Ccy`, "there is no such currency");
   const minor = toMinorUnits(scaled, currency);
   if (minor === undefined)
-    return refuse("CH20", "IntrBkSttlmAmt", `the amount is finer than the minor unit of ${currency.code}`);
-  if (minor === 0n) return refuse("AM01", "IntrBkSttlmAmt", "the amount is zero");
-  if (minor > MAX_MINOR_UNITS)
-    return refuse("AM02", "IntrBkSttlmAmt", "the amount is above what can be settled at once");
+    return refuse("CH20", element, `the amount is finer than the minor unit of ${currency.code}`);
+  if (minor === 0n) return refuse("AM01", element, "the amount is zero");
+  if (minor > MAX_MINOR_UNITS) return refuse("AM02", element, "the amount is above what can be settled at once");
   return { minor, currency };
 }
 
@@ -259,43 +263,6 @@ function addToSums(sums: Sum[], currency: string, amount: Scaled): void {
   // Real files have a handful of currencies; in a hostile one, those beyond the 63rd share a slot.
   if (sums.length < 64) sums.push({ currency, total: amount });
   else sums[63]!.total += amount;
-}
-
-interface Deadline {
-  /** ms since the Unix epoch. */
-  readonly time: number;
-  /** The element that sets the deadline. */
-  readonly element: string;
-  readonly passed: string;
-}
-
-/** Returns a time of day on a date (yyyymmdd) in ms since the Unix epoch. */
-const timeOn = (date: number, time: string): number => parseDateTime(`${formatDate(date)}T${time}`) ?? 0;
-
-/** Returns the earliest of the times after which a payment may not settle. */
-function deadlineOf(transaction: Transaction, timer: Timer | undefined, valueDate: number): Deadline | undefined {
-  const { expiry, rejectionTime } = transaction;
-  const deadlines: Deadline[] = [];
-  const add = (element: string, time: number, passed = "the time has passed") =>
-    void deadlines.push({ element, time, passed });
-  if (expiry !== undefined) add("XpryDtTm", parseDateTime(expiry) ?? 0);
-  if (rejectionTime !== undefined) add("SttlmTmReq/RjctTm", timeOn(valueDate, rejectionTime));
-  if (timer !== undefined)
-    add(
-      timer.element,
-      timer.start + timer.ms,
-      `an instant payment must settle within ${timer.ms / 1_000} s of this time, and that has passed`,
-    );
-  return deadlines.sort((one, other) => one.time - other.time)[0];
-}
-
-/** An instant payment's time limit of `ms`, from `start` (ms since the Unix epoch), the time stamp in `element`. */
-type Timer = { readonly element: string; readonly start: number; readonly ms: number };
-
-function timerOf({ from, ms }: TimeLimit, { creationTime = "" }: GroupHeader, { acceptanceTime }: Transaction): Timer {
-  return from === "acceptance" && acceptanceTime !== undefined
-    ? { element: "AccptncDtTm", start: parseDateTime(acceptanceTime) ?? 0, ms }
-    : { element: "GrpHdr/CreDtTm", start: parseDateTime(creationTime) ?? 0, ms };
 }
 
 function dateOf(context: Context, text: string | undefined): number | undefined {

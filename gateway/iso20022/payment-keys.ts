@@ -1,4 +1,6 @@
 /** The two keys by which the ledger recognises a payment: its UETR and its scheme's second reference. */
+import type { ProfileName } from "./bank-profiles.ts";
+import type { Transaction } from "./pacs008-types.ts";
 import { deriveUetr } from "./uetr.ts";
 
 /**
@@ -12,6 +14,7 @@ export type SecondReference = (typeof SECOND_REFERENCES)[number];
 export interface KeyProfile {
   readonly bic: string;
   readonly secondReference: SecondReference;
+  readonly profile?: ProfileName | undefined;
 }
 
 /** Both are UUIDs as text. */
@@ -49,4 +52,39 @@ export function keysOf({ bic, secondReference }: KeyProfile, payment: PaymentRef
  */
 export function substituteUetr(bic: string, { transactionId, endToEndId, debtorAgent }: PaymentReferences): string {
   return deriveUetr(bic, [transactionId, endToEndId].filter(withoutPlaceholder).join("\0"), debtorAgent);
+}
+
+/**
+ * Derives a key of a message type other than pacs.008, e.g. `pacs.004`. It differs from all keys of other types: a
+ * cover carries the UETR of its customer transfer.
+ */
+export const typedKey = (kind: string, identifier: string): string => deriveUetr(kind, identifier, undefined);
+
+/** Returns the additional fields that distinguish transactions of other message types, separated by NUL. */
+export function subjectOf(transaction: Transaction): string {
+  const { originalUetr, originalTransactionId, originalInstructionId, endToEndId, status, debtorNumber, creditorBank } =
+    transaction;
+  return `${originalUetr}\0${originalTransactionId}\0${originalInstructionId}\0${endToEndId}\0${status}\0${debtorNumber}\0${creditorBank}\0`;
+}
+
+/**
+ * Returns the key of a return, notice or liquidity transfer: by its own identifier, else by `place`, its file's MsgId
+ * and its position there.
+ */
+export function keyByIdentifier(
+  kind: string,
+  { bic }: KeyProfile,
+  transaction: Transaction,
+  place: () => string,
+): string {
+  const identifier = withoutPlaceholder(transaction.transactionId) ?? `${place()}\0${subjectOf(transaction)}`;
+  return typedKey(kind, deriveUetr(bic, identifier, transaction.debtorAgent));
+}
+
+/** A transaction's references and keys, as a gateway records and reports them. */
+export interface RecordedReferences extends PaymentReferences, PaymentKeys {
+  /** The message type, e.g. `pacs.004`; absent for pacs.008. */
+  readonly kind?: string | undefined;
+  /** For those types: the UETR in the document, which is not the key. */
+  readonly statedUetr?: string | undefined;
 }

@@ -2,7 +2,14 @@ import { expect, test } from "vitest";
 import { debtorAgentIn, readPrivateFields } from "./private-fields.ts";
 
 test("unknown fields from a later release do not hide a payment's other fields from the creditor's bank", () => {
-  const fields = { version: 8, messageId: "M", endToEndId: "E", paymentType: "", terms: "", parties: "<Dbtr/>" };
+  const fields = {
+    version: "pacs.008.001.08",
+    messageId: "M",
+    endToEndId: "E",
+    paymentType: "",
+    terms: "",
+    parties: "<Dbtr/>",
+  };
   expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, reason: "rent" })))).toEqual(fields);
 });
 
@@ -14,6 +21,6 @@ test.each([
   ["nothing but a placeholder", "<Othr><Id>NOTPROVIDED</Id></Othr>", undefined],
 ] as const)("the debtor's agent is found in a payment's XML by %s", (_, institution, expected) => {
   const parties = `<Dbtr/><DbtrAgt><FinInstnId>${institution}</FinInstnId></DbtrAgt><CdtrAgt/>`;
-  const fields = { version: 8, messageId: "M", endToEndId: "E", paymentType: "", terms: "", parties };
+  const fields = { version: "pacs.008.001.08", messageId: "M", endToEndId: "E", paymentType: "", terms: "", parties };
   expect(debtorAgentIn(fields)).toBe(expected);
 });

@@ -5,16 +5,16 @@
  */
 import { hash } from "node:crypto";
 import { z } from "zod";
-import type { Transaction, Version } from "./pacs008-types.ts";
+import type { ReadDocument, Transaction } from "./pacs008-types.ts";
 import { withoutPlaceholder } from "./payment-keys.ts";
 
 const schema = z.object({
-  /** Version of pacs.008 that the XML belongs to. */
-  version: z.int().min(2).max(13),
+  /** The message that the XML belongs to, e.g. `pacs.008.001.08`. */
+  version: z.string().max(35),
   /** MsgId of the file that the payment came in. */
   messageId: z.string().max(140),
   instructionId: z.string().max(140).optional(),
-  endToEndId: z.string().max(140),
+  endToEndId: z.string().max(140).optional(),
   transactionId: z.string().max(140).optional(),
   clearingSystemReference: z.string().max(140).optional(),
   /** Named as in `Transaction`. Only the sender vouches for them. */
@@ -23,6 +23,12 @@ const schema = z.object({
   paymentType: z.string(),
   terms: z.string(),
   parties: z.string(),
+  /** The UETR in a document other than pacs.008, whose record has a derived key instead. */
+  statedUetr: z.string().max(36).optional(),
+  /** XML of the elements outside the transaction that are delivered with it. */
+  groupDetails: z.string().optional(),
+  /** The file's `CreDtTm`, if its sender has a profile: some demand it in every report. */
+  creationTime: z.string().optional(),
   /** Number of payments in the file. Only in the first item of a message that does not have them all. */
   filePayments: z.int().optional(),
 });
@@ -31,24 +37,27 @@ export type PrivateFields = z.infer<typeof schema>;
 
 /** Writes the private fields of one payment. */
 export function writePrivateFields(
-  version: Version,
-  messageId: string,
-  groupPaymentType: string,
+  { type, version, group }: ReadDocument & { readonly type: { readonly kind: string } },
   transaction: Transaction,
+  withCreationTime: boolean,
   filePayments?: number,
 ): string {
+  const { paymentType } = transaction;
   return JSON.stringify({
     version,
-    messageId,
+    messageId: group.messageId ?? "",
     instructionId: transaction.instructionId,
     endToEndId: transaction.endToEndId,
     transactionId: transaction.transactionId,
     clearingSystemReference: transaction.clearingSystemReference,
     instructingAgent: transaction.instructingAgent,
     instructedAgent: transaction.instructedAgent,
-    paymentType: transaction.paymentType === "" ? groupPaymentType : transaction.paymentType,
+    paymentType: paymentType.endsWith("</PmtTpInf>") ? paymentType : paymentType + group.paymentType,
     terms: transaction.terms,
     parties: transaction.parties,
+    statedUetr: type.kind === "pacs.008" ? undefined : (transaction.uetr ?? transaction.originalUetr),
+    groupDetails: group.details,
+    creationTime: withCreationTime ? group.creationTime : undefined,
     filePayments,
   });
 }

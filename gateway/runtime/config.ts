@@ -3,8 +3,10 @@
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { siteTrustSchema } from "../../lib/net/site-tls.ts";
+import { PROFILE_NAMES } from "../iso20022/bank-profiles.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { SECOND_REFERENCES } from "../iso20022/payment-keys.ts";
+import { SIGNATURE_FORM_NAMES } from "../iso20022/signature/forms.ts";
 
 const MIB = 1024 * 1024;
 const GIB = 1024 * MIB;
@@ -27,6 +29,23 @@ const tlsFiles = {
   /** PEM file with the authorities that peers' certificates are verified against. */
   ca: path,
 };
+
+const screening = z.strictObject({
+  /** Requests carry names, so plain HTTP stays on this host. */
+  url: url.regex(/^(https:|http:\/\/127\.0\.0\.1:\d+(\/|$))/, "must be https, or http to 127.0.0.1"),
+  /** Folder with `tls.crt`, `tls.key` and, unless a public authority vouches for the service, `ca.crt`. */
+  secretFolder: path.optional(),
+  /** How long one request may take, ms. */
+  deadlineMs: z.int().min(10).max(30_000).default(5_000),
+  /** Without a valid answer, the document gets 503 or its payments wait for the desk. */
+  onOutage: z.enum(["Refuse", "Hold"]).default("Refuse"),
+  /** Screens SCT Inst payments too. */
+  instant: z.boolean().default(false),
+  /** Subjects of the desk officers' client certificates, RFC 4514. */
+  desk: z.array(z.string().min(1).max(256)).max(32).default([]),
+});
+
+export type ScreeningConfig = z.output<typeof screening>;
 
 const schema = z.strictObject({
   listen: z.strictObject({
@@ -71,11 +90,20 @@ const schema = z.strictObject({
         bic,
         /** File with the institution's ed25519 key, or with the name of a key in a device (lib/keys/key-reference-parser.ts). */
         keyFile: path,
-        webhook: z.strictObject({ url, secretFile: path }).optional(),
+        /** `url` gets settled payments and reports, `requestsUrl` the held payments that the institution decides. */
+        webhook: z.strictObject({ url: url.optional(), requestsUrl: url.optional(), secretFile: path }).optional(),
+        /** The service that is asked about each payment before it is signed. */
+        screening: screening.optional(),
         /** Residency zone that the institution's payments are kept in. */
         zone: zone.optional(),
         /** The element that identifies a payment beside its UETR. It must be the same at all its gateways. */
         secondReference: z.enum(SECOND_REFERENCES).default("TxId"),
+        /** The scheme whose forms the institution's reports and deliveries have. The same at all its gateways. */
+        profile: z.enum(PROFILE_NAMES).optional(),
+        /** Every document must be signed in this form, with the key of one of these certificates (PEM). */
+        signedHeaders: z
+          .strictObject({ form: z.enum(SIGNATURE_FORM_NAMES), certificates: z.array(z.string()).min(1).max(4) })
+          .optional(),
       }),
     )
     .min(1)
@@ -86,6 +114,19 @@ const schema = z.strictObject({
    */
   delegateKeyFile: path.optional(),
   dataDir: path,
+  /** Needed by every gateway of a bank in a netting group. Exactly one of them is the writer of its journals. */
+  netting: z
+    .strictObject({
+      /** Makes this gateway the writer, which serves the others on this port with the certificate of `validatorTls`. */
+      port: port.optional(),
+      /** For replicas that share a file: only the one with this name in the variable `POD_NAME` is the writer. */
+      writerPod: path.optional(),
+      writerUrl: url.optional(),
+      /** The writer skips cycles up to this time that it cannot rebuild. It then detects no duplicates of their payments. */
+      reconciledUntil: z.iso.datetime({ offset: true }).optional(),
+    })
+    .refine((all) => all.writerUrl || (all.port !== undefined && !all.writerPod), "needs `writerUrl`, or `port` alone")
+    .optional(),
   /**
    * Kubernetes Lease that elects the webhooks' sender and holds their cursors; without it this gateway sends all.
    * `kubeconfig`: a file in JSON with a token, to use instead of the pod's service account.
@@ -113,6 +154,9 @@ const schema = z.strictObject({
 });
 
 export type GatewayConfig = z.output<typeof schema>;
+
+export const isNettingWriter = ({ netting }: GatewayConfig, pod = process.env["POD_NAME"]): boolean =>
+  netting?.port !== undefined && (netting.writerPod ?? pod) === pod;
 
 /** Returns why the gateway must not see the private data of this zone's institutions; undefined if it may. */
 export function outsideZoneError({ zones }: GatewayConfig, wanted: string | undefined): string | undefined {

@@ -3,7 +3,9 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import { type MessageReject, writeMessageReject } from "../iso20022/admi002-reject-writer.ts";
-import { type StatusReport, writeStatusReport } from "../iso20022/pacs002-status-writer.ts";
+import type { Recipient } from "../iso20022/bank-profiles.ts";
+import { writeStatusReport } from "../iso20022/output.ts";
+import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
 import { encodeChunks, runCooperatively, stringifyChunks } from "./fair-cpu-scheduler.ts";
 
 export interface HttpResponse {
@@ -106,13 +108,13 @@ export function wantsJson(request: IncomingMessage): boolean {
 }
 
 /** Responds to a file that is not a payment order: with admi.002, or with a problem if the client wants only JSON. */
-export function rejectResponse(status: number, reject: MessageReject, xml: boolean): HttpResponse {
+export function rejectResponse(status: number, reject: MessageReject, xml: boolean, to?: Recipient): HttpResponse {
   if (!xml) return problem(status, reject.description);
-  return { status, type: "application/xml; charset=utf-8", body: writeMessageReject(reject) };
+  return { status, type: "application/xml; charset=utf-8", body: writeMessageReject(reject, to) };
 }
 
-export async function xmlReport(status: number, report: StatusReport): Promise<HttpResponse> {
-  const pieces = writeStatusReport(report);
+export async function xmlReport(status: number, report: StatusReport, to?: Recipient): Promise<HttpResponse> {
+  const pieces = writeStatusReport(report, to);
   // Writing the report on one payment costs less than scheduling it.
   const body = report.transactions.length <= 1 ? [...pieces].join("") : await runCooperatively(encodeChunks(pieces));
   return { status, type: "application/xml; charset=utf-8", body };
@@ -126,6 +128,7 @@ export async function jsonReport(
   const { original, reasons, transactions, time } = report;
   const body = {
     messageId: original.messageId,
+    type: report.version?.startsWith("pacs.008") ? undefined : report.version?.slice(0, 8),
     status: report.status,
     time: new Date(time).toISOString(),
     reasons,

@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { request } from "node:https";
 import { text } from "node:stream/consumers";
 import { z } from "zod";
+import { hybridPreferred } from "../../lib/net/key-exchange.ts";
 import type { GatewayConfig } from "./config.ts";
 
 const leaseSchema = z.object({
@@ -50,7 +51,11 @@ export function createLeaseClient({
     const { server, ca, token } = await readCredentials(kubeconfig);
     const url = `${server}/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases${method === "POST" ? "" : `/${name}`}`;
     const headers = { authorization: `Bearer ${token}`.trim(), "content-type": "application/json" };
-    const sent = request(url, { method, ca, headers, signal: AbortSignal.timeout(TIMEOUT_MS) }).on("error", () => {});
+    // Leases hold no secret, and the API server may lack a hybrid that banks must use.
+    const sent = request(url, { ...hybridPreferred, method, ca, headers, signal: AbortSignal.timeout(TIMEOUT_MS) }).on(
+      "error",
+      () => {},
+    );
     sent.end(lease && JSON.stringify({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", ...lease }));
     const [response] = await once(sent, "response");
     const body = await text(response);

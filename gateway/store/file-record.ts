@@ -1,10 +1,24 @@
 /** What a gateway records of a file: references, hashes and outcomes. No names, accounts or amounts. */
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { agentName } from "../iso20022/field-validation.ts";
 import type { StatusReason, StatusReport } from "../iso20022/pacs002-status-writer.ts";
-import type { PaymentKeys, PaymentReferences } from "../iso20022/payment-keys.ts";
+import type { PaymentReferences, RecordedReferences } from "../iso20022/payment-keys.ts";
 import type { MessageState } from "./message-state.ts";
 
-export interface FilePayment extends PaymentReferences, PaymentKeys {
+/** A screening service's answer about one subject. `outage`: it gave no valid one. */
+export interface ScreeningResult {
+  readonly verdict: "clear" | "refuse" | "hold" | "outage";
+  readonly listVersion?: string | undefined;
+  readonly caseReference?: string | undefined;
+  readonly reasonCode?: "RR04" | "MS03" | undefined;
+}
+
+export interface FilePayment extends RecordedReferences {
+  readonly screening?: ScreeningResult | undefined;
+  /** What could not be checked before signing. */
+  readonly note?: string | undefined;
+  /** ISO 4217 numeric code, which selects its calendar. */
+  readonly currency?: number | undefined;
   /** Why the payment was refused; such a payment is in no message. */
   readonly refused?: StatusReason | undefined;
 }
@@ -28,13 +42,16 @@ export interface FileRecord {
   readonly digest: string;
   /** Digest of the payments, whatever their envelope. */
   readonly content?: string | undefined;
-  readonly version: number;
+  /** E.g. `pacs.008.001.08`. */
+  readonly version: string;
   readonly received: number;
   /** The newest block that the gateway had applied by then. */
   readonly receivedAfter?: number;
   readonly expiry: number;
   readonly original: Omit<StatusReport["original"], "messageId">;
   readonly payments: readonly FilePayment[];
+  /** In the record of one message: the number of payments in its file. */
+  readonly total?: number;
   /** They hold the payments that were not refused, in order. A file without any does not use up its message id. */
   readonly messages: readonly FileMessage[];
 }
@@ -86,12 +103,14 @@ export function matchesQuery(query: PaymentReferences, payment: PaymentReference
   return query.debtorAgent === undefined || agentName(query.debtorAgent) === agentName(payment.debtorAgent ?? "");
 }
 
-/** Yields the payments that the ledger has not made. */
+const HELD = receiptCode("held");
+
+/** Yields the payments that the ledger has not made, except held ones: nearly all of those settle within seconds. */
 export function* unpaidPayments({ payments, messages, parts }: FileState): Generator<FilePayment> {
   let [part, position] = [0, 0];
   for (const payment of payments) {
     const state = parts[part];
-    if (payment.refused || state?.kind !== "settled" || state.reasons[position]) yield payment;
+    if (payment.refused || state?.kind !== "settled" || (state.reasons[position] || HELD) !== HELD) yield payment;
     if (!payment.refused && ++position === messages[part]?.count) [part, position] = [part + 1, 0];
   }
 }

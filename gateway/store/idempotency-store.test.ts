@@ -39,7 +39,7 @@ const fileOf = (i: number, count = 1): FileRecord => ({
   institution: 0,
   messageId: `M-${i}`,
   digest: "",
-  version: 8,
+  version: "pacs.008.001.08",
   received: 0,
   expiry: 1,
   original: {} as FileRecord["original"],

@@ -30,7 +30,7 @@ import {
 } from "./file-record.ts";
 import { isDone, type MessageState, nextMessageState } from "./message-state.ts";
 import { isOpenRecord, RecordCache } from "./record-cache.ts";
-import { indexKey, insertKeys, RETENTION_MS, type Tables, unpaidKeys } from "./tables.ts";
+import { indexKey, insertKeys, RETENTION_MS, referenceKeys, type Tables, unpaidKeys } from "./tables.ts";
 
 /** A final state that the chain has no trace of, with its place in the sender's reports feed. */
 export interface LocalReport {
@@ -70,6 +70,7 @@ export class Store {
   private readonly changed = new Set<StoredRecord>();
   /** With the ids of their records. */
   private readonly unsavedReports = new Map<LocalReport, number>();
+  private readonly indexed = new WeakSet<FileState>();
   private newestReport = 0;
   private newestId = 0;
   /** The latest time of a block or of a file's arrival, ms since the Unix epoch. */
@@ -283,8 +284,17 @@ export class Store {
   }
 
   /** Adopts the outcome of a message in an applied block. Later blocks bring their outcomes themselves. */
-  adoptOutcome(part: FilePart, height: number, time: number, reasons: Uint8Array): void {
-    if (height <= this.appliedHeight) this.apply(part, { kind: "settled", height, time, reasons });
+  adoptOutcome(part: FilePart, height: number, time: number, reasons: Uint8Array, adopted = part.hash): void {
+    if (height <= this.appliedHeight) this.apply(part, { kind: "settled", height, time, reasons, adopted });
+  }
+
+  /** Indexes the references of a file with a hold that ended unpaid. After a failure it is found by its message id. */
+  indexReferences(file: FileState): void {
+    if (this.indexed.has(file)) return;
+    this.indexed.add(file);
+    this.tables
+      .run(insertKeys(this.cache.recordOf(file).id, referenceKeys(file, file.payments.values())))
+      .catch(() => {});
   }
 
   /** Returns the pending messages that have expired at this block time and are not deferred beyond its height. */

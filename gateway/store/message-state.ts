@@ -1,11 +1,20 @@
 /** State machine of a file's messages. */
+import { isRejection } from "../../protocol/ledger/receipt-codes.ts";
 
 /** State of one message. */
 export type MessageState =
   /** `until`: height of the block to which its expiry is deferred. */
   | { readonly kind: "pending"; readonly until?: number }
   | { readonly kind: "refused"; readonly code: string; readonly message: string }
-  | { readonly kind: "settled"; readonly height: number; readonly time: number; readonly reasons: Uint8Array }
+  /** Its block has settled. Payments with a pending receipt end in later blocks, which the store does not record. */
+  | {
+      readonly kind: "settled";
+      readonly height: number;
+      readonly time: number;
+      readonly reasons: Uint8Array;
+      /** For an outcome that was looked up: the executed message's hash, hexadecimal. `time` is then that of the lookup. */
+      readonly adopted?: string;
+    }
   | { readonly kind: "expired"; readonly height: number; readonly time: number }
   /** The message is past its expiry, and whether it settled before is not known any more. */
   | { readonly kind: "indeterminate" };
@@ -20,14 +29,14 @@ export function nextMessageState(before: MessageState, event: MessageState): Mes
   return event;
 }
 
-/** True when the ledger made a payment of the message. */
+/** True when the ledger made a payment of the message, or keeps one pending, which uses up its id. */
 export function isPaid(state: MessageState): boolean {
   return state.kind === "settled" && !isRejected(state);
 }
 
 /** True when the ledger rejected every payment of the message. */
 function isRejected(state: MessageState): boolean {
-  return state.kind === "settled" && state.reasons.length > 0 && !state.reasons.includes(0);
+  return state.kind === "settled" && state.reasons.length > 0 && state.reasons.every(isRejection);
 }
 
 /** True when no message of the file waits for an outcome. */

@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { readdir, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { type Database, openDatabase, PAGE_BYTES, type Statement } from "./database.ts";
-import { type FileState, keyOf, REFERENCES, unpaidPayments } from "./file-record.ts";
+import { type FilePayment, type FileState, keyOf, REFERENCES, unpaidPayments } from "./file-record.ts";
 
 /** A record holds the files that arrived together. Their states change, so they are in a small row of their own. */
 const SCHEMA = `
@@ -80,7 +80,11 @@ const MAX_INDEXED_PAYMENTS = 1_000;
 /** Returns the index keys of a finished file's unpaid payments. The chain and the archive find the paid ones. */
 export function unpaidKeys(file: FileState): readonly number[] {
   if (unpaidPayments(file).next().done) return [];
-  const unpaid = unpaidPayments(file).take(MAX_INDEXED_PAYMENTS);
+  return referenceKeys(file, unpaidPayments(file));
+}
+
+export function referenceKeys(file: FileState, payments: IteratorObject<FilePayment>): readonly number[] {
+  const unpaid = payments.take(MAX_INDEXED_PAYMENTS);
   const names = new Set(unpaid.flatMap((one) => [file.messageId, ...REFERENCES.flatMap((name) => one[name] ?? [])]));
   return Array.from(names, (name) => indexKey(file.institution, name));
 }

@@ -1,11 +1,19 @@
 /** Applies an agreed block to this gateway's open files. Idempotent, so a crash in between loses nothing. */
+
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { RecentBlocks } from "../chain/recent-blocks.ts";
+import { HELD } from "../chain/message-outcome.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { type FilePart, stateOf } from "../store/file-record.ts";
 import { type ExpiryOptions, forEachConcurrently, reconcileExpired, reconcileMessage } from "./reconciliation.ts";
+
+interface ApplyOptions extends ExpiryOptions {
+  readonly metrics: Metrics;
+  /** Those that this gateway serves, by BIC. */
+  readonly institutions: ReadonlyMap<string, unknown>;
+}
 
 /** First positions of a block's local reports. A block has fewer than 2^21 messages, whose reports come before. */
 const POSITIONS = { expired: 2 ** 21, conflicting: 2 ** 22, disputed: 3 * 2 ** 21 };
@@ -14,11 +22,7 @@ const POSITIONS = { expired: 2 ** 21, conflicting: 2 ** 22, disputed: 3 * 2 ** 2
  * Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch: that of the newest
  * file that the block finished, since later ones may still be queued, or else the block's time.
  */
-export async function applyBlock(
-  options: ExpiryOptions & { readonly recent: RecentBlocks; readonly metrics: Metrics },
-  block: SettledBlock,
-  isAfterGap: boolean,
-): Promise<number> {
+export async function applyBlock(options: ApplyOptions, block: SettledBlock, isAfterGap: boolean): Promise<number> {
   const { store, recent, metrics, signal } = options;
   const [height, time] = [Number(block.height), Number(block.time)];
   const { indeterminate, abandoned } = await reconcileExpired(options, block, isAfterGap);
@@ -52,8 +56,23 @@ export async function applyBlock(
     store.report(part, { height, time, position, state: { kind: "refused", code: "DU01", message: REASONS.DU01 } });
     await store.recordResponse(part.file, []);
   });
+  noteEndedHolds(options, block);
   store.completeBlock(time);
   recent.publish(block);
   metrics.height.set(height);
   return includedUpTo || time;
+}
+
+function noteEndedHolds(
+  { store, metrics, directory, institutions }: ApplyOptions,
+  { resolutions }: SettledBlock,
+): void {
+  for (const { payment, code } of resolutions) {
+    if (payment?.reason !== HELD) continue;
+    const part = code !== 0 && store.cachedPart(payment.sender, toHex(payment.messageKey));
+    if (part) store.indexReferences(part.file);
+    const bic = directory()?.institutions.get(payment.receiver)?.bic ?? "";
+    const result = code === 0 ? "settled" : code === receiptCode("timed-out") ? "timed-out" : "rejected";
+    if (institutions.has(bic)) metrics.holds.inc({ bic, result });
+  }
 }

@@ -1,7 +1,9 @@
 /** Returns the result that submitting a file would have, including the ledger's current verdict on each payment. */
+
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
-import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { currencyByNumber, currencyOf } from "../../protocol/ledger/currencies.ts";
 import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
+import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { encodeUnsigned, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
@@ -55,18 +57,19 @@ async function predictReceipts(
   const states = await readAccounts(validators, () => directory, institution);
   if (states === undefined) return undefined;
   const own = new Map(states.accounts.map((account) => [account.index, account]));
-  const day = dayOf(Number(states.time));
   const accounts = Array.from({ length: Math.max(-1, ...directory.accounts.keys()) + 1 }, (_, index) => {
-    const { institution: owner = 0, currency = "" } = directory.accounts.get(index) ?? {};
-    const state = own.get(index);
+    const { institution: owner = 0, currency = "", confirmInstant, queue } = directory.accounts.get(index) ?? {};
+    const [state, numeric] = [own.get(index), currencyOf(currency)?.numeric ?? 0];
     return {
       institution: owner,
-      currency: currencyOf(currency)?.numeric ?? 0,
-      balance: Number(state?.balance ?? 0),
+      currency: numeric,
+      confirmInstant,
+      queue,
+      balance: Number(state ? state.balance - state.held : 0),
       debitCap: Number(state?.debitCap ?? 0),
       perPaymentLimit: Number(state?.paymentLimit ?? Number.POSITIVE_INFINITY),
       perDayLimit: Number(state?.dayLimit ?? Number.POSITIVE_INFINITY),
-      day,
+      day: dayOf(Number(states.time), directory.calendars.get(numeric)),
       dayTotal: Number(state?.paidToday ?? 0),
       dayDelegated: 0,
     };
@@ -74,14 +77,21 @@ async function predictReceipts(
   const suspended = new Uint8Array(Math.max(-1, ...directory.institutions.keys()) + 1);
   for (const { index, suspended: isSuspended } of directory.institutions.values())
     if (isSuspended) suspended[index] = 1;
-  const ledger = createDryRun(accounts, suspended, now());
+  const calendars = directory.calendars.entries().map(([numeric, days]) => [currencyByNumber(numeric)?.code, days]);
+  const ledger = createDryRun(accounts, suspended, now(), undefined, Object.fromEntries(calendars));
   const codes: Uint8Array[] = [];
   let first = 0;
   for (const message of messages) {
     const parsed = parseMessage(encodeUnsigned(message));
     if (parsed.kind === "refused") throw new Error(parsed.error.reason);
     const from = first;
-    codes.push(ledger.execute(parsed.value, (payment) => verdicts[from + payment] === "settled"));
+    const predicted = ledger.execute(
+      parsed.value,
+      (at) => verdicts[from + at] === "settled" || verdicts[from + at] === "pending",
+    );
+    codes.push(
+      predicted.map((code, at) => (verdicts[from + at] === "pending" ? receiptCode("duplicate-pending") : code)),
+    );
     first += message.count;
     await yieldToEventLoop();
   }

@@ -3,15 +3,19 @@
  * every valid one, and the ledger rejects duplicates. But a bank that reads "late", "unfunded" or "unknown" pays by
  * another route, so each rejection and each "not found" is checked here before the bank gets it.
  */
+
 import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
-import { type LedgerHorizon, readExecutedHeights } from "../chain/payment-lookup.ts";
+import { type LedgerHorizon, PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
 import { DATE_SPAN_MS } from "../iso20022/field-validation.ts";
 import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import type { Netting } from "../netting/netting.ts";
+import { orUnknown, type WriterApi } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FileRecord } from "../store/file-record.ts";
+import { groupStatus, type Outcome, PENDING_COPY } from "./status-report-builder.ts";
 
 /** A payment in question. Times are in ms since the Unix epoch. */
 export interface Question extends PaymentKeys {
@@ -21,12 +25,14 @@ export interface Question extends PaymentKeys {
   readonly deadline?: number | undefined;
 }
 
-export type Verdict = "settled" | "not-settled" | "no-longer-known";
+/** `pending`: an attempt is held, queued or scheduled. */
+export type Verdict = "settled" | "pending" | "not-settled" | "no-longer-known";
 
 /** The decision table; the first matching row applies. `height`: the block that used one of its keys, 0 if none. */
 export function decide({ since, deadline = 0 }: Question, height: number, ledger: LedgerHorizon): Verdict | "wait" {
   if (height > ledger.settledHeight) return "wait";
   if (height > 0) return "settled";
+  if (height === PENDING_HEIGHT) return "pending";
   if (ledger.time < deadline) return "wait";
   if (ledger.forgottenUntil > 0 && since <= ledger.forgottenUntil) return "no-longer-known";
   return "not-settled";
@@ -39,8 +45,17 @@ export const OVERRIDING_REASONS = {
     code: "NARR",
     message: "whether the payment has settled is no longer known: check the audit trail before you send it again",
   },
+  pending: PENDING_COPY.reason,
   "not-settled": undefined,
 } as const;
+
+const COPY_OF_UNPAID = { code: "DUPL", message: "it repeated a pending payment, which has since ended unpaid" };
+
+/** Returns what replaces a rejection under this verdict; undefined if the rejection stands. */
+export function overridingOutcome(verdict: Verdict): Outcome | undefined {
+  const reason = OVERRIDING_REASONS[verdict];
+  return verdict === "pending" ? PENDING_COPY : reason && { status: "RJCT", reason };
+}
 
 /** Text of the 503 response while there is no verdict. */
 export const NO_VERDICT = "whether it has settled is not known yet; try again";
@@ -50,6 +65,8 @@ export interface IdempotencyScope extends LookupScope {
   readonly store: { readonly appliedHeight: number };
   /** Gives no verdict while an attempt with one of the keys waits for a block. It costs validators a scan. */
   readonly awaitsPending?: boolean;
+  /** The ledger knows no netted payment. Undefined to ask the ledger alone. */
+  readonly netting: Pick<Netting, "ofMember"> | undefined;
 }
 
 /** Delays between rounds, ms: validators may be a block apart, and an idle chain passes a deadline a second late. */
@@ -57,6 +74,31 @@ const RETRY_DELAYS_MS = [25, 200, 400, 600];
 
 /** Returns a verdict for each payment, by quorum read; undefined without a quorum, or while one may yet settle. */
 export async function wasSettled(
+  scope: IdempotencyScope,
+  questions: readonly Question[],
+): Promise<readonly Verdict[] | undefined> {
+  const writer = scope.netting?.ofMember(scope.institution);
+  if (!writer) return askLedger(scope, questions);
+  const [verdicts, netted] = await Promise.all([
+    askLedger(scope, questions),
+    orUnknown(checkNettedKeys(writer, questions)),
+  ]);
+  return netted && verdicts?.map((verdict, at) => (netted[at] === "not-settled" ? verdict : netted[at]!));
+}
+
+const KEYS_PER_CALL = 2_000;
+
+/** Calls `WriterApi.checkKeys` for any number of payments. */
+export async function checkNettedKeys(writer: WriterApi, payments: readonly PaymentKeys[], claimUntil?: number) {
+  const verdicts: Verdict[] = [];
+  for (let at = 0; at < payments.length; at += KEYS_PER_CALL) {
+    const keys = payments.slice(at, at + KEYS_PER_CALL).map(({ uetr, reference }) => ({ uetr, reference }));
+    verdicts.push(...(await writer.checkKeys({ keys, claimUntil })));
+  }
+  return verdicts;
+}
+
+async function askLedger(
   scope: IdempotencyScope,
   questions: readonly Question[],
 ): Promise<readonly Verdict[] | undefined> {
@@ -80,7 +122,7 @@ const MAX_ARCHIVE_LOOKUPS = 16;
 
 /** Resolves what validators have forgotten, up to that time; undefined if the archive is unreachable or damaged. */
 async function askArchive(
-  scope: LookupScope,
+  scope: IdempotencyScope,
   questions: readonly Question[],
   verdicts: readonly Verdict[],
   forgottenUntil: number,
@@ -105,10 +147,13 @@ async function askArchive(
   );
   if (found === undefined) return undefined;
   const resolved = [...verdicts];
+  // The archive has no netted payment.
+  const isComplete = !scope.netting?.ofMember(scope.institution);
   for (const [i, at] of open.entries()) {
     const [byUetr, byReference] = found.slice(2 * i);
     // A second reference may be used again after the duplicate window, so a match of it alone decides nothing.
-    if (byUetr === "settled" || (byUetr === "not-settled" && byReference === byUetr)) resolved[at] = byUetr;
+    if (byUetr === "settled" || (isComplete && byUetr === "not-settled" && byReference === byUetr))
+      resolved[at] = byUetr;
   }
   return resolved;
 }
@@ -125,7 +170,7 @@ export async function reviewReport(
   const questions = await runCooperatively(questionsAbout(file, report));
   const verdicts = await wasSettled(scope, questions);
   if (verdicts === undefined) return undefined;
-  return verdicts.every((one) => one === "not-settled")
+  return verdicts.every((one, i) => one === "not-settled" && report.transactions[questions[i]!.at]!.status === "RJCT")
     ? report
     : runCooperatively(revise(report, questions, verdicts));
 }
@@ -137,10 +182,12 @@ function* questionsAbout(
   { transactions }: StatusReport,
 ): Generator<void, readonly ReportQuestion[]> {
   const questions: ReportQuestion[] = [];
-  for (const [at, { status, reason }] of transactions.entries()) {
-    if (status !== "RJCT" || reason?.code === "DU01" || reason?.code === "DU03") continue;
+  for (const [at, { status, reason, pendingId }] of transactions.entries()) {
+    if ((status !== "RJCT" && reason !== PENDING_COPY.reason) || reason?.code === "DU01" || reason?.code === "DU03")
+      continue;
     // Earlier attempts were ruled out when the payment was rejected, unless it expired without being executed.
-    const since = reason?.code === "AB03" ? received - DATE_SPAN_MS : received;
+    // One that was pending held its keys until a resolution that the ledger still knows.
+    const since = pendingId ? Number.POSITIVE_INFINITY : reason?.code === "AB03" ? received - DATE_SPAN_MS : received;
     questions.push({ at, uetr: payments[at]?.uetr, reference: payments[at]?.reference, since });
     yield;
   }
@@ -156,10 +203,13 @@ function* revise(
   // Banks discard a report whose id they have seen.
   const id = createHash("sha256").update(report.messageId);
   for (const [i, { at }] of questions.entries()) {
-    const reason = OVERRIDING_REASONS[verdicts[i]!];
-    if (reason !== undefined) transactions[at] = { ...transactions[at]!, reason };
+    const before = transactions[at]!;
+    const unpaid = { status: "RJCT", reason: before.status === "RJCT" ? before.reason : COPY_OF_UNPAID } as const;
+    transactions[at] = { ...before, ...(overridingOutcome(verdicts[i]!) ?? unpaid) };
     id.update(verdicts[i]!);
     yield;
   }
-  return { ...report, messageId: `V${id.digest("hex").slice(0, 34)}`, transactions };
+  // The status of a report with a note also covers payments that it does not list.
+  const status = report.note && report.status !== "RJCT" ? report.status : groupStatus(transactions);
+  return { ...report, messageId: `V${id.digest("hex").slice(0, 34)}`, status, transactions };
 }

@@ -81,7 +81,8 @@ async function adoptPriorOutcome(
     return (await reconcileMessage(options, part, newest)) === "matched" ? "settled" : "unknown";
   }
   if (prior.kind !== "settled") return prior.kind;
-  if (part) options.store.adoptOutcome(part, prior.height, options.now(), prior.reasons);
+  if (part)
+    options.store.adoptOutcome(part, prior.height, options.now(), prior.outcome.reasons, toHex(prior.outcome.message));
   return "settled";
 }
 
@@ -228,7 +229,7 @@ export function restoreTracking(
 
 /** Returns the validators that may see the client's payments. */
 export function validatorsFor(
-  { validators }: SubmissionOptions,
+  { validators }: Pick<SubmissionOptions, "validators">,
   { zone }: ClientInstitution,
   { zonesOf }: Directory,
 ): readonly Validator[] {

@@ -1,5 +1,6 @@
 /** Checks a file against schemas and rules alone, without a chain. */
 
+import { crc32 } from "node:zlib";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { fitsPrivateContent } from "../chain/signed-message-builder.ts";
 import type { Participants } from "../iso20022/agent-routing.ts";
@@ -7,21 +8,34 @@ import { normalizeBic } from "../iso20022/field-validation.ts";
 import { parseCreditTransfer } from "../iso20022/pacs008-parser.ts";
 import { validateTransfer } from "../iso20022/pacs008-validation.ts";
 import { buildFileRecord, extractPaymentOrder } from "./pre-signing-checks.ts";
+import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
 import { type FileResult, rejectAllPayments, rejectFile, toFileResult } from "./submission-results.ts";
 
 /** Admits every institution in every currency: only the chain knows the participants and their routing. */
-const anyParticipant: Participants = { institution: () => 0, agent: () => 0, clearingSystems: [], account: () => 0 };
+const anyParticipant: Participants = {
+  institution: () => 0,
+  agent: () => 0,
+  clearingSystems: [],
+  account: (_, __, name) => (name === undefined ? 0 : crc32(name)),
+  currencies: () => ["EUR"],
+};
 
 /** Validates a file as if the institution with this BIC (default: the instructing agent) sent it at `time`, in ms. */
 export async function checkOffline(content: Uint8Array, sender: string | undefined, time: number): Promise<FileResult> {
-  const order = extractPaymentOrder(parseCreditTransfer(content), time);
+  const parsed = parseCreditTransfer(content);
+  if (parsed.kind === "decisions" || parsed.kind === "status-request") {
+    const record = { ...EMPTY_RECORD, messageId: parsed.messageId ?? "" };
+    const report = runToCompletion(buildStatusReport(record, { parts: [] }, "dry-run"));
+    return toFileResult(record.messageId, { ...report, status: "ACTC" });
+  }
+  const order = extractPaymentOrder(parsed, time);
   if (order.kind !== "order") return order;
   const { transfer } = order;
   const { group, transactions, version } = transfer;
   const named = sender ?? group.instructingAgent ?? transactions[0]?.instructingAgent ?? transactions[0]?.debtorAgent;
   const messageId = group.messageId ?? "";
-  const fits = (each: (typeof transactions)[number]) => fitsPrivateContent(version, messageId, group.paymentType, each);
+  const fits = (each: (typeof transactions)[number]) => fitsPrivateContent(transfer, each);
   const client = { bic: normalizeBic(named ?? "") ?? "", secondReference: "TxId" } as const;
   const checked = validateTransfer(transfer, client.bic, anyParticipant, fits, time);
   if (checked.kind === "refused") return rejectFile(time, group, version, checked.findings);

@@ -12,7 +12,7 @@ import {
   maxBundleEntries,
   messageSignedBytes,
   readRecord,
-  setSignature,
+  withSignature,
 } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, joinPrivatePayloads, type PrivateItem } from "../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
@@ -27,7 +27,7 @@ import {
 } from "../chain/signed-message-builder.ts";
 import type { SubmitOptions, SubmitResult } from "../chain/validator-client.ts";
 import { type Batcher, createBatcher } from "../runtime/batcher.ts";
-import { createLinger } from "./bundle-linger.ts";
+import { createLinger } from "../runtime/linger.ts";
 import type { Resubmitter, SentEntry, TrackedMessage } from "./resubmission.ts";
 
 export interface BundledPayment extends TrackedMessage {
@@ -100,13 +100,13 @@ export function createBundles({ keys, directory, resubmitter, now }: BundlesOpti
     if (signer === undefined || known === undefined) return submitUnbundled();
     const chainId = toHex(known.chainId) as Digest;
     const privateRoot = merkleRoot(Buffer.concat(queued.map(({ leaf }) => leaf)));
-    const message = buildUnsignedBundle(
+    const unsigned = buildUnsignedBundle(
       { chainId, zone, delegate: signer.publicKey, signedAt: now(), privateRoot },
       entries,
     );
-    const signed = await signer.sign(messageSignedBytes(message));
+    const signed = await signer.sign(messageSignedBytes(unsigned));
     if (signed.kind === "failed") return submitUnbundled();
-    setSignature(message, signed.signature);
+    const message = withSignature(unsigned, signed.signature);
     const answer = await resubmitter.submit({ message, privatePayload }, payments, submitOptions);
     if (answer.kind === "refused") return submitUnbundled();
     // No block had the bundle before it was sent, so its outcomes come with later blocks and need not be looked up.

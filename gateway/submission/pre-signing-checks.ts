@@ -13,13 +13,21 @@ import {
 import type { Archive, Validator } from "../chain/validator-client.ts";
 import { DATE_SPAN_MS, endOfDate, parseDate, parseDateTime } from "../iso20022/field-validation.ts";
 import type { ParseResult } from "../iso20022/message-from-xml-events.ts";
-import type { CreditTransfer } from "../iso20022/pacs008-types.ts";
-import { type RefusedPayment, type ValidationResult, validateIncrementally } from "../iso20022/pacs008-validation.ts";
-import { type KeyProfile, keysOf } from "../iso20022/payment-keys.ts";
+import { type CreditTransfer, keysAt, referencesAt } from "../iso20022/message-type.ts";
+import {
+  pathOf,
+  type RefusedPayment,
+  type ValidationResult,
+  validateIncrementally,
+} from "../iso20022/pacs008-validation.ts";
+import type { KeyProfile } from "../iso20022/payment-keys.ts";
 import { REASONS } from "../iso20022/reason-codes.ts";
+import type { VerifySignature } from "../iso20022/signature/forms.ts";
+import type { Netting } from "../netting/netting.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import type { FilePayment, FileRecord, FileState } from "../store/file-record.ts";
+import type { ScreeningService } from "../screening/service.ts";
+import type { FilePayment, FileRecord, FileState, ScreeningResult } from "../store/file-record.ts";
 import type { Store } from "../store/idempotency-store.ts";
 import { isDone, type MessageState } from "../store/message-state.ts";
 import {
@@ -34,9 +42,9 @@ import {
 import type { Bundles } from "./payment-bundler.ts";
 import { reconcileUnpaid } from "./reconciliation.ts";
 import type { Resubmitter } from "./resubmission.ts";
+import { checkReturns } from "./return-originals.ts";
 import { buildStatusReport, type ReportTime } from "./status-report-builder.ts";
 import {
-  COPY_REASON,
   declineFile,
   type FileResult,
   reasonOfFinding,
@@ -44,7 +52,6 @@ import {
   rejectDuplicate,
   rejectFile,
   toFileResult,
-  unsupportedReason,
 } from "./submission-results.ts";
 
 /** A file as received. */
@@ -59,6 +66,9 @@ export interface ReceivedFile {
 /** An institution that this gateway signs for. */
 export interface ClientInstitution extends KeyProfile {
   readonly keys: Keys;
+  readonly screening?: ScreeningService | undefined;
+  /** Present if the institution has registered certificates for signed headers. */
+  readonly verifySignature?: VerifySignature | undefined;
   readonly zone: string | undefined;
 }
 
@@ -70,6 +80,7 @@ export interface SubmissionOptions {
   readonly store: Store;
   readonly metrics: Metrics;
   readonly bundles: Bundles;
+  readonly netting: Netting;
   readonly resubmitter: Resubmitter;
   readonly messageLifetimeMs: number;
   readonly submitTimeoutMs: number;
@@ -85,8 +96,8 @@ export interface Sender {
 }
 
 export function lookupScopeOf({ options, directory, institution }: Sender): IdempotencyScope {
-  const { validators, archives, store, submitTimeoutMs: timeoutMs } = options;
-  return { validators, archives, directory, institution, timeoutMs, store };
+  const { validators, archives, store, netting, submitTimeoutMs: timeoutMs } = options;
+  return { validators, archives, directory, institution, timeoutMs, store, netting };
 }
 
 /** One attempt of such an institution to submit a payment order. */
@@ -95,6 +106,10 @@ export interface SubmissionAttempt extends Sender {
   readonly messageId: string;
   readonly transfer: CreditTransfer;
   readonly file: ReceivedFile;
+  /** The group that the file names as its clearing system, `NG/` and the name. */
+  readonly nettingGroup: string | undefined;
+  /** By position in the file, once it has been screened. */
+  screened?: readonly (ScreeningResult | undefined)[];
 }
 
 /** Starts an attempt, or returns the result for a file that cannot be submitted. */
@@ -112,7 +127,11 @@ export function beginAttempt(
   if (order.kind !== "order") return order;
   const { transfer } = order;
   const messageId = transfer.group.messageId ?? "";
-  return { kind: "attempt", options, client, directory, institution, messageId, transfer, file };
+  const nettingGroup = /^\s*NG\/(.*)/is
+    .exec(transfer.group.clearingSystem ?? "")?.[1]
+    ?.trim()
+    .toLowerCase();
+  return { kind: "attempt", options, client, directory, institution, messageId, transfer, file, nettingGroup };
 }
 
 /** Returns the payment order in a file, or the rejection (dated `now`) of a file without one. */
@@ -120,12 +139,13 @@ export function extractPaymentOrder(
   parsed: ParseResult,
   now: number,
 ): { readonly kind: "order"; readonly transfer: CreditTransfer } | FileResult {
-  if (parsed.kind === "other") return declineFile(now, parsed.references.get("MsgId"), unsupportedReason(parsed.name));
+  if (parsed.kind === "parsed") return { kind: "order", transfer: parsed.transfer };
   if (parsed.kind === "refused") return rejectFile(now, parsed.group, parsed.version, [parsed.finding]);
-  const { transfer } = parsed;
-  const { header, group } = transfer;
-  if (header.copy === "COPY" || header.copy === "CODU") return declineFile(now, group.messageId, COPY_REASON);
-  return { kind: "order", transfer };
+  if (parsed.kind === "declined") return declineFile(now, parsed.reference, parsed);
+  return declineFile(now, parsed.messageId, {
+    reason: "NOTSUPPORTED",
+    description: "the document is valid, but no order",
+  });
 }
 
 /** Idempotency fingerprint: digests of a file's bytes and of its payments. */
@@ -166,7 +186,10 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   if (zoneError !== undefined) return { kind: "unavailable", reason: zoneError };
 
   // Dates are validated as of the first attempt.
-  const checked = limitDeadlines(attempt, await validateFile(attempt, existing?.received ?? options.now()));
+  const valid = limitDeadlines(attempt, await validateFile(attempt, existing?.received ?? options.now()));
+  const isReturn = transfer.type.recordType === "return";
+  const checked = isReturn ? await checkReturns(lookupScopeOf(attempt), transfer, valid, existing) : valid;
+  if (checked === undefined) return { kind: "unavailable", reason: "the original payment cannot be looked up now" };
   const isValid = checked.kind === "checked" && checked.refused.length === 0 && checked.payments.length > 0;
   const reviewed = isValid ? checked : await reviewRefusals(attempt, checked);
   if (reviewed.kind !== "checked") return reviewed;
@@ -176,7 +199,7 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
 }
 
 /** Asks the ledger about the payments that validation refused. Returns the file's result if none is left to sign. */
-async function reviewRefusals(
+export async function reviewRefusals(
   attempt: SubmissionAttempt,
   checked: ValidationResult,
 ): Promise<PreparedFile["checked"] | FileResult> {
@@ -187,10 +210,19 @@ async function reviewRefusals(
   const verdicts = await wasSettled({ ...lookupScopeOf(attempt), awaitsPending }, refusals);
   if (verdicts === undefined) return UNDECIDED;
   // A file that another gateway settled in time gets its first response, although its dates have passed.
-  const replayed = verdicts.includes("settled") && (await replayFromChain(attempt, await validateFile(attempt)));
+  const pending = refusals[verdicts.indexOf("pending")];
+  const replayed =
+    (pending !== undefined || verdicts.includes("settled")) &&
+    (await replayFromChain(attempt, await validateFile(attempt)));
   if (typeof replayed === "object") return replayed;
+  // A rejection would read as "unpaid". The hold of a late payment is about to end; a queue may take days.
+  if (pending?.deadline !== undefined) return UNDECIDED;
+  if (pending) {
+    const description = `nothing was executed: transaction ${pending.index + 1} repeats a pending payment, and fails with ${pending.finding.code}`;
+    return declineFile(options.now(), attempt.messageId, { reason: "PENDING", description });
+  }
 
-  const refused = await runCooperatively(applyVerdicts(refusals, verdicts));
+  const refused = await runCooperatively(applyVerdicts(transfer, refusals, verdicts));
   if (checked.kind === "refused" && verdicts.every((verdict) => verdict === "not-settled"))
     return rejectFile(options.now(), transfer.group, transfer.version, checked.findings);
   if (checked.kind === "refused" || refused.length === transfer.transactions.length)
@@ -199,7 +231,7 @@ async function reviewRefusals(
 }
 
 /** Each run of payments with one deadline becomes a message, which the gateway signs, stores and tracks by itself. */
-const MAX_DEADLINE_RUNS = 8_000;
+export const MAX_DEADLINE_RUNS = 8_000;
 
 function limitDeadlines({ file }: SubmissionAttempt, checked: ValidationResult): ValidationResult {
   if (checked.kind === "refused" || file.atomic) return checked;
@@ -213,9 +245,10 @@ export const UNDECIDED: FileResult = { kind: "unavailable", reason: NO_VERDICT }
 
 /** Lists the payments that validation keeps from the ledger: for their own fault, the header's, or another's. */
 function* refusalsOf(
-  { options, client, transfer: { group, transactions }, file }: SubmissionAttempt,
+  { options, client, transfer, file }: SubmissionAttempt,
   checked: ValidationResult,
 ): Generator<void, readonly (Question & Pick<RefusedPayment, "index" | "finding">)[]> {
+  const { group, transactions } = transfer;
   const [own, inHeader] = checked.kind === "checked" ? [checked.refused, []] : [[], checked.findings];
   const ofOthers = {
     finding: inHeader[0] ?? (file.atomic ? ({ code: "ED05", element: "", message: REASONS.ED05 } as const) : undefined),
@@ -228,20 +261,24 @@ function* refusalsOf(
     if (finding === undefined) continue;
     const date = parseDate(transaction.settlementDate ?? group.settlementDate ?? "");
     const since = (date === undefined ? options.now() : endOfDate(date)) - DATE_SPAN_MS;
-    refusals.push({ index, finding, deadline, since, ...keysOf(client, transaction) });
+    refusals.push({ index, finding, deadline, since, ...keysAt(client, transfer, index) });
     yield;
   }
   return refusals;
 }
 
 function* applyVerdicts(
+  transfer: CreditTransfer,
   refusals: readonly Pick<RefusedPayment, "index" | "finding">[],
   verdicts: readonly Verdict[],
 ): Generator<void, readonly RefusedPayment[]> {
   const refused: RefusedPayment[] = [];
   for (const [at, { index, finding }] of refusals.entries()) {
     const reason = OVERRIDING_REASONS[verdicts[at]!];
-    refused.push({ index, finding: reason ? { ...reason, element: `CdtTrfTxInf[${index + 1}]/PmtId` } : finding });
+    refused.push({
+      index,
+      finding: reason ? { ...reason, element: pathOf(transfer, index, transfer.type.paths.identifier) } : finding,
+    });
     yield;
   }
   return refused;
@@ -284,10 +321,10 @@ export async function reviewedResult(
 
 /** Validates the file. Dates are checked against `now` (ms since the Unix epoch), or not at all without it. */
 function validateFile(attempt: SubmissionAttempt, now?: number): Promise<ValidationResult> {
-  const { client, directory, messageId, transfer } = attempt;
+  const { client, directory, transfer } = attempt;
   const fits = (transaction: CreditTransfer["transactions"][number]): boolean =>
-    fitsPrivateContent(transfer.version, messageId, transfer.group.paymentType, transaction);
-  return runCooperatively(validateIncrementally(transfer, client.bic, directory, fits, now, client.secondReference));
+    fitsPrivateContent(transfer, transaction);
+  return runCooperatively(validateIncrementally(transfer, client.bic, directory, fits, now, client));
 }
 
 /**
@@ -306,7 +343,11 @@ async function replayResult(attempt: SubmissionAttempt, state: FileState): Promi
 async function isCorrected(attempt: SubmissionAttempt, { payments, received }: FileRecord): Promise<boolean> {
   if (payments.every(({ refused }) => refused === undefined)) return false;
   const checked = await validateFile(attempt, received);
-  return checked.kind === "checked" && checked.payments.some(({ index }) => payments[index]?.refused !== undefined);
+  // A return refused for its original passes validation, and any correction changes the file's fingerprint.
+  const wasInvalid = (index: number) => !["AM09", "AG09"].includes(payments[index]?.refused?.code ?? "AM09");
+  return (
+    checked.kind === "checked" && checked.payments.some(({ index }) => wasInvalid(index) && !payments[index]?.screening)
+  );
 }
 
 /**
@@ -321,7 +362,7 @@ function expiryOf({ group }: CreditTransfer, lifetime: number, now: number): num
 }
 
 /** Returns the keys, the one registered on chain first: the key file may name the next key already, or an old one. */
-export function signingKeysOf({ client, directory, institution }: Sender): readonly InstitutionKey[] {
+export function signingKeysOf({ client, directory, institution }: Omit<Sender, "options">): readonly InstitutionKey[] {
   const known = directory.institutions.get(institution)?.key;
   const isKnown = ({ signer }: InstitutionKey) => known !== undefined && bytesEqual(signer.publicKey, known);
   const keys = client.keys.all();
@@ -330,14 +371,15 @@ export function signingKeysOf({ client, directory, institution }: Sender): reado
 
 /** Builds a file's messages deterministically: every gateway of the institution gets the same bytes. */
 export function buildUnsignedMessages(
-  { client: { zone }, directory, institution, messageId, transfer, file: { atomic } }: SubmissionAttempt,
+  { client: { zone, profile }, directory, institution, messageId, transfer, file: { atomic } }: SubmissionAttempt,
   { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
   { salts }: InstitutionKey,
 ): Generator<void, readonly UnsignedMessage[]> {
-  return buildMessages(transfer, messageId, checked.payments, { institution, directory, zone, atomic, expiry, salts });
+  const options = { institution, directory, zone, atomic, expiry, salts, withCreationTime: profile !== undefined };
+  return buildMessages(transfer, messageId, checked.payments, options);
 }
 
-type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transfer"> & {
+type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transfer" | "screened"> & {
   readonly options: Pick<SubmissionOptions, "now">;
   readonly client: KeyProfile;
   readonly file: Pick<ReceivedFile, "digest">;
@@ -345,7 +387,7 @@ type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transf
 
 /** Builds a file's record for the store. */
 export function* buildFileRecord(
-  { options, client, institution, messageId, transfer, file }: RecordInput,
+  { options, client, institution, messageId, transfer, file, screened }: RecordInput,
   { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
   messages: readonly (MessageSummary & { readonly hash?: Uint8Array })[],
 ): Generator<void, FileRecord> {
@@ -355,12 +397,13 @@ export function* buildFileRecord(
   // `checked` lists valid and refused payments separately, each in the order of the file.
   let valid = 0;
   let refused = 0;
-  for (const [index, transaction] of transactions.entries()) {
+  for (const index of transactions.keys()) {
     const finding = checked.refused[refused]?.index === index ? checked.refused[refused++]?.finding : undefined;
-    const { uetr, reference } = finding === undefined ? checked.payments[valid++]! : keysOf(client, transaction);
-    const { instructionId, endToEndId, transactionId, debtorAgent } = transaction;
-    const reason = finding && reasonOfFinding(finding);
-    payments.push({ instructionId, endToEndId, transactionId, debtorAgent, uetr, reference, refused: reason });
+    const payment = finding === undefined ? checked.payments[valid++]! : undefined;
+    const references = referencesAt(transfer, index, payment ?? keysAt(client, transfer, index));
+    if (screened) Object.assign(references, { screening: screened[index] });
+    if (finding !== undefined) payments.push({ ...references, refused: reasonOfFinding(finding) });
+    else payments.push(Object.assign(references, { note: payment?.note, currency: payment?.currency }));
     yield;
   }
   const hashed: FileRecord["messages"][number][] = [];

@@ -1,6 +1,8 @@
 /** Rebuilds files from the chain, so that any gateway can report on a file that another one accepted. */
+
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
+import { isPending, isRejection, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import {
   archiveScope,
   isMessageKnown,
@@ -8,6 +10,7 @@ import {
   payloadSources,
   readSettledMessage,
 } from "../chain/message-lookup.ts";
+import { HELD, recordCount } from "../chain/message-outcome.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payload-fetcher.ts";
 import type { TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
@@ -33,13 +36,36 @@ export function* rebuildRecord(
     const record = readRecord(message.records, at);
     const uetr = uuidFromBytes(record.uetr);
     const reference = record.reference?.some(Boolean) ? uuidFromBytes(record.reference) : undefined;
-    payments.push({ instructionId, endToEndId, transactionId, debtorAgent: debtorAgentIn(fields), uetr, reference });
+    const payment = {
+      instructionId,
+      endToEndId,
+      transactionId,
+      debtorAgent: debtorAgentIn(fields),
+      uetr,
+      reference,
+      currency: record.currency,
+    };
+    payments.push(
+      record.type ? { ...payment, kind: fields.version.slice(0, 8), statedUetr: fields.statedUetr } : payment,
+    );
     yield;
   }
   if (first === undefined) return undefined;
-  const { messageId, version } = first;
+  const { messageId, version, creationTime, filePayments: total = count } = first;
+  const original = { ...offChainFields.original, creationTime };
   const messages = [{ key: toHex(key), hash, count }];
-  return { ...offChainFields, institution, messageId, version, expiry, digest: hash, payments, messages };
+  return {
+    ...offChainFields,
+    original,
+    institution,
+    messageId,
+    version,
+    expiry,
+    digest: hash,
+    payments,
+    total,
+    messages,
+  };
 }
 
 /** Returns the same kind of record for one message of a file that this gateway accepted. */
@@ -57,12 +83,14 @@ export function* sliceRecord(record: FileRecord, part: number): Generator<void, 
   const { institution, messageId, version, expiry } = record;
   return {
     ...EMPTY_RECORD,
+    original: { ...offChainFields.original, creationTime: record.original.creationTime },
     institution,
     messageId,
     version,
     expiry,
     digest: message.hash,
     payments,
+    total: record.payments.length,
     messages: [message],
   };
 }
@@ -94,21 +122,16 @@ export async function rebuildSettledMessage(
   const known = await readSettledMessage(scope, key);
   if (known === undefined) return undefined;
   const agreed = "outcome" in known ? known : undefined;
-  const { settled, rejected, reasons } =
-    "outcome" in known ? known.outcome : { settled: 1, rejected: known.rejected, reasons: new Uint8Array(0) };
-  if (agreed && !reserveCapacity(settled + rejected)) return "full";
+  const reasons = agreed?.outcome.reasons ?? new Uint8Array(0);
+  if (agreed && !reserveCapacity(recordCount(agreed.outcome))) return "full";
   const opened = agreed && (await fetchMessage(payloadSources(scope), agreed.outcome, agreed.height, scope.timeoutMs));
   const record = opened && (await runCooperatively(rebuildRecord(opened, toHex(agreed.outcome.message))));
   const parts = [{ kind: "settled", height: Number(known.height), time: 0, reasons }] as const;
-  const first = opened?.items?.[0];
-  if (record && first)
-    return {
-      record,
-      parts,
-      unlisted: [],
-      total: readPrivateFields(first.content)?.filePayments ?? record.payments.length,
-    };
-  const unlisted = (["ACSC", "RJCT"] as const).filter((status) => (status === "ACSC" ? settled : rejected) > 0);
+  if (record) return { record, parts, unlisted: [], total: record.total };
+  // Without the receipts, what moved no money in the block may have been pending, and may have settled since.
+  const codes = new Set(reasons.length > 0 ? reasons : ["rejected" in known && known.rejected > 0 ? HELD : 0]);
+  const isOpen = (code: number) => isPending(code) || code === receiptCode("duplicate-pending");
+  const unlisted = Array.from(codes, (code) => (isOpen(code) ? "ACSP" : isRejection(code) ? "RJCT" : "ACSC"));
   return { record: { ...EMPTY_RECORD, digest: toHex(key) }, parts, unlisted };
 }
 
@@ -180,7 +203,7 @@ export const EMPTY_RECORD: FileRecord = {
   institution: 0,
   messageId: "",
   digest: "",
-  version: 8,
+  version: "pacs.008.001.08",
   expiry: 0,
   payments: [],
   messages: [{ key: "", hash: "", count: 0 }],

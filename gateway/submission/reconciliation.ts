@@ -1,17 +1,22 @@
 /** Reconciles this gateway's messages with the chain, including blocks that the gateway never received. */
+
 import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import {
   type SettledBlock,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { archiveScope, payloadSources, readMessageOutcome, type SettledOutcome } from "../chain/message-lookup.ts";
+import { HELD, isAllRejected, NO_RECEIPT } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
-import { readExecutedHeights } from "../chain/payment-lookup.ts";
+import { PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
+import { readPendingStates } from "../chain/pending-lookup.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { quorumRead } from "../chain/quorum-read.ts";
+import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { paymentsDigest } from "../chain/signed-message-builder.ts";
 import type { Archive, Validator } from "../chain/validator-client.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -26,14 +31,13 @@ const LOOKUP_CONCURRENCY = 16;
 const RETRY_DELAY_MS = 250;
 /** Rounds after which a warning reports that block processing is stalled. */
 const WARN_AFTER_ROUNDS = 20;
-/** Receipt code of payments that were rejected in a block that validators no longer keep. */
-const PRUNED_RECEIPT = 255;
 
 interface ReconciliationOptions {
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
   readonly archives?: readonly Archive[];
   readonly store: Store;
+  readonly recent: RecentBlocks;
   readonly submitTimeoutMs: number;
 }
 
@@ -144,7 +148,7 @@ export async function reconcileMessage(
   if (typeof reasons === "string") return reasons;
   // An outcome in a block that this gateway never received is recorded at its newest applied height.
   const height = Math.min(Number(found.height), store.appliedHeight);
-  store.adoptOutcome(part, height, time, reasons);
+  store.adoptOutcome(part, height, time, reasons, found.outcome && toHex(found.outcome.message));
   return "matched";
 }
 
@@ -223,36 +227,48 @@ async function resolveReasons(
   if (toHex(outcome.message) === part.hash) return outcome.reasons;
   const opened = await fetchMessage(payloadSources(options), outcome, height, options.submitTimeoutMs);
   if (opened === undefined)
-    return outcome.settled === 0 ? "unsettled" : readReasonsPerPayment(options, directory, part, height);
+    return isAllRejected(outcome) ? "unsettled" : readReasonsPerPayment(options, directory, part, height);
   const { header, records } = opened.message;
   const { paid, expiry } = part;
   const isSame = paymentsDigest(records, opened.items) === paid;
   // The id stays free as long as no payment has settled under it, so a message of another gateway that was rejected
   // decides nothing. One with the same expiry is this one, signed by the bank's own key instead of its delegate's.
-  if (outcome.settled === 0 && (!isSame || header.expiry !== expiry)) return "unsettled";
+  if (isAllRejected(outcome) && (!isSame || header.expiry !== expiry)) return "unsettled";
   return paid === undefined || isSame ? outcome.reasons : "id-conflict";
 }
 
 /** Looks up each payment individually: validators may retain its settled status for longer than its block. */
 async function readReasonsPerPayment(
-  { validators, submitTimeoutMs: timeoutMs }: ReconciliationOptions,
+  { validators, recent, submitTimeoutMs: timeoutMs }: ReconciliationOptions,
   directory: Directory,
-  { institution, file: record, part }: FilePart,
+  { institution, file: record, part, hash }: FilePart,
   height: bigint,
 ): Promise<Uint8Array | "unsettled" | "no-quorum"> {
   const { payments } = await runCooperatively(sliceRecord(record, part));
   // Another file used the id before this one came. Equal UETRs do not show that it had these amounts and creditors.
   const isOtherFile = height <= (record.receivedAfter ?? 0);
+  const scope = { validators, directory, institution, timeoutMs, recent };
   const heights = await readExecutedHeights(
-    { validators, directory, institution, timeoutMs },
+    scope,
     payments.map(({ uetr, reference }) => (isOtherFile ? { uetr, reference } : { uetr })),
     (_, executed, { settledHeight }) => (settledHeight < height ? undefined : executed),
   );
   if (heights === undefined) return "no-quorum";
   if (isOtherFile)
-    return Uint8Array.from(heights, (paid) => receiptCode(paid > 0 ? "duplicate-payment" : "repeated-message"));
+    return Uint8Array.from(heights, (paid) =>
+      receiptCode(paid === PENDING_HEIGHT ? "duplicate-pending" : paid > 0 ? "duplicate-payment" : "repeated-message"),
+    );
   // A UETR that the message has twice settled once.
   const paid = new Set(payments.flatMap(({ uetr }, at) => (heights[at] === Number(height) ? [uetr] : [])));
-  if (paid.size === 0) return "unsettled";
-  return Uint8Array.from(payments, ({ uetr }) => (paid.delete(uetr) ? 0 : PRUNED_RECEIPT));
+  const reasons = Uint8Array.from(payments, ({ uetr }) => (paid.delete(uetr) ? 0 : NO_RECEIPT));
+  const unpaid = [...reasons.keys().filter((at) => reasons[at] !== 0)];
+  const states = await readPendingStates(
+    scope,
+    unpaid.map((at) => toHex(pendingId(Buffer.from(hash, "hex"), at))),
+  );
+  if (states.includes(undefined)) return "no-quorum";
+  // What an ended payment waited for is not known. Any pending receipt makes reports look up its resolution.
+  for (const [i, state] of states.entries())
+    if (state?.kind !== "unknown") reasons[unpaid[i]!] = state?.payment?.reason ?? HELD;
+  return isAllRejected({ reasons }) ? "unsettled" : reasons;
 }

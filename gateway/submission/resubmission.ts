@@ -9,6 +9,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash, messageIdOf, parseMessage } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
 import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { avoidMaker } from "../chain/batch-makers.ts";
 import { ALL_INSTITUTIONS } from "../chain/block-follower.ts";
 import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
@@ -140,7 +141,8 @@ export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK
     async submit(sent, contents, submitOptions) {
       const { validators = [], bic = "" } = contents[0] ?? {};
       const { message, privatePayload } = sent;
-      const answer = await submitWithFailover(validators, message, privatePayload, { ...submitOptions, signal });
+      const routing = { ...submitOptions, directory: options.directory(), signal };
+      const answer = await submitWithFailover(validators, message, privatePayload, routing);
       if (answer.kind !== "accepted") return answer;
       countSigned(options.metrics, contents);
       const hash = messageHash(message);
@@ -219,6 +221,8 @@ async function resubmitMessage(
   if (answer.kind !== "accepted") return answer;
   const last = acceptedBy.at(-1);
   if (last !== undefined && !isHeld && answer.height === 0) metrics.missing.inc({ seat: last });
+  const negligent = validators.filter(({ seat }) => seat === last && answer.height === 0);
+  avoidMaker(negligent, isHeld ? "declined" : "lost");
   acceptedBy.push(answer.seat);
   return answer;
 }

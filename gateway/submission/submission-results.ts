@@ -1,7 +1,7 @@
 /** Results of submitting a file, and the rejections that are issued before anything is signed. */
 import type { MessageReject } from "../iso20022/admi002-reject-writer.ts";
+import type { CreditTransfer } from "../iso20022/message-type.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
-import type { CreditTransfer } from "../iso20022/pacs008-types.ts";
 import type { RefusedPayment } from "../iso20022/pacs008-validation.ts";
 import type { Finding, ReasonCode } from "../iso20022/reason-codes.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
@@ -25,26 +25,19 @@ export function toFileResult(messageId: string, report: StatusReport, repeated =
     : { kind: "accepted", messageId, report, ...more };
 }
 
-export const COPY_REASON = {
-  reason: "COPY",
-  description:
-    "the header marks the file as a copy for information, so nothing was executed; mark a repeated order DUPL",
-};
-
-export const unsupportedReason = (name: string) => ({
-  reason: "NOTSUPPORTED",
-  description: `${name} is not supported here, and nothing was executed: orders are pacs.008.001, status requests pacs.028.001`,
-});
-
 type DeclineReason = { readonly reason: string; readonly description: string };
 
-export function declineFile(time: number, reference: string | undefined, cause: DeclineReason): FileResult {
-  return { kind: "declined", reject: { reference, ...cause, time } };
+export function declineFile(
+  time: number,
+  reference: string | undefined,
+  { reason, description }: DeclineReason,
+): FileResult {
+  return { kind: "declined", reject: { reference, reason, description, time } };
 }
 
-export function rejectDuplicate(time: number, { group, version }: CreditTransfer): FileResult {
+export function rejectDuplicate(time: number, { type, group, version }: CreditTransfer): FileResult {
   return rejectFile(time, group, version, [
-    { code: "DU01", element: "GrpHdr/MsgId", message: "this message id was used before with other content" },
+    { code: "DU01", element: type.paths.messageId, message: "this message id was used before with other content" },
   ]);
 }
 
@@ -68,8 +61,16 @@ function* statusesOf(
 ): Generator<void, readonly TransactionStatus[]> {
   const statuses: TransactionStatus[] = [];
   for (const { index, finding } of refused) {
-    const { instructionId, endToEndId, transactionId, uetr } = transactions[index]!;
-    statuses.push({ instructionId, endToEndId, transactionId, uetr, status: "RJCT", reason: reasonOfFinding(finding) });
+    const { instructionId, endToEndId, transactionId, uetr, originalUetr: statedUetr } = transactions[index]!;
+    statuses.push({
+      instructionId,
+      endToEndId,
+      transactionId,
+      uetr,
+      statedUetr,
+      status: "RJCT",
+      reason: reasonOfFinding(finding),
+    });
     yield;
   }
   return statuses;
@@ -78,7 +79,7 @@ function* statusesOf(
 export function rejectFile(
   time: number,
   group: StatusReport["original"],
-  version: number | undefined,
+  version: string | undefined,
   findings: readonly Finding[],
   transactions: readonly TransactionStatus[] = [],
 ): FileResult {

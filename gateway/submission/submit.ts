@@ -1,5 +1,5 @@
 /**
- * Processes one file: duplicate check, validation, record, submission, response. This order makes submission
+ * Processes one file: duplicate check, validation, screening, record, submission, response. This order makes submission
  * idempotent: the hashes of a file's messages are recorded before the first is submitted, and a retry produces the same
  * bytes.
  */
@@ -11,8 +11,8 @@ import { isMessageKnown, readSettledMessage } from "../chain/message-lookup.ts";
 import { type SignedMessage, signMessage } from "../chain/signed-message-builder.ts";
 import type { SubmitResult } from "../chain/validator-client.ts";
 import { parseDateTime } from "../iso20022/field-validation.ts";
+import { keysAt, referencesAt } from "../iso20022/message-type.ts";
 import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
-import { keysOf } from "../iso20022/payment-keys.ts";
 import { isReasonCode } from "../iso20022/reason-codes.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";
 import { withSpan } from "../runtime/telemetry.ts";
@@ -21,6 +21,7 @@ import type { FilePayment, FileRecord, FileState, Refusal } from "../store/file-
 import { keyOf } from "../store/file-record.ts";
 import { runDryRun } from "./dry-run.ts";
 import { adoptIfExecuted, restoreTracking, submitMessage, validatorsFor } from "./message-tracking.ts";
+import { acceptNettedFile, claimKeys } from "./netted-file.ts";
 import {
   beginAttempt,
   buildFileRecord,
@@ -39,6 +40,7 @@ import {
   signingKeysOf,
 } from "./pre-signing-checks.ts";
 import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
+import { screenFile } from "./screen-file.ts";
 import { buildStatusReport } from "./status-report-builder.ts";
 import {
   type FileResult,
@@ -101,7 +103,8 @@ export function createFileSubmitter(options: SubmissionOptions): FileSubmitter {
     },
     async dryRun(client, file) {
       const attempt = beginAttempt(options, client, file);
-      return attempt.kind === "attempt" ? runDryRun(attempt) : attempt;
+      if (attempt.kind !== "attempt") return attempt;
+      return attempt.nettingGroup === undefined ? runDryRun(attempt) : acceptNettedFile(attempt, true);
     },
     isInFlight: (institution, messageId) => inFlight.has(keyOf(institution, messageId)),
     resume: (clients) => options.resubmitter.resume((sent) => restoreTracking(options, clients, sent)),
@@ -117,15 +120,13 @@ async function recordRefusal(attempt: SubmissionAttempt, result: FileResult): Pr
 }
 
 function* refusedFileOf(
-  { client, institution, messageId, transfer }: SubmissionAttempt,
+  { client, institution, messageId, transfer, screened }: SubmissionAttempt,
   report: StatusReport,
 ): Generator<void, FileRecord> {
   const payments: FilePayment[] = [];
-  for (const [at, transaction] of transfer.transactions.entries()) {
-    const { instructionId, endToEndId, transactionId, debtorAgent } = transaction;
-    const keys = keysOf(client, transaction);
+  for (const at of transfer.transactions.keys()) {
     const refused = report.transactions[at]?.reason ?? report.reasons[0];
-    payments.push({ instructionId, endToEndId, transactionId, debtorAgent, ...keys, refused });
+    payments.push({ ...referencesAt(transfer, at, keysAt(client, transfer, at)), refused, screening: screened?.[at] });
     yield;
   }
   const times = { received: report.time, expiry: report.time, digest: String(report.time) };
@@ -139,7 +140,13 @@ async function acceptFile(
   largeMessageMutex: KeyedMutex,
 ): Promise<FileResult> {
   const { options, transfer, file } = attempt;
-  const prepared = await prepareFile(attempt);
+  if (attempt.nettingGroup !== undefined) return acceptNettedFile(attempt, false);
+  const valid = await prepareFile(attempt);
+  if (valid.kind !== "prepared") return valid;
+  const screened = attempt.client.screening || valid.record ? await screenFile(attempt, valid) : valid;
+  if (screened.kind !== "prepared") return screened;
+  const writer = transfer.type.kind === "pacs.008" && options.netting.ofMember(attempt.institution);
+  const prepared = writer ? await claimKeys(attempt, screened, writer) : screened;
   if (prepared.kind !== "prepared") return prepared;
   const { checked, record } = prepared;
   const messages = await signFile(attempt, prepared);

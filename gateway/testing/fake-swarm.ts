@@ -1,4 +1,5 @@
 /** A small swarm for tests: real Connect servers of the settlement service that agree on one scripted chain. */
+
 import { once } from "node:events";
 import { createServer, type Http2Server, type ServerHttp2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
@@ -33,7 +34,9 @@ import {
   GetMessageResponse_State as State,
   type SubmitResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { HELD, isAllRejected } from "../chain/message-outcome.ts";
 import { FakeLedger, parseStoredMessage, receiverOf, type StoredMessage, toPaymentResponse } from "./fake-ledger.ts";
+import { findPending, openPayments } from "./fake-pending.ts";
 
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 
@@ -52,7 +55,7 @@ interface Script {
   accounts?: () => MessageInitShape<typeof GetAccountsResponseSchema>;
   message?: () => MessageInitShape<typeof GetMessageResponseSchema>;
   payments?: () => MessageInitShape<typeof FindPaymentsResponseSchema>;
-  received?: () => ReturnType<typeof toPaymentResponse>;
+  received?: (sender?: number) => ReturnType<typeof toPaymentResponse>;
   /** True if the validator fails to find payments by their receiver, or by their keys. */
   failsLookups?: boolean;
   /** Called when the validator is asked for a payment, which it never answers; aborted when the caller gives up. */
@@ -76,6 +79,8 @@ export interface TestSwarm {
   readonly held: Map<string, StoredMessage>;
   /** Forges the private payloads that validators serve for settled messages. */
   forgePrivate: ((content: Uint8Array, seat: string) => Uint8Array) | undefined;
+  /** Delays or fails a request for these payloads. */
+  beforePrivate: ((contents: readonly Uint8Array[], seat: string) => Promise<void>) | undefined;
   /** Key that signs bundles for every bank, up to 1,000 euros a payment; undefined when there is none. */
   delegate: Uint8Array | undefined;
   /** Number of further banks, which the directory names first. */
@@ -84,6 +89,8 @@ export interface TestSwarm {
   scriptAll(script: Script): void;
   /** Settles all pending submissions in one block; `reason` returns a payment's receipt code, 0 by default. */
   settle(reason?: (payment: number, message: number) => number, time?: number): SettledBlock;
+  /** Adds a block that ends the oldest pending payments with these receipt codes. */
+  resolve(codes: readonly number[]): SettledBlock;
   /** Adds a block that takes none of the waiting messages. */
   pass(time: number): SettledBlock;
   /**
@@ -167,7 +174,7 @@ export async function listen(routes: (router: ConnectRouter) => void, sessions: 
 /** Returns a block as a stream for this institution has it. */
 export function blockFor(block: SettledBlock, wanted: number): SettledBlock {
   const messages = block.messages.filter((one) =>
-    [multipleInstitutions, one.institution, ...one.creditors].includes(wanted),
+    [multipleInstitutions, one.institution, ...one.creditors, ...one.asked].includes(wanted),
   );
   return { ...block, messages };
 }
@@ -200,6 +207,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
     submissions,
     held,
     blocks,
+    beforePrivate: undefined as TestSwarm["beforePrivate"],
     forgePrivate: undefined as TestSwarm["forgePrivate"],
     delegate: undefined as TestSwarm["delegate"],
     others: 0,
@@ -246,7 +254,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
             (one) => one.institution === institution && toHex(one.messageKey) === toHex(messageKey),
           );
           if (outcome && block.height >= swarm.keptFrom) return { state: State.SETTLED, height: block.height, outcome };
-          if (outcome?.settled) return { state: State.SETTLED, height: block.height, rejected: outcome.rejected };
+          if (outcome && !isAllRejected(outcome)) return prunedOutcome(block, outcome);
         }
         for (const { message, settled } of held.values())
           if (!settled && toHex(parseStoredMessage(message).header.messageKey) === toHex(messageKey))
@@ -265,15 +273,21 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
       getReceivedPayment({ institution, ...keys }) {
         if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
         const found = ledger.find("received", institution, keys);
-        return scripts.get(seat)?.received?.() ?? toPaymentResponse(found, swarm, forgotten?.time);
+        return scripts.get(seat)?.received?.(keys.sender) ?? toPaymentResponse(found, swarm, forgotten?.time);
       },
       findPayments(request) {
         if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
         return scripts.get(seat)?.payments?.() ?? findPayments(ledger, held, request, blocks.at(-1), forgotten);
       },
-      getPrivate({ messages }) {
+      findPending: ({ ids }) => findPending(swarm, ids, forgotten),
+      listPending: () => ({ payments: openPayments(swarm), settledHeight: BigInt(blocks.length) }),
+      async getPrivate({ messages }) {
         const found = messages.flatMap((message) => held.get(toHex(message)) ?? []).filter(({ settled }) => settled);
         if (found.length === 0) throw new ConnectError("not settled", Code.NotFound);
+        await swarm.beforePrivate?.(
+          found.map(({ content }) => content),
+          seat,
+        );
         return {
           contents: found.map(({ content }) => swarm.forgePrivate?.(content, seat) ?? content),
           signed: found.map(({ message }) => message),
@@ -286,16 +300,13 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
 
   const servers = await Promise.all(seats.map((seat) => listen(routes(seat), sessions)));
 
-  function addBlock(messages: ReturnType<typeof outcomeOf>[], time: number): SettledBlock {
-    const height = BigInt(blocks.length + 1);
-    const block = create(SettledBlockSchema, {
-      height,
-      view: height,
-      time: BigInt(time),
-      block: new Uint8Array(32).fill(Number(height)),
-      receiptsRoot: new Uint8Array(32).fill(1),
-      messages,
-    });
+  function addBlock(
+    messages: ReturnType<typeof outcomeOf>[],
+    time: number,
+    ended: readonly number[] = [],
+  ): SettledBlock {
+    const resolutions = ended.map((code, at) => ({ code, payment: openPayments(swarm)[at]! }));
+    const block = create(SettledBlockSchema, { ...headerAt(blocks.length + 1, time), messages, resolutions });
     blocks.push(block);
     for (const { message } of messages) heights.set(toHex(message), block.height);
     grown.resolve();
@@ -323,6 +334,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
     scriptAll(script: Script) {
       for (const seat of seats) scripts.set(seat, script);
     },
+    resolve: (codes: readonly number[]) => addBlock([], Date.now(), codes),
     pass: (time: number) => addBlock([], time),
     restore(height: number) {
       swarm.chain = chainAfter(swarm.chain, height);
@@ -348,6 +360,20 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
   });
 }
 
+const headerAt = (height: number, time: number) => ({
+  height: BigInt(height),
+  view: BigInt(height),
+  time: BigInt(time),
+  block: new Uint8Array(32).fill(height),
+  receiptsRoot: new Uint8Array(32).fill(1),
+});
+
+const prunedOutcome = ({ height }: SettledBlock, { reasons }: SettledBlock["messages"][number]) => ({
+  state: State.SETTLED,
+  height,
+  rejected: reasons.filter(Boolean).length,
+});
+
 /** Receipts that leave a message without an outcome. */
 const UNDECIDED = [receiptCode("expired"), receiptCode("delegate-limit")];
 
@@ -365,6 +391,11 @@ function outcomeOf({ message, bundle }: StoredMessage, reasons: Uint8Array) {
     rejected: header.count - settled,
     reasons: settled === header.count ? new Uint8Array(0) : reasons,
     creditors: [...creditors].sort((a, b) => a - b),
+    asked: [
+      ...new Set(
+        reasons.keys().flatMap((at) => (reasons[at] === HELD ? [receiverOf(readRecord(records, at).creditor)] : [])),
+      ),
+    ],
   };
 }
 
@@ -427,8 +458,8 @@ export function testAccounts(
     height: BigInt(height),
     time,
     accounts: [
-      { ...inEuro, paidToday: 250n },
-      { index: 2 * institution + 1, currency: "USD", balance: 7n },
+      { ...inEuro, paidToday: 250n, businessDate: 2026_11_23 },
+      { index: 2 * institution + 1, currency: "USD", balance: 7n, businessDate: 2026_11_23 },
     ],
   };
 }

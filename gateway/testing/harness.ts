@@ -44,8 +44,8 @@ export interface Harness {
   serve(bics: readonly string[], more?: { readonly zone?: string; readonly dataDir?: string }): Promise<void>;
   post(body: string, headers?: Record<string, string>, query?: string): Promise<Response>;
   get(path: string, bic?: string, headers?: Record<string, string>): Promise<Response>;
-  feedOf(bic: string, query?: string, feed?: "feed" | "reports"): Promise<readonly ReadEntry[]>;
-  statusOf(messageId?: string): Promise<ReadStatus>;
+  feedOf(bic: string, query?: string, feed?: "feed" | "reports" | "requests"): Promise<readonly ReadEntry[]>;
+  statusOf(messageId?: string, bic?: string): Promise<ReadStatus>;
   settledHeight(): number;
   /** Settles the pending submissions in one block, and waits until the gateway has processed it. */
   settle(...args: Parameters<TestSwarm["settle"]>): Promise<void>;
@@ -95,7 +95,7 @@ export async function serveGateway(settings: object, now?: () => number, renewMs
 }
 
 /** Registers the setup before each test of the calling file; Stockholm has the webhook. */
-export function harness(): Harness {
+export function harness(seats?: readonly string[]): Harness {
   let folder: string;
   let swarm: TestSwarm;
   let served: Awaited<ReturnType<typeof serveGateway>>;
@@ -158,7 +158,8 @@ export function harness(): Harness {
         .filter(Boolean)
         .map((line): ReadEntry => JSON.parse(line));
     },
-    statusOf: async (messageId = "FILE-1") => JSON.parse(await (await it.get(`/messages/${messageId}`)).text()),
+    statusOf: async (messageId = "FILE-1", bic?) =>
+      JSON.parse(await (await it.get(`/messages/${messageId}`, bic)).text()),
     settledHeight: () => it.gateway.store.height,
     async settle(...args) {
       const { height } = swarm.settle(...args);
@@ -168,7 +169,7 @@ export function harness(): Harness {
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), "gateway-"));
-    swarm = await startSwarm();
+    swarm = await startSwarm(seats);
     for (const [at, bic] of BANKS.entries()) await writeToDisk(join(folder, bic), hash("sha256", String(at)));
     await writeToDisk(join(folder, "secret"), WEBHOOK_SECRET);
     await it.start();

@@ -1,5 +1,5 @@
 /** pacs.008 files for tests, in which every part can be replaced. */
-import { messageNameOf } from "../iso20022/pacs008-types.ts";
+import { versionOf } from "../iso20022/pacs008-types.ts";
 
 export interface TestPayment {
   readonly uetr?: string | undefined;
@@ -60,7 +60,7 @@ export function writeFile(file: TestFile = {}): string {
   const agent = (name: string, value: string): string =>
     `<${name}><FinInstnId><${bic}>${value}</${bic}></FinInstnId></${name}>`;
   return `${file.head ?? '<?xml version="1.0" encoding="UTF-8"?>'}
-<Document xmlns="urn:iso:std:iso:20022:tech:xsd:${messageNameOf(version)}"><FIToFICstmrCdtTrf>
+<Document xmlns="urn:iso:std:iso:20022:tech:xsd:${versionOf("pacs.008", version)}"><FIToFICstmrCdtTrf>
   <GrpHdr><MsgId>${file.messageId ?? "FILE-1"}</MsgId><CreDtTm>${file.creationTime ?? "2026-11-23T09:00:00Z"}</CreDtTm>
     <NbOfTxs>${file.numberOfTransactions ?? payments.length}</NbOfTxs>${file.sums ?? ""}<SttlmInf><SttlmMtd>CLRG</SttlmMtd></SttlmInf>
     ${agent("InstgAgt", file.instructingAgent ?? "QSWADEFFXXX")}</GrpHdr>

@@ -245,21 +245,210 @@ string - - ([0-9A-F][0-9A-F]){32}
 choice ILPV4:237 Sgntr:238
 sequence PmtId:153 PmtTpInf?:150 IntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 AddtlDtTm?:235 InstdAmt?:7 XchgRate?:46 AgrdRate?:236 ChrgBr:47 ChrgsInf*:211 MndtRltdInf?:182 PmtSgntr?:239 PrvsInstgAgt1?:208 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:208 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:208 PrvsInstgAgt3Acct?:186 InstgAgt?:208 InstdAgt?:208 IntrmyAgt1?:208 IntrmyAgt1Acct?:186 IntrmyAgt2?:208 IntrmyAgt2Acct?:186 IntrmyAgt3?:208 IntrmyAgt3Acct?:186 UltmtDbtr?:219 InitgPty?:219 Dbtr:219 DbtrAcct?:186 DbtrAgt:208 DbtrAgtAcct?:186 CdtrAgt:208 CdtrAgtAcct?:186 Cdtr:219 CdtrAcct?:186 UltmtCdtr?:219 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Purp?:13 RgltryRptg?{10}:66 Tax?:195 RltdRmtInf?{10}:222 RmtInf?:231 SplmtryData*:101
 sequence GrpHdr:234 CdtTrfTxInf+:240 SplmtryData*:101
+codes PHOB TELB
+sequence Cd?:242 InstrInf?:26
+sequence Ustrd*:26
+sequence UltmtDbtr?:162 InitgPty?:162 Dbtr:162 DbtrAcct?:139 DbtrAgt:148 DbtrAgtAcct?:139 PrvsInstgAgt1?:148 PrvsInstgAgt1Acct?:139 PrvsInstgAgt2?:148 PrvsInstgAgt2Acct?:139 PrvsInstgAgt3?:148 PrvsInstgAgt3Acct?:139 IntrmyAgt1?:148 IntrmyAgt1Acct?:139 IntrmyAgt2?:148 IntrmyAgt2Acct?:139 IntrmyAgt3?:148 IntrmyAgt3Acct?:139 CdtrAgt:148 CdtrAgtAcct?:139 Cdtr:162 CdtrAcct?:139 UltmtCdtr?:162 InstrForCdtrAgt*:59 InstrForNxtAgt*:61 Tax?:163 RmtInf?:169 InstdAmt?:7
+sequence PmtId:153 PmtTpInf?:150 IntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 PrvsInstgAgt1?:148 PrvsInstgAgt1Acct?:139 PrvsInstgAgt2?:148 PrvsInstgAgt2Acct?:139 PrvsInstgAgt3?:148 PrvsInstgAgt3Acct?:139 InstgAgt?:148 InstdAgt?:148 IntrmyAgt1?:148 IntrmyAgt1Acct?:139 IntrmyAgt2?:148 IntrmyAgt2Acct?:139 IntrmyAgt3?:148 IntrmyAgt3Acct?:139 UltmtDbtr?:148 Dbtr:148 DbtrAcct?:139 DbtrAgt?:148 DbtrAgtAcct?:139 CdtrAgt?:148 CdtrAgtAcct?:139 Cdtr:148 CdtrAcct?:139 UltmtCdtr?:148 InstrForCdtrAgt*:243 InstrForNxtAgt*:61 Purp?:13 RmtInf?:244 UndrlygCstmrCdtTrf?:245 SplmtryData*:101
+sequence GrpHdr:151 CdtTrfTxInf+:246 SplmtryData*:101
+sequence UltmtDbtr?:162 InitgPty?:162 Dbtr:162 DbtrAcct?:139 DbtrAgt:148 DbtrAgtAcct?:139 PrvsInstgAgt1?:148 PrvsInstgAgt1Acct?:139 PrvsInstgAgt2?:148 PrvsInstgAgt2Acct?:139 PrvsInstgAgt3?:148 PrvsInstgAgt3Acct?:139 IntrmyAgt1?:148 IntrmyAgt1Acct?:139 IntrmyAgt2?:148 IntrmyAgt2Acct?:139 IntrmyAgt3?:148 IntrmyAgt3Acct?:139 CdtrAgt:148 CdtrAgtAcct?:139 Cdtr:162 CdtrAcct?:139 UltmtCdtr?:162 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Tax?:163 RmtInf?:169 InstdAmt?:7
+sequence PmtId:153 PmtTpInf?:150 IntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 PrvsInstgAgt1?:148 PrvsInstgAgt1Acct?:139 PrvsInstgAgt2?:148 PrvsInstgAgt2Acct?:139 PrvsInstgAgt3?:148 PrvsInstgAgt3Acct?:139 InstgAgt?:148 InstdAgt?:148 IntrmyAgt1?:148 IntrmyAgt1Acct?:139 IntrmyAgt2?:148 IntrmyAgt2Acct?:139 IntrmyAgt3?:148 IntrmyAgt3Acct?:139 UltmtDbtr?:148 Dbtr:148 DbtrAcct?:139 DbtrAgt?:148 DbtrAgtAcct?:139 CdtrAgt?:148 CdtrAgtAcct?:139 Cdtr:148 CdtrAcct?:139 UltmtCdtr?:148 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Purp?:13 RmtInf?:244 UndrlygCstmrCdtTrf?:248 SplmtryData*:101
+sequence GrpHdr:151 CdtTrfTxInf+:249 SplmtryData*:101
+sequence UltmtDbtr?:162 InitgPty?:162 Dbtr:162 DbtrAcct?:186 DbtrAgt:148 DbtrAgtAcct?:186 PrvsInstgAgt1?:148 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:148 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:148 PrvsInstgAgt3Acct?:186 IntrmyAgt1?:148 IntrmyAgt1Acct?:186 IntrmyAgt2?:148 IntrmyAgt2Acct?:186 IntrmyAgt3?:148 IntrmyAgt3Acct?:186 CdtrAgt:148 CdtrAgtAcct?:186 Cdtr:162 CdtrAcct?:186 UltmtCdtr?:162 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Tax?:194 RmtInf?:197 InstdAmt?:7
+sequence PmtId:153 PmtTpInf?:150 IntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 PrvsInstgAgt1?:148 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:148 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:148 PrvsInstgAgt3Acct?:186 InstgAgt?:148 InstdAgt?:148 IntrmyAgt1?:148 IntrmyAgt1Acct?:186 IntrmyAgt2?:148 IntrmyAgt2Acct?:186 IntrmyAgt3?:148 IntrmyAgt3Acct?:186 UltmtDbtr?:148 Dbtr:148 DbtrAcct?:186 DbtrAgt?:148 DbtrAgtAcct?:186 CdtrAgt?:148 CdtrAgtAcct?:186 Cdtr:148 CdtrAcct?:186 UltmtCdtr?:148 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Purp?:13 RmtInf?:244 UndrlygCstmrCdtTrf?:251 SplmtryData*:101
+sequence GrpHdr:188 CdtTrfTxInf+:252 SplmtryData*:101
+string 1 52
+choice SctiesSttlmTxId:0 IntraPosMvmntId:0 IntraBalMvmntId:0 AcctSvcrTxId:0 MktInfrstrctrTxId:0 CtrPtyMktInfrstrctrTxId:0 PoolId:0 CmonId:0 TradId:254 OthrTxId:0
+sequence Amt:7 CdtDbtInd:74 Acct:186 Purp:13 Ref:0 RltdRefs*:255
+sequence UltmtDbtr?:219 InitgPty?:219 Dbtr:219 DbtrAcct?:186 DbtrAgt:208 DbtrAgtAcct?:186 PrvsInstgAgt1?:208 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:208 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:208 PrvsInstgAgt3Acct?:186 IntrmyAgt1?:208 IntrmyAgt1Acct?:186 IntrmyAgt2?:208 IntrmyAgt2Acct?:186 IntrmyAgt3?:208 IntrmyAgt3Acct?:186 CdtrAgt:208 CdtrAgtAcct?:186 Cdtr:219 CdtrAcct?:186 UltmtCdtr?:219 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Tax?:195 RmtInf?:231 InstdAmt?:7
+sequence PmtId:153 PmtTpInf?:150 IntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 PrvsInstgAgt1?:208 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:208 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:208 PrvsInstgAgt3Acct?:186 InstgAgt?:208 InstdAgt?:208 IntrmyAgt1?:208 IntrmyAgt1Acct?:186 IntrmyAgt2?:208 IntrmyAgt2Acct?:186 IntrmyAgt3?:208 IntrmyAgt3Acct?:186 UltmtDbtr?:208 Dbtr:208 DbtrAcct?:186 DbtrAgt?:208 DbtrAgtAcct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr:208 CdtrAcct?:186 UltmtCdtr?:208 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Purp?:13 RmtInf?:244 UndrlygAllcn*:256 UndrlygCstmrCdtTrf?:257 SplmtryData*:101
+sequence GrpHdr:210 CdtTrfTxInf+:258 SplmtryData*:101
+sequence PmtId?:153 PmtTpInf?:150 UltmtDbtr?:219 InitgPty?:219 Dbtr:219 DbtrAcct?:186 DbtrAgt:208 DbtrAgtAcct?:186 PrvsInstgAgt1?:208 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:208 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:208 PrvsInstgAgt3Acct?:186 IntrmyAgt1?:208 IntrmyAgt1Acct?:186 IntrmyAgt2?:208 IntrmyAgt2Acct?:186 IntrmyAgt3?:208 IntrmyAgt3Acct?:186 CdtrAgt:208 CdtrAgtAcct?:186 Cdtr:219 CdtrAcct?:186 UltmtCdtr?:219 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Purp?:13 Tax?:195 RmtInf?:231 InstdAmt?:7
+sequence PmtId:153 PmtTpInf?:150 IntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 XpryDtTm?:1 PmtSgntr?:239 PrvsInstgAgt1?:208 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:208 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:208 PrvsInstgAgt3Acct?:186 InstgAgt?:208 InstdAgt?:208 IntrmyAgt1?:208 IntrmyAgt1Acct?:186 IntrmyAgt2?:208 IntrmyAgt2Acct?:186 IntrmyAgt3?:208 IntrmyAgt3Acct?:186 UltmtDbtr?:208 Dbtr:208 DbtrAcct?:186 DbtrAgt?:208 DbtrAgtAcct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr:208 CdtrAcct?:186 UltmtCdtr?:208 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Purp?:13 RmtInf?:244 UndrlygAllcn*:256
+sequence PmtId:153 PmtTpInf?:150 IntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 XpryDtTm?:1 PmtSgntr?:239 PrvsInstgAgt1?:208 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:208 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:208 PrvsInstgAgt3Acct?:186 InstgAgt?:208 InstdAgt?:208 IntrmyAgt1?:208 IntrmyAgt1Acct?:186 IntrmyAgt2?:208 IntrmyAgt2Acct?:186 IntrmyAgt3?:208 IntrmyAgt3Acct?:186 UltmtDbtr?:208 Dbtr:208 DbtrAcct?:186 DbtrAgt?:208 DbtrAgtAcct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr:208 CdtrAcct?:186 UltmtCdtr?:208 InstrForCdtrAgt*:183 InstrForNxtAgt*:61 Purp?:13 RmtInf?:244 UndrlygAllcn*:256 UndrlygCstmrCdtTrf?:260 UndrlygFICdtTrf?:261 SplmtryData*:101
+sequence GrpHdr:234 CdtTrfTxInf+:262 SplmtryData*:101
+codes AUTH FDET FSUM ILEV
+choice Cd:264 Prtry:158
+sequence MsgId:0 CreDtTm:1 Authstn?{2}:265 BtchBookg?:2 NbOfTxs:3 CtrlSum?:4 GrpRtr?:2 TtlRtrdIntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 SttlmInf:149 InstgAgt?:148 InstdAgt?:148
+string 1 105
+sequence Orgtr?:162 Rsn?:13 AddtlInf*:267
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 RtrRsnInf*:268
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1
+choice Pty:162 Agt:148
+sequence UltmtDbtr?:271 Dbtr:271 InitgPty?:271 DbtrAgt?:148 PrvsInstgAgt1?:148 PrvsInstgAgt2?:148 PrvsInstgAgt3?:148 IntrmyAgt1?:148 IntrmyAgt2?:148 IntrmyAgt3?:148 CdtrAgt?:148 Cdtr:271 UltmtCdtr?:271
+sequence Amt:7 CcyOfTrf:6
+choice InstdAmt:7 EqvtAmt:273
+choice Dt:8 DtTm:1
+codes FRST RCUR FNAL OOFF RPRE
+sequence InstrPrty?:36 ClrChanl?:37 SvcLvl*:13 LclInstrm?:38 SeqTp?:276 CtgyPurp?:13
+codes CHK TRF DD TRA
+sequence OrgnlMndtId?:0 OrgnlCdtrSchmeId?:162 OrgnlCdtrAgt?:148 OrgnlCdtrAgtAcct?:139 OrgnlDbtr?:162 OrgnlDbtrAcct?:139 OrgnlDbtrAgt?:148 OrgnlDbtrAgtAcct?:139 OrgnlFnlColltnDt?:8 OrgnlFrqcy?:180 OrgnlRsn?:181 OrgnlTrckgDays?:178
+string 1 1025
+sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:279 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:162 SttlmInf?:149 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:281 RmtInf?:169 UltmtDbtr?:271 Dbtr?:271 DbtrAcct?:139 DbtrAgt?:148 DbtrAgtAcct?:139 CdtrAgt?:148 CdtrAgtAcct?:139 Cdtr?:271 CdtrAcct?:139 UltmtCdtr?:271 Purp?:13
+sequence RtrId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 RtrdIntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 RtrdInstdAmt?:7 XchgRate?:46 CompstnAmt?:7 ChrgBr?:47 ChrgsInf*:154 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 RtrChain?:272 RtrRsnInf*:268 OrgnlTxRef?:282 SplmtryData*:101
+sequence GrpHdr:266 OrgnlGrpInf?:269 TxInf*:283 SplmtryData*:101
+sequence UltmtDbtr?:271 Dbtr:271 DbtrAcct?:139 InitgPty?:271 DbtrAgt?:148 DbtrAgtAcct?:139 PrvsInstgAgt1?:148 PrvsInstgAgt1Acct?:139 PrvsInstgAgt2?:148 PrvsInstgAgt2Acct?:139 PrvsInstgAgt3?:148 PrvsInstgAgt3Acct?:139 IntrmyAgt1?:148 IntrmyAgt1Acct?:139 IntrmyAgt2?:148 IntrmyAgt2Acct?:139 IntrmyAgt3?:148 IntrmyAgt3Acct?:139 CdtrAgt?:148 CdtrAgtAcct?:139 Cdtr:271 CdtrAcct?:139 UltmtCdtr?:271
+choice DrctDbtMndt?:281 CdtTrfMndt?:182
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:162 SttlmInf?:149 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:286 RmtInf?:169 UltmtDbtr?:271 Dbtr?:271 DbtrAcct?:139 DbtrAgt?:148 DbtrAgtAcct?:139 CdtrAgt?:148 CdtrAgtAcct?:139 Cdtr?:271 CdtrAcct?:139 UltmtCdtr?:271 Purp?:13 UndrlygCstmrCdtTrf?:248
+sequence RtrId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 RtrdIntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 RtrdInstdAmt?:7 XchgRate?:46 CompstnAmt?:7 ChrgBr?:47 ChrgsInf*:154 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 RtrChain?:285 RtrRsnInf*:268 OrgnlTxRef?:287 SplmtryData*:101
+sequence GrpHdr:266 OrgnlGrpInf?:269 TxInf*:288 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 Authstn?{2}:265 BtchBookg?:2 NbOfTxs:3 CtrlSum?:4 GrpRtr?:2 TtlRtrdIntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 SttlmInf:187 PmtTpInf?:150 InstgAgt?:148 InstdAgt?:148
+sequence UltmtDbtr?:271 Dbtr:271 DbtrAcct?:186 InitgPty?:271 DbtrAgt?:148 DbtrAgtAcct?:186 PrvsInstgAgt1?:148 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:148 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:148 PrvsInstgAgt3Acct?:186 IntrmyAgt1?:148 IntrmyAgt1Acct?:186 IntrmyAgt2?:148 IntrmyAgt2Acct?:186 IntrmyAgt3?:148 IntrmyAgt3Acct?:186 CdtrAgt?:148 CdtrAgtAcct?:186 Cdtr:271 CdtrAcct?:186 UltmtCdtr?:271
+sequence OrgnlMndtId?:0 OrgnlCdtrSchmeId?:162 OrgnlCdtrAgt?:148 OrgnlCdtrAgtAcct?:186 OrgnlDbtr?:162 OrgnlDbtrAcct?:186 OrgnlDbtrAgt?:148 OrgnlDbtrAgtAcct?:186 OrgnlFnlColltnDt?:8 OrgnlFrqcy?:180 OrgnlRsn?:181 OrgnlTrckgDays?:178
+sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:292 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
+choice DrctDbtMndt?:293 CdtTrfMndt?:182
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:162 SttlmInf?:187 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:294 RmtInf?:197 UltmtDbtr?:271 Dbtr?:271 DbtrAcct?:186 DbtrAgt?:148 DbtrAgtAcct?:186 CdtrAgt?:148 CdtrAgtAcct?:186 Cdtr?:271 CdtrAcct?:186 UltmtCdtr?:271 Purp?:13 UndrlygCstmrCdtTrf?:251
+sequence RtrId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 PmtTpInf?:150 RtrdIntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 RtrdInstdAmt?:7 XchgRate?:46 CompstnAmt?:7 ChrgBr?:47 ChrgsInf*:154 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 RtrChain?:291 RtrRsnInf*:268 OrgnlTxRef?:295 SplmtryData*:101
+sequence GrpHdr:290 OrgnlGrpInf?:269 TxInf*:296 SplmtryData*:101
+sequence RtrId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 PmtTpInf?:150 RtrdIntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 RtrdInstdAmt?:7 XchgRate?:46 CompstnAmt?:7 ChrgBr?:47 ChrgsInf*:202 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 RtrChain?:291 RtrRsnInf*:268 OrgnlTxRef?:295 SplmtryData*:101
+sequence GrpHdr:290 OrgnlGrpInf?:269 TxInf*:298 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 Authstn?{2}:265 BtchBookg?:2 NbOfTxs:3 CtrlSum?:4 GrpRtr?:2 TtlRtrdIntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 SttlmInf:209 PmtTpInf?:150 InstgAgt?:208 InstdAgt?:208
+sequence Orgtr?:219 Rsn?:13 AddtlInf*:267
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 RtrRsnInf*:301
+choice Pty:219 Agt:208
+sequence UltmtDbtr?:303 Dbtr:303 DbtrAcct?:186 InitgPty?:303 DbtrAgt?:208 DbtrAgtAcct?:186 PrvsInstgAgt1?:208 PrvsInstgAgt1Acct?:186 PrvsInstgAgt2?:208 PrvsInstgAgt2Acct?:186 PrvsInstgAgt3?:208 PrvsInstgAgt3Acct?:186 IntrmyAgt1?:208 IntrmyAgt1Acct?:186 IntrmyAgt2?:208 IntrmyAgt2Acct?:186 IntrmyAgt3?:208 IntrmyAgt3Acct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr:303 CdtrAcct?:186 UltmtCdtr?:303
+sequence OrgnlMndtId?:0 OrgnlCdtrSchmeId?:219 OrgnlCdtrAgt?:208 OrgnlCdtrAgtAcct?:186 OrgnlDbtr?:219 OrgnlDbtrAcct?:186 OrgnlDbtrAgt?:208 OrgnlDbtrAgtAcct?:186 OrgnlFnlColltnDt?:8 OrgnlFrqcy?:180 OrgnlRsn?:181 OrgnlTrckgDays?:178
+sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:305 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
+choice DrctDbtMndt?:306 CdtTrfMndt?:182
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:219 SttlmInf?:209 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:307 RmtInf?:231 UltmtDbtr?:303 Dbtr?:303 DbtrAcct?:186 DbtrAgt?:208 DbtrAgtAcct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr?:303 CdtrAcct?:186 UltmtCdtr?:303 Purp?:13 UndrlygCstmrCdtTrf?:257
+sequence RtrId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 PmtTpInf?:150 RtrdIntrBkSttlmAmt:7 IntrBkSttlmDt?:8 SttlmPrty?:42 SttlmTmIndctn?:43 SttlmTmReq?:45 RtrdInstdAmt?:7 XchgRate?:46 CompstnAmt?:7 ChrgBr?:47 ChrgsInf*:211 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 RtrChain?:304 RtrRsnInf*:301 OrgnlTxRef?:308 SplmtryData*:101
+sequence GrpHdr:300 OrgnlGrpInf?:302 TxInf*:309 SplmtryData*:101
+sequence Id:0 Assgnr:271 Assgne:271 CreDtTm:1
+sequence Id:0 Cretr:271 ReopCaseIndctn?:2
+sequence NbOfTxs:3 CtrlSum?:4
+sequence GrpCxlId?:0 Case?:312 OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 NbOfTxs?:3 CtrlSum?:4 GrpCxl?:2 CxlRsnInf*:268
+sequence CxlId?:0 Case?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:148 Assgne?:148 CxlRsnInf*:268 OrgnlTxRef?:282 SplmtryData*:101
+sequence OrgnlGrpInfAndCxl?:314 TxInf*:315
+sequence Assgnmt:311 Case?:312 CtrlData?:313 Undrlyg+:316 SplmtryData*:101
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:162 SttlmInf?:149 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:286 RmtInf?:169 UltmtDbtr?:271 Dbtr?:271 DbtrAcct?:139 DbtrAgt?:148 DbtrAgtAcct?:139 CdtrAgt?:148 CdtrAgtAcct?:139 Cdtr?:271 CdtrAcct?:139 UltmtCdtr?:271 Purp?:13
+sequence CxlId?:0 Case?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:148 Assgne?:148 CxlRsnInf*:268 OrgnlTxRef?:318 SplmtryData*:101
+sequence OrgnlGrpInfAndCxl?:314 TxInf*:319
+sequence Assgnmt:311 Case?:312 CtrlData?:313 Undrlyg+:320 SplmtryData*:101
+choice DrctDbtMndt:293 CdtTrfMndt:182
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:162 SttlmInf?:187 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:322 RmtInf?:197 UltmtDbtr?:271 Dbtr?:271 DbtrAcct?:186 DbtrAgt?:148 DbtrAgtAcct?:186 CdtrAgt?:148 CdtrAgtAcct?:186 Cdtr?:271 CdtrAcct?:186 UltmtCdtr?:271 Purp?:13
+sequence CxlId?:0 Case?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:148 Assgne?:148 CxlRsnInf*:268 OrgnlTxRef?:323 SplmtryData*:101
+sequence OrgnlGrpInfAndCxl?:314 TxInf*:324
+sequence Assgnmt:311 Case?:312 CtrlData?:313 Undrlyg+:325 SplmtryData*:101
+sequence Id:0 Assgnr:303 Assgne:303 CreDtTm:1
+sequence Id:0 Cretr:303 ReopCaseIndctn?:2
+sequence GrpCxlId?:0 Case?:328 OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 NbOfTxs?:3 CtrlSum?:4 GrpCxl?:2 CxlRsnInf*:301
+choice DrctDbtMndt:306 CdtTrfMndt:182
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:219 SttlmInf?:209 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:330 RmtInf?:231 UltmtDbtr?:303 Dbtr?:303 DbtrAcct?:186 DbtrAgt?:208 DbtrAgtAcct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr?:303 CdtrAcct?:186 UltmtCdtr?:303 Purp?:13
+sequence CxlId?:0 Case?:328 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 OrgnlClrSysRef?:0 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:208 Assgne?:208 CxlRsnInf*:301 OrgnlTxRef?:331 SplmtryData*:101
+sequence OrgnlGrpInfAndCxl?:329 TxInf*:332
+sequence Assgnmt:327 Case?:328 CtrlData?:313 Undrlyg+:333 SplmtryData*:101
+choice Conf:12 RjctdMod+:13 DplctOf:312 AssgnmtCxlConf:2
+codes PACR RJCR ACCR PDCR
+codes ACTC RJCT PDNG ACCP ACSP ACSC ACCR ACWC
+sequence DtldNbOfTxs:3 DtldSts:337 DtldCtrlSum?:4
+sequence OrgnlGrpCxlId?:0 RslvdCase?:312 OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpCxlSts?:336 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:338
+codes RJCR ACCR PDCR
+sequence DtldNbOfTxs:3 DtldSts:340 DtldCtrlSum?:4
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:282
+sequence OrgnlPmtInfCxlId?:0 RslvdCase?:312 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:336 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:341 TxInfAndSts*:342
+sequence Amt:7 DbtrAgt:148 CdtrAgt:148 Rsn:13
+sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:344 Chrgs*:154
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 RsltnRltdInf?:345 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:282
+sequence OrgnlGrpInfAndSts?:339 OrgnlPmtInfAndSts*:343 TxInfAndSts*:346
+sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:345 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:282
+sequence DtPrcd:8 OrgnlNxtAgt?:148
+choice Accptd:349 Rjctd:13
+sequence Id?:0 Rate?:46 Amt?:7
+sequence Amt:7 CdtDbtInd?:74 ChrgInclInd?:2 Tp?:201 Rate?:46 Br?:47 Agt?:148 Tax?:351
+sequence TtlChrgsAndTaxAmt?:7 Rcrd*:352
+sequence OrgnlGrpInf?:270 OrgnlStmtId?:0 UETR?:152 AcctSvcrRef?:0 CrrctdAmt?:7 Chrgs*:353 Purp?:13
+sequence MsgId:0 MsgNmId:0 CreDtTm?:1
+sequence GrpHdr?:355 PmtInfId?:0 InstrId?:0 EndToEndId?:0 UETR?:152 InstdAmt:7 ReqdExctnDt?:275 ReqdColltnDt?:8
+sequence GrpHdr?:355 InstrId?:0 EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt:7 IntrBkSttlmDt:8
+choice Initn:356 IntrBk:357
+sequence Assgnmt:311 RslvdCase?:312 Sts:335 CxlDtls*:347 ModDtls?:348 ClmNonRctDtls?:350 StmtDtls?:354 CrrctnTx?:358 RsltnRltdInf?:345 SplmtryData*:101
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:318
+sequence OrgnlPmtInfCxlId?:0 RslvdCase?:312 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:336 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:341 TxInfAndSts*:360
+sequence Amt:7 DbtrAgt:148 DbtrAgtAcct?:139 CdtrAgt:148 CdtrAgtAcct?:139 Rsn:13
+sequence Amt:7 Agt:148 AgtAcct?:139
+sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:362 Chrgs*:363
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 RsltnRltdInf?:364 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:318
+sequence OrgnlGrpInfAndSts?:339 OrgnlPmtInfAndSts*:361 TxInfAndSts*:365
+sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:364 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:318
+sequence Assgnmt:311 RslvdCase?:312 Sts:335 CxlDtls*:366 ModDtls?:367 ClmNonRctDtls?:350 StmtDtls?:354 CrrctnTx?:358 RsltnRltdInf?:364 SplmtryData*:101
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:162 SttlmInf?:187 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:294 RmtInf?:197 UltmtDbtr?:271 Dbtr?:271 DbtrAcct?:186 DbtrAgt?:148 DbtrAgtAcct?:186 CdtrAgt?:148 CdtrAgtAcct?:186 Cdtr?:271 CdtrAcct?:186 UltmtCdtr?:271 Purp?:13
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlInstrId?:0 OrgnlEndToEndId?:0 UETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 OrgnlInstdAmt?:7 OrgnlReqdExctnDt?:275 OrgnlReqdColltnDt?:8 OrgnlTxRef?:369
+sequence OrgnlPmtInfCxlId?:0 RslvdCase?:312 OrgnlPmtInfId:0 OrgnlGrpInf?:270 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 PmtInfCxlSts?:336 CxlStsRsnInf*:268 NbOfTxsPerCxlSts*:341 TxInfAndSts*:370
+sequence Amt:7 DbtrAgt:148 DbtrAgtAcct?:186 CdtrAgt:148 CdtrAgtAcct?:186 Rsn:13
+sequence Amt:7 Agt:148 AgtAcct?:186
+sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:372 Chrgs*:373
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 RsltnRltdInf?:374 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:369
+sequence OrgnlGrpInfAndSts?:339 OrgnlPmtInfAndSts*:371 TxInfAndSts*:375
+sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:374 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:369
+sequence Assgnmt:311 RslvdCase?:312 Sts:335 CxlDtls*:376 ModDtls?:377 ClmNonRctDtls?:350 StmtDtls?:354 CrrctnTx?:358 RsltnRltdInf?:374 SplmtryData*:101
+sequence Amt:7 Agt:148 AgtAcct?:186 Tp?:201
+sequence EndToEndId?:0 TxId?:0 UETR?:152 IntrBkSttlmAmt?:7 IntrBkSttlmDt?:8 ClrChanl?:37 Compstn?:372 ChrgsInf*:379
+sequence CxlStsId?:0 RslvdCase?:312 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 TxCxlSts?:340 CxlStsRsnInf*:268 RsltnRltdInf?:380 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:369
+sequence OrgnlGrpInfAndSts?:339 OrgnlPmtInfAndSts*:371 TxInfAndSts*:381
+sequence ModStsId?:0 RslvdCase?:312 OrgnlGrpInf:270 OrgnlPmtInfId?:0 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlClrSysRef?:0 OrgnlUETR?:152 ModStsRsnInf*:268 RsltnRltdInf?:380 OrgnlIntrBkSttlmAmt?:7 OrgnlIntrBkSttlmDt?:8 Assgnr?:271 Assgne?:271 OrgnlTxRef?:369
+sequence Assgnmt:311 RslvdCase?:312 Sts:335 CxlDtls*:382 ModDtls?:383 ClmNonRctDtls?:350 StmtDtls?:354 CrrctnTx?:358 RsltnRltdInf?:380 SplmtryData*:101
+sequence MsgId:0 CreDtTm?:1
+sequence InstrId?:0 EndToEndId:0 TxId?:0 UETR?:152
+choice AmtWthtCcy:5 AmtWthCcy:7
+sequence LqdtyTrfId?:386 Cdtr?:148 CdtrAcct?:139 TrfdAmt:387 Dbtr?:148 DbtrAcct?:139 SttlmDt?:8
+sequence MsgHdr:385 LqdtyCdtTrf:388 SplmtryData*:101
+sequence LqdtyTrfId?:386 Cdtr?:208 CdtrAcct?:186 TrfdAmt:387 Dbtr?:208 DbtrAcct?:186 SttlmDt?:8
+sequence MsgHdr:385 LqdtyCdtTrf:390 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148
+sequence DtldNbOfTxs:3 DtldSts:12 DtldCtrlSum?:4
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:268 NbOfTxsPerSts*:393
+sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:282 SplmtryData*:101
+sequence GrpHdr:392 OrgnlGrpInfAndSts*:394 TxInfAndSts*:395 SplmtryData*:101
+sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:318 SplmtryData*:101
+sequence GrpHdr:392 OrgnlGrpInfAndSts*:394 TxInfAndSts*:397 SplmtryData*:101
+sequence MsgId:0 MsgNmId?:0 CreDtTm?:1
+sequence MsgId:0 CreDtTm:1 InstgAgt?:148 InstdAgt?:148 OrgnlBizQry?:399
+sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:154 AccptncDtTm?:1 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:369 SplmtryData*:101
+sequence GrpHdr:400 OrgnlGrpInfAndSts*:394 TxInfAndSts*:401 SplmtryData*:101
+sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:268 ChrgsInf*:202 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:369 SplmtryData*:101
+sequence GrpHdr:400 OrgnlGrpInfAndSts*:394 TxInfAndSts*:403 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208 OrgnlBizQry?:399
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4 GrpSts?:12 StsRsnInf*:301 NbOfTxsPerSts*:393
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:219 SttlmInf?:209 PmtTpInf?:277 PmtMtd?:278 MndtRltdInf?:307 RmtInf?:231 UltmtDbtr?:303 Dbtr?:303 DbtrAcct?:186 DbtrAgt?:208 DbtrAgtAcct?:186 CdtrAgt?:208 CdtrAgtAcct?:186 Cdtr?:303 CdtrAcct?:186 UltmtCdtr?:303 Purp?:13
+sequence StsId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 TxSts?:12 StsRsnInf*:301 ChrgsInf*:211 AccptncDtTm?:1 PrcgDt?:275 FctvIntrBkSttlmDt?:275 AcctSvcrRef?:0 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:407 SplmtryData*:101
+sequence GrpHdr:405 OrgnlGrpInfAndSts*:406 TxInfAndSts*:408 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 InstgAgt?:87 InstdAgt?:87
+sequence OrgnlMsgId:0 OrgnlMsgNmId:0 OrgnlCreDtTm?:1 OrgnlNbOfTxs?:3 OrgnlCtrlSum?:4
+sequence InstrPrty?:36 ClrChanl?:37 SvcLvl?:13 LclInstrm?:38 SeqTp?:276 CtgyPurp?:13
+sequence OrgnlMndtId?:0 OrgnlCdtrSchmeId?:93 OrgnlCdtrAgt?:87 OrgnlCdtrAgtAcct?:85 OrgnlDbtr?:93 OrgnlDbtrAcct?:85 OrgnlDbtrAgt?:87 OrgnlDbtrAgtAcct?:85 OrgnlFnlColltnDt?:8 OrgnlFrqcy?:180 OrgnlRsn?:181 OrgnlTrckgDays?:178
+sequence MndtId?:0 DtOfSgntr?:8 AmdmntInd?:2 AmdmntInfDtls?:413 ElctrncSgntr?:280 FrstColltnDt?:8 FnlColltnDt?:8 Frqcy?:180 Rsn?:181 TrckgDays?:178
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:412 PmtMtd?:278 MndtRltdInf?:414 RmtInf?:133 UltmtDbtr?:93 Dbtr?:93 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:93 CdtrAcct?:85 UltmtCdtr?:93
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:415 SplmtryData*:101
+sequence GrpHdr:410 OrgnlGrpInf*:411 TxInf*:416 SplmtryData*:101
+choice Pty:93 Agt:87
+sequence IntrBkSttlmAmt?:7 Amt?:274 IntrBkSttlmDt?:8 ReqdColltnDt?:8 ReqdExctnDt?:275 CdtrSchmeId?:93 SttlmInf?:88 PmtTpInf?:412 PmtMtd?:278 MndtRltdInf?:414 RmtInf?:133 UltmtDbtr?:418 Dbtr?:418 DbtrAcct?:85 DbtrAgt?:87 DbtrAgtAcct?:85 CdtrAgt?:87 CdtrAgtAcct?:85 Cdtr?:418 CdtrAcct?:85 UltmtCdtr?:418 Purp?:13
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:87 InstdAgt?:87 OrgnlTxRef?:419 SplmtryData*:101
+sequence GrpHdr:410 OrgnlGrpInf*:411 TxInf*:420 SplmtryData*:101
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:282 SplmtryData*:101
+sequence GrpHdr:392 OrgnlGrpInf*:411 TxInf*:422 SplmtryData*:101
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:318 SplmtryData*:101
+sequence GrpHdr:392 OrgnlGrpInf*:411 TxInf*:424 SplmtryData*:101
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:148 InstdAgt?:148 OrgnlTxRef?:369 SplmtryData*:101
+sequence GrpHdr:392 OrgnlGrpInf*:411 TxInf*:426 SplmtryData*:101
+sequence MsgId:0 CreDtTm:1 InstgAgt?:208 InstdAgt?:208
+sequence StsReqId?:0 OrgnlGrpInf?:270 OrgnlInstrId?:0 OrgnlEndToEndId?:0 OrgnlTxId?:0 OrgnlUETR?:152 AccptncDtTm?:1 ClrSysRef?:0 InstgAgt?:208 InstdAgt?:208 OrgnlTxRef?:407 SplmtryData*:101
+sequence GrpHdr:428 OrgnlGrpInf*:411 TxInf*:429 SplmtryData*:101
 string
 choice OrgId:93 FIId:87
 string - - .*Z
 codes CODU COPY DUPL
-sequence CharSet?:242 Fr:243 To:243 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:244 CpyDplct?:245 PssblDplct?:2 Prty?:242 Sgntr?:100
-sequence CharSet?:242 Fr:243 To:243 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:244 CpyDplct?:245 PssblDplct?:2 Prty?:242 Sgntr?:100 Rltd?:246
+sequence CharSet?:431 Fr:432 To:432 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:433 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100
+sequence CharSet?:431 Fr:432 To:432 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:433 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100 Rltd?:435
 choice OrgId:162 FIId:148
 sequence Regy:99 Id:55
-sequence CharSet?:242 Fr:248 To:248 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:1 CpyDplct?:245 PssblDplct?:2 Prty?:242 Sgntr?:100
-sequence CharSet?:242 Fr:248 To:248 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:249 CreDt:1 BizPrcgDt?:1 CpyDplct?:245 PssblDplct?:2 Prty?:242 Sgntr?:100 Rltd*:250
-sequence CharSet?:242 Fr:248 To:248 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:249 CreDt:1 BizPrcgDt?:1 CpyDplct?:245 PssblDplct?:2 Prty?:242 Sgntr?:100
-sequence CharSet?:242 Fr:248 To:248 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:249 CreDt:1 BizPrcgDt?:1 CpyDplct?:245 PssblDplct?:2 Prty?:242 Sgntr?:100 Rltd*:252
+sequence CharSet?:431 Fr:437 To:437 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 CreDt:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100
+sequence CharSet?:431 Fr:437 To:437 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100 Rltd*:439
+sequence CharSet?:431 Fr:437 To:437 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100
+sequence CharSet?:431 Fr:437 To:437 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100 Rltd*:441
 choice OrgId:219 FIId:208
-sequence CharSet?:242 Fr:254 To:254 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:249 CreDt:1 BizPrcgDt?:1 CpyDplct?:245 PssblDplct?:2 Prty?:242 Sgntr?:100
-sequence CharSet?:242 Fr:254 To:254 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:249 CreDt:1 BizPrcgDt?:1 CpyDplct?:245 PssblDplct?:2 Prty?:242 Sgntr?:100 Rltd*:255`;
+sequence CharSet?:431 Fr:443 To:443 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100
+sequence CharSet?:431 Fr:443 To:443 BizMsgIdr:0 MsgDefIdr:0 BizSvc?:0 MktPrctc?:438 CreDt:1 BizPrcgDt?:1 CpyDplct?:434 PssblDplct?:2 Prty?:431 Sgntr?:100 Rltd*:444`;
 
 /** The root element of each message or header, by namespace. */
 export const ROOTS: Readonly<Record<string, string>> = {
@@ -275,8 +464,39 @@ export const ROOTS: Readonly<Record<string, string>> = {
   "urn:iso:std:iso:20022:tech:xsd:pacs.008.001.11": "FIToFICstmrCdtTrf:204",
   "urn:iso:std:iso:20022:tech:xsd:pacs.008.001.12": "FIToFICstmrCdtTrf:233",
   "urn:iso:std:iso:20022:tech:xsd:pacs.008.001.13": "FIToFICstmrCdtTrf:241",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.01": "AppHdr:247",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.02": "AppHdr:251",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.03": "AppHdr:253",
-  "urn:iso:std:iso:20022:tech:xsd:head.001.001.04": "AppHdr:256",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.009.001.08": "FICdtTrf:247",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.009.001.09": "FICdtTrf:250",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.009.001.10": "FICdtTrf:253",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.009.001.11": "FICdtTrf:259",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.009.001.12": "FICdtTrf:263",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.004.001.09": "PmtRtr:284",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.004.001.10": "PmtRtr:289",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.004.001.11": "PmtRtr:297",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.004.001.12": "PmtRtr:299",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.004.001.13": "PmtRtr:310",
+  "urn:iso:std:iso:20022:tech:xsd:camt.056.001.08": "FIToFIPmtCxlReq:317",
+  "urn:iso:std:iso:20022:tech:xsd:camt.056.001.09": "FIToFIPmtCxlReq:321",
+  "urn:iso:std:iso:20022:tech:xsd:camt.056.001.10": "FIToFIPmtCxlReq:326",
+  "urn:iso:std:iso:20022:tech:xsd:camt.056.001.11": "FIToFIPmtCxlReq:334",
+  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.09": "RsltnOfInvstgtn:359",
+  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.10": "RsltnOfInvstgtn:368",
+  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.11": "RsltnOfInvstgtn:378",
+  "urn:iso:std:iso:20022:tech:xsd:camt.029.001.12": "RsltnOfInvstgtn:384",
+  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.05": "LqdtyCdtTrf:389",
+  "urn:iso:std:iso:20022:tech:xsd:camt.050.001.07": "LqdtyCdtTrf:391",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10": "FIToFIPmtStsRpt:396",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.11": "FIToFIPmtStsRpt:398",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.12": "FIToFIPmtStsRpt:402",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.13": "FIToFIPmtStsRpt:404",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.002.001.14": "FIToFIPmtStsRpt:409",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.01": "FIToFIPmtStsReq:417",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.02": "FIToFIPmtStsReq:421",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03": "FIToFIPmtStsReq:423",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.04": "FIToFIPmtStsReq:425",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.05": "FIToFIPmtStsReq:427",
+  "urn:iso:std:iso:20022:tech:xsd:pacs.028.001.06": "FIToFIPmtStsReq:430",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.01": "AppHdr:436",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.02": "AppHdr:440",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.03": "AppHdr:442",
+  "urn:iso:std:iso:20022:tech:xsd:head.001.001.04": "AppHdr:445",
 };

@@ -25,7 +25,7 @@ const lines = TYPES.trim().split("\n");
 
 /** Returns the root element of a namespace, e.g. `FIToFICstmrCdtTrf`; undefined when the tables have no such schema. */
 export function rootOf(namespace: string): Particle | undefined {
-  const [name, type] = ROOTS[namespace]?.split(":") ?? [];
+  const [name, type] = Object.hasOwn(ROOTS, namespace) ? ROOTS[namespace]!.split(":") : [];
   return name === undefined ? undefined : { name, minOccurs: 1, maxOccurs: 1, type: Number(type) };
 }
 

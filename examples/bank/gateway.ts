@@ -1,0 +1,89 @@
+/** The connection to a gateway. `api.d.ts` is generated from its OpenAPI document, and types every call. */
+import { setTimeout as sleep } from "node:timers/promises";
+import createClient from "openapi-fetch";
+import { Agent, fetch } from "undici";
+import type { components, paths } from "./api.d.ts";
+
+export interface Connection {
+  readonly url: string;
+  readonly bic: string;
+  /** The bank's certificate and key, and the authority of the gateway's certificate, in PEM. */
+  readonly tls?: Record<"cert" | "key" | "ca", string> | undefined;
+  readonly log: (line: string) => void;
+  /** Makes all calls reject. Until then they are retried. */
+  readonly signal: AbortSignal;
+}
+export type Gateway = ReturnType<typeof connect>;
+export type Schemas = components["schemas"];
+
+export function connect({ url, bic, tls, log, signal }: Connection) {
+  const dispatcher = new Agent({ connect: { ...tls } });
+
+  // An error leaves the outcome unknown. Resending the same bytes is always safe, and never pays twice.
+  async function fetchWithRetries(request: Request): Promise<Response> {
+    const init = { method: request.method, headers: [...request.headers], body: (await request.text()) || null };
+    for (let delay = 100; ; delay = Math.min(2 * delay, 5_000)) {
+      try {
+        const response = await fetch(request.url, { ...init, dispatcher, signal });
+        const [{ status, headers }, body] = [response, await response.text()];
+        if (![429, 502, 503, 504].includes(status))
+          return new Response(body || null, { status, headers: [...headers] });
+        log(`retrying: ${body.trim()}`);
+      } catch (error) {
+        signal.throwIfAborted();
+        log(`retrying: ${(error as Error).cause ?? error}`);
+      }
+      await sleep(delay, undefined, { signal });
+    }
+  }
+  const api = createClient<paths>({ baseUrl: url, fetch: fetchWithRetries, headers: { "x-institution": bic } });
+
+  /** Posts a document, and returns its outcome: ACSC, RJCT, or PDNG if it waits for funds or for its date. */
+  async function send(body: string): Promise<Schemas["PaymentStatus"]> {
+    const headers = { "content-type": "application/xml", accept: "application/json" };
+    for (; ; await sleep(100, undefined, { signal })) {
+      const answer = await api.POST("/iso20022", {
+        params: { query: { wait: 30 } },
+        headers,
+        body,
+        bodySerializer: String,
+      });
+      const report = answer.data ?? answer.error;
+      if (typeof report !== "object" || !("payments" in report)) throw new Error(JSON.stringify(report));
+      const [payment] = report.payments;
+      if (report.reasons[0]) return { status: "RJCT", reason: report.reasons[0] };
+      if (payment && !["ACTC", "ACSP"].includes(payment.status) && payment.pending?.waitsFor !== "decision")
+        return payment;
+    }
+  }
+
+  /** Yields the entries after a cursor, and waits for new ones. Throws at a gap, which needs a reconciliation. */
+  async function* follow(feed: "feed" | "requests", from: string): AsyncGenerator<Schemas["FeedEntry"]> {
+    for (;;) {
+      const params = { path: { bic }, query: { from, wait: 30 } };
+      const page = textOf(await api.GET(`/institutions/{bic}/${feed}`, { params, parseAs: "text" }));
+      for (const line of page.split("\n").filter(Boolean)) {
+        const entry: Schemas["FeedEntry"] = JSON.parse(line);
+        if (entry.kind === "erased") throw new Error(`The content of entry ${entry.cursor} is no longer kept.`);
+        if (entry.kind === "delayed") {
+          log(`waiting for the content of entry ${entry.cursor}`);
+          await sleep(1_000, undefined, { signal });
+          break;
+        }
+        yield entry;
+        from = entry.cursor;
+      }
+    }
+  }
+
+  /** Returns the camt.053 of the last closed business day, or the camt.052 of the open one. */
+  const statement = async (kind: "statement" | "report", currency: string) =>
+    textOf(await api.GET(`/accounts/{currency}/${kind}`, { params: { path: { currency } }, parseAs: "text" }));
+
+  return { bic, log, send, follow, statement };
+}
+
+function textOf({ response, data = "", error }: { response: Response; data?: string; error?: { detail: string } }) {
+  if (!response.ok) throw new Error(`The gateway answers ${response.status}: ${error?.detail}`);
+  return data;
+}

@@ -1,0 +1,146 @@
+/** Takes the pacs.002 of a creditor's bank, from any transport, and answers with the payments' outcomes. */
+
+import { type PaymentRecord, readRecord } from "../../protocol/codec/payment-message.ts";
+import { HELD } from "../chain/message-outcome.ts";
+import { recipientOf } from "../chain/participant-directory.ts";
+import { pendingIdIn } from "../chain/pending-lookup.ts";
+import type { Resolved } from "../chain/recent-blocks.ts";
+import { checkHeaderSender } from "../iso20022/agent-routing.ts";
+import type { Decision, Decisions } from "../iso20022/messages/pacs002.ts";
+import type { OriginalPayment } from "../iso20022/original-payment.ts";
+import type { TransactionStatus } from "../iso20022/pacs002-status-writer.ts";
+import { uuidFromBytes } from "../iso20022/uetr.ts";
+import {
+  type HttpResponse,
+  jsonReport,
+  problem,
+  rejectResponse,
+  retryLater,
+  xmlReport,
+} from "../runtime/http-responses.ts";
+import { parseFrom } from "../submission/parse-from.ts";
+import { buildRequestReport, outcomeOfResolution } from "../submission/status-report-builder.ts";
+import type { Caller } from "./authentication.ts";
+import type { GatewayContext } from "./handler-context.ts";
+
+interface Creditor {
+  readonly gateway: GatewayContext;
+  readonly caller: Pick<Caller, "institution" | "index">;
+}
+
+/** The attempt that a document names. Its record is absent if it is about to end, or has ended long ago. */
+interface Hold {
+  readonly id: string;
+  readonly original: OriginalPayment;
+  readonly record: PaymentRecord | undefined;
+  readonly resolved: Resolved | undefined;
+}
+
+/** A document about requests: it decides those with a verdict, and asks for the status of the others. */
+type AboutRequests = Pick<Decisions, "sender"> & {
+  readonly messageId: string | undefined;
+  readonly decisions: readonly (Partial<Decision> & Pick<Decision, "original">)[];
+};
+
+const NO_OUTCOME = retryLater(503, 250, "the payment's outcome is not known yet: send the same document again");
+const NO_REQUEST = problem(
+  404,
+  "nothing was decided: OrgnlMsgId is not the MsgId of a request to you that is still known",
+);
+/** How long the block that has ended a hold is waited for, ms. */
+const SETTLING_MS = 2_000;
+
+/** A document with an unknown request decides nothing. */
+export async function answerDecisions(
+  creditor: Creditor,
+  document: AboutRequests,
+  xml: boolean,
+): Promise<HttpResponse> {
+  const { directory } = creditor.gateway.scopeOf(creditor.caller.index);
+  const to = recipientOf(creditor.caller.institution, directory);
+  const holds = await findHolds(creditor, document);
+  if ("status" in holds) {
+    const reason = holds.status === 404 ? "NOOR" : "AGNT";
+    const reject = { reference: document.messageId, reason, description: holds.detail ?? "", time: Date.now() };
+    return holds === NO_OUTCOME ? holds : rejectResponse(holds.status, reject, xml, to);
+  }
+  const ends = await Promise.all(holds.map((hold, at) => decide(creditor, hold, document.decisions[at]!)));
+  if (ends.some((end, at) => !end && document.decisions[at]!.verdict)) return NO_OUTCOME;
+  const transactions = holds.map(({ id, original, record }, at): TransactionStatus => {
+    const { instructionId, endToEndId, transactionId } = original;
+    const uetr = record ? uuidFromBytes(record.uetr) : original.uetr;
+    const outcome = ends[at] && outcomeOfResolution(directory, ends[at], record?.currency);
+    return {
+      instructionId,
+      endToEndId,
+      transactionId,
+      uetr,
+      pendingId: id,
+      status: "PDNG",
+      reason: undefined,
+      ...outcome,
+    };
+  });
+  const time = Math.max(...ends.map((end) => end?.time ?? Date.now()));
+  const requestIds = holds.map(({ original }) => original.messageId!);
+  const report = buildRequestReport(requestIds, holds[0]?.original.version, time, transactions);
+  return xml ? xmlReport(200, report, to) : jsonReport(200, report);
+}
+
+/** Submits the decision in a webhook's response. Returns why there is none; throws if the request should be repeated. */
+export async function takeWebhookAnswer(
+  creditor: Creditor,
+  requestId: string,
+  body: Uint8Array,
+): Promise<string | undefined> {
+  const parsed = await parseFrom(creditor.caller.institution, creditor.gateway.config, body);
+  if (parsed.kind !== "decisions")
+    return parsed.kind === "declined" ? parsed.description : "the response is not a pacs.002";
+  const [decision, other] = parsed.decisions;
+  if (other || decision?.original.messageId !== requestId) return "OrgnlMsgId must be the MsgId of the request";
+  const holds = await findHolds(creditor, parsed);
+  if ("status" in holds && holds !== NO_OUTCOME) return holds.detail;
+  if ("status" in holds || !(await decide(creditor, holds[0]!, decision)))
+    throw new Error("the decision has not settled");
+  return undefined;
+}
+
+async function findHolds(
+  creditor: Creditor,
+  { sender, decisions }: AboutRequests,
+): Promise<readonly Hold[] | HttpResponse> {
+  const { index } = creditor.caller;
+  const wrongSender = checkHeaderSender(creditor.gateway.scopeOf(index).directory, index, sender);
+  if (wrongSender) return problem(422, wrongSender.message);
+  const found = await Promise.all(decisions.map(({ original }) => findHold(creditor, original)));
+  return found.find((one) => "status" in one) ?? found.filter((one) => "id" in one);
+}
+
+/** Only the request's MsgId selects the attempt: a UETR may belong to a newer one, which the bank has not seen. */
+async function findHold({ gateway, caller }: Creditor, original: OriginalPayment): Promise<Hold | HttpResponse> {
+  const id = pendingIdIn(original.messageId);
+  if (id === undefined) return NO_REQUEST;
+  const requested = gateway.recent.requested.get(id);
+  const state = requested
+    ? ({ kind: "pending", payment: requested } as const)
+    : await gateway.decider.find(caller.index, id);
+  if (state === undefined) return NO_OUTCOME;
+  const { kind, payment } = state;
+  if (kind === "unknown" || (payment && (payment.receiver !== caller.index || payment.reason !== HELD)))
+    return NO_REQUEST;
+  const record = payment && readRecord(payment.record, 0);
+  if (record && original.uetr && original.uetr !== uuidFromBytes(record.uetr))
+    return problem(404, "nothing was decided: OrgnlUETR is not that of the request with this OrgnlMsgId");
+  return { id, original, record, resolved: kind === "resolved" ? state : undefined };
+}
+
+async function decide(
+  { gateway, caller }: Creditor,
+  { id, record, resolved }: Hold,
+  { verdict, reasonCode }: Partial<Decision>,
+) {
+  if (resolved || !verdict) return resolved;
+  if (!record) return gateway.recent.awaitResolution(id, SETTLING_MS);
+  const bank = { client: caller.institution, institution: caller.index };
+  return gateway.decider.decide(bank, { pendingId: Buffer.from(id, "hex"), record, verdict, reasonCode });
+}

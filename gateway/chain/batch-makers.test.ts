@@ -1,0 +1,93 @@
+import { Code, ConnectError } from "@connectrpc/connect";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { testDirectory } from "../testing/fake-swarm.ts";
+import { nearestMaker } from "./batch-makers.ts";
+import { readDirectory } from "./participant-directory.ts";
+import { submitWithFailover, type Validator } from "./validator-client.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const regionOf = (seat: number) => seat % 4;
+
+/** Every seat is a site with one gateway. Returns a function for each gateway that sends, and gives the accepting seat. */
+function gatewaysOf(size: number, faults = new Map<number, "silent" | "slow" | "full">()) {
+  const seats = Array.from({ length: size }, (_, n) => n);
+  const response = testDirectory(seats.map(String));
+  for (const [n, member] of response.members.entries()) member.region = `region-${regionOf(n)}`;
+  const directory = readDirectory(response);
+  const connect = (from: number, to: number) => ({
+    seat: String(to),
+    isRemote: from !== to,
+    isSilent: () => faults.get(to) === "silent",
+    roundTripMs: () => (regionOf(from) === regionOf(to) ? 5 : 100),
+    client: {
+      async submit() {
+        if (faults.get(to) === "full") throw new ConnectError("full", Code.ResourceExhausted);
+        return faults.has(to) ? new Promise(() => {}) : { outcome: Outcome.ACCEPTED, height: 0n };
+      },
+    },
+  });
+  return seats.map((from) => {
+    const validators = seats.map((to) => connect(from, to) as unknown as Validator);
+    return async ({ bytes = 9, zone = size } = {}) => {
+      const options = { traceparent: "", timeoutMs: 10_000, first: from, directory };
+      const result = await submitWithFailover(
+        validators.slice(0, zone),
+        new Uint8Array(288),
+        new Uint8Array(bytes),
+        options,
+      );
+      return result.kind === "accepted" ? Number(result.seat) : Number.NaN;
+    };
+  });
+}
+
+test.each([
+  [16, 16],
+  [17, 4],
+  [256, 4],
+])("the gateways of %i sites use %i batch makers, each the nearest", async (size, makers) => {
+  const used = await Promise.all(gatewaysOf(size).map((send) => send()));
+  expect(new Set(used).size).toBe(makers);
+  expect(used.map(regionOf)).toEqual(used.map((_, from) => regionOf(from)));
+});
+
+test("a residency zone has its own makers, and large files stay at their site", async () => {
+  const gateways = gatewaysOf(50);
+  const used = new Set(await Promise.all(gateways.map((send) => send({ zone: 8 }))));
+  expect([...used].map((seat) => seat < 8)).toEqual([true, true, true, true]);
+  expect(await Promise.all(gateways.map((send) => send({ bytes: 300_000 })))).toEqual([...gateways.keys()]);
+});
+
+test("a site gets no further maker by its seats' names, number or regions", () => {
+  const sites = ["a", "a", "a", "a", "b", "c", "d", ...Array<string>(200).fill("late")];
+  // Later seats are nearer, so the last maker is chosen.
+  const seats = sites.map((site, n) => ({ seat: `${site}-${n}`, site, isRemote: true, roundTripMs: () => 300 - n }));
+  const members = {
+    powers: new Map(seats.map(({ seat }) => [seat, 1])),
+    regionOf: new Map(seats.map(({ seat }) => [seat, seat])),
+  };
+  expect(nearestMaker(seats, members)).toMatchObject([{ site: "d" }]);
+});
+
+test("all gateways replace a lost maker by the same seat", async () => {
+  const lost = await gatewaysOf(50)[0]!();
+  const used = new Set(await Promise.all(gatewaysOf(50, new Map([[lost, "silent"]])).map((send) => send())));
+  expect([used.size, used.has(lost)]).toEqual([4, false]);
+});
+
+test.each(["slow", "full"] as const)("when all other sites are %s, only four payments wait for them", async (fault) => {
+  const faults = new Map(Array.from({ length: 49 }, (_, n) => [n, fault]));
+  const send = gatewaysOf(50, faults)[49]!;
+  for (let n = 0; n < 4; n++) {
+    const sent = send();
+    await vi.advanceTimersByTimeAsync(1_500);
+    expect(await sent).toBe(49);
+  }
+  faults.clear();
+  expect(await send()).toBe(49);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(await send()).not.toBe(49);
+});

@@ -1,0 +1,62 @@
+/**
+ * Chooses the validator that gets a gateway's messages in a large swarm. Every batch costs every member messages, so
+ * all gateways, of all sites, derive the same few makers from the directory, and each uses the nearest.
+ */
+import { maxAllToAllMembers } from "../../protocol/consensus/aggregators.ts";
+import { type FailoverTarget, isFailing } from "./failover.ts";
+import type { Directory } from "./participant-directory.ts";
+
+const MAKERS = 4;
+/** How long a maker is avoided, ms. A restart or a full queue passes, whereas a lost message suggests censorship. */
+const AVOID_MS = { declined: 60_000, lost: 600_000 };
+
+interface Candidate extends FailoverTarget {
+  readonly seat: string;
+  /** Absent for the gateway's own site. */
+  readonly site?: string | undefined;
+  /** Returns the shortest round trip so far, ms; infinite before the first. */
+  readonly roundTripMs?: () => number;
+}
+type Members = Pick<Directory, "powers" | "regionOf">;
+
+/** As `performance.now()`. */
+const avoidedUntil = new WeakMap<Candidate, number>();
+
+/**
+ * Returns the validators of the nearest maker's seat, which has two during a rollout; none in a small swarm.
+ * `validators`: those that may see the message, so each residency zone has its own makers.
+ *
+ * The makers are the first reachable seats of the set, at most one for each region and each other site. A site chooses
+ * its seats' names and keys, but cannot move them ahead of another's. An avoided maker is not replaced: hostile seats
+ * could delay payments one after the other.
+ */
+export function nearestMaker<Target extends Candidate>(
+  validators: readonly Target[],
+  members: Members | undefined,
+): readonly Target[] {
+  if (members === undefined || members.powers.size <= maxAllToAllMembers) return [];
+  const bySeat = Map.groupBy(validators, ({ seat }) => seat);
+  const byRegion = new Map<string | undefined, readonly Target[]>();
+  const isAvoided = (target: Target) => (avoidedUntil.get(target) ?? 0) > performance.now();
+  const sites = new Set<string | undefined>();
+  for (const [seat, power] of members.powers) {
+    const region = members.regionOf.get(seat);
+    const site = bySeat.get(seat)?.[0]?.site;
+    if (power === 0 || byRegion.has(region) || sites.has(site)) continue;
+    const reachable = bySeat.get(seat)?.filter((target) => isAvoided(target) || !isFailing(target)) ?? [];
+    if (reachable.length === 0) continue;
+    if (site !== undefined) sites.add(site);
+    if (byRegion.set(region, reachable).size === MAKERS) break;
+  }
+  const usable = [...byRegion.values()].flat().filter((target) => !isAvoided(target));
+  const own = usable.filter(({ isRemote }) => !isRemote);
+  const distance = (target: Target) => target.roundTripMs?.() ?? Number.POSITIVE_INFINITY;
+  const [nearest] = (own.length > 0 ? own : usable).toSorted((a, b) => distance(a) - distance(b) || 0);
+  return usable.filter(({ seat }) => seat === nearest?.seat);
+}
+
+/** Stops preferring these validators for a while. They still get messages by failover. */
+export function avoidMaker(targets: readonly Candidate[], reason: keyof typeof AVOID_MS): void {
+  for (const target of targets)
+    avoidedUntil.set(target, Math.max(avoidedUntil.get(target) ?? 0, performance.now() + AVOID_MS[reason]));
+}

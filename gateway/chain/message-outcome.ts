@@ -1,0 +1,18 @@
+/** Reads the receipts in a message's outcome. */
+import { isRejection, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+
+type Receipts = Pick<MessageOutcome, "reasons">;
+
+export const HELD = receiptCode("held");
+export const UNDER_REVIEW = receiptCode("under-review");
+/** Stands for a receipt that moved no money, and is not known otherwise. */
+export const NO_RECEIPT = 255;
+
+export const receiptAt = ({ reasons }: Receipts, at: number): number =>
+  reasons.length === 0 ? 0 : (reasons[at] ?? NO_RECEIPT);
+
+export const recordCount = ({ reasons, settled }: MessageOutcome): number => reasons.length || settled;
+
+/** True if every record was rejected, which leaves the message's id free. */
+export const isAllRejected = ({ reasons }: Receipts): boolean => reasons.length > 0 && reasons.every(isRejection);

@@ -1,0 +1,79 @@
+/** The `netting` feed: deliveries and final reports of netted payments. The chain has neither, so the writer serves them. */
+import { hash } from "node:crypto";
+import { sleep } from "../../lib/async/sleep.ts";
+import { businessDayAt } from "../../protocol/ledger/business-days.ts";
+import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import type { Recipient } from "../iso20022/bank-profiles.ts";
+import { writeDelivery } from "../iso20022/output.ts";
+import { uuidToBytes } from "../iso20022/uetr.ts";
+import type { Netting } from "../netting/netting.ts";
+import { type NettedEntry, orUnknown } from "../netting/writer-api.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { buildNettedReport } from "../submission/netted-report.ts";
+import { placeOf } from "./feed-cursor.ts";
+import { buildEntry, buildReportEntry, type FeedEntry, toSettledPayment } from "./feed-entry-builder.ts";
+
+interface Reader {
+  readonly netting: Netting;
+  readonly scopeOf: (institution: number) => LookupScope;
+  readonly institution: number;
+  readonly after: bigint;
+  readonly signal: AbortSignal;
+}
+
+const POLL_MS = 250;
+
+/** Yields the events of `ReadFeed`. It waits for a writer that does not answer. */
+export async function* readNettingFeed(
+  { netting, scopeOf, institution, after, signal }: Reader,
+  to: Recipient | undefined,
+) {
+  for (let cursor = after; !signal.aborted; ) {
+    const writer = netting.ofMember(institution);
+    const page = writer ? await orUnknown(writer.readFeed({ after: `${cursor}` })) : { entries: [], prunedUntil: "0" };
+    if (page && cursor > 0n && cursor < BigInt(page.prunedUntil)) {
+      yield {
+        kind: "gone",
+        detail: "the netting writer no longer keeps these entries",
+        cursor: BigInt(page.prunedUntil),
+      } as const;
+      return;
+    }
+    for (const entry of page?.entries ?? []) {
+      if (entry.payments.length > 0)
+        yield {
+          kind: "entries",
+          entries: [await runCooperatively(toFeedEntry(entry, scopeOf(institution), to))],
+        } as const;
+      cursor = BigInt(entry.cursor);
+    }
+    yield { kind: "progress", cursor, isCurrent: page?.entries.length === 0 } as const;
+    if (!page?.entries.length) await sleep(POLL_MS, signal);
+  }
+}
+
+function* toFeedEntry(entry: NettedEntry, scope: LookupScope, to: Recipient | undefined): Generator<void, FeedEntry> {
+  const { directory, institution } = scope;
+  const { time, references } = entry.payments[0]!;
+  const place = { ...placeOf(BigInt(entry.cursor)), time };
+  if (entry.credits.length === 0) {
+    const { record, report } = yield* buildNettedReport(entry, scope);
+    return buildReportEntry(record, report, place, directory, to);
+  }
+  const [sender, currency] = [directory.institution(entry.sender)!, references.currency!];
+  const accountOf = (owner: number) => directory.account(owner, currencyByNumber(currency)!.code)!;
+  const valueDate = businessDayAt(directory.calendars.get(currency) ?? [], time).date;
+  const none = new Uint8Array(0);
+  const common = { debtor: accountOf(sender), creditor: accountOf(institution), currency, valueDate, commitment: none };
+  const payments = [];
+  for (const [at, { amount, content }] of entry.credits.entries()) {
+    const record = { ...common, amount, uetr: uuidToBytes(entry.payments[at]!.references.uetr!) };
+    payments.push(toSettledPayment(record, { salt: none, content: Buffer.from(content) }, sender, directory));
+    yield;
+  }
+  // A rebuilt writer delivers under the same id.
+  const messageId = `D${hash("sha256", `netted/${sender}/${time}/${entry.credits[0]!.leaf}`).slice(0, 34)}`;
+  const uetrs = payments.map(({ uetr }) => uetr);
+  return buildEntry(writeDelivery({ messageId, time, payments }, to), uetrs, sender, place, directory);
+}

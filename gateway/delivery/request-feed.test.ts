@@ -1,0 +1,56 @@
+import { join } from "node:path";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { expect, onTestFinished, test } from "vitest";
+import { HELD } from "../chain/message-outcome.ts";
+import { BANKS } from "../testing/fake-swarm.ts";
+import { harness, until } from "../testing/harness.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+
+const it = harness();
+const [honest, hostile, , payee] = BANKS;
+
+/** Settles a block with the holds `first`, of the hostile sender, and `first + 1`. */
+async function holdPair(first: number): Promise<void> {
+  for (const [at, bic] of [hostile, honest].entries()) {
+    const payments = [{ uetr: uetrAt(first + at), debtorAgent: bic }];
+    const file = writeFile({ messageId: `F-${first}`, instructingAgent: bic, payments });
+    expect((await it.post(file, { "x-institution": bic })).status).toBe(202);
+  }
+  await it.settle(() => HELD);
+}
+
+test.for(["hang", "are withheld"])("a sender whose payloads %s delays only its own requests", async (fault) => {
+  await it.restart({ institutions: BANKS.map((bic) => ({ bic, keyFile: join(it.folder, bic) })) });
+  const [back, stop] = [Promise.withResolvers<void>(), new AbortController()];
+  onTestFinished(() => stop.abort());
+  it.swarm.beforePrivate = async (contents, seat) => {
+    if (!contents.some((content) => Buffer.from(content).includes(hostile))) return;
+    if (fault === "hang") return back.promise;
+    throw new ConnectError("withheld", seat === "d" ? Code.Unavailable : Code.NotFound);
+  };
+  const streamed: string[] = [];
+  void (async () => {
+    for await (const event of it.gateway.readFeed(3, "requests", 0n, stop.signal))
+      if (event.kind === "entries") streamed.push(...event.entries.flatMap(({ uetrs }) => uetrs));
+  })();
+  let from = "0";
+  async function poll(query: string) {
+    const entries = await it.feedOf(payee, `?from=${from}&${query}`, "requests");
+    from = entries.at(-1)?.cursor ?? from;
+    return entries.flatMap(({ uetrs }) => uetrs);
+  }
+  for (const first of [1, 3, 5]) {
+    await holdPair(first);
+    const start = performance.now();
+    expect(await poll("wait=5")).toEqual([uetrAt(first + 1)]);
+    await until(() => streamed.includes(uetrAt(first + 1)));
+    expect(performance.now() - start).toBeLessThan(1_400);
+  }
+
+  it.swarm.beforePrivate = undefined;
+  back.resolve();
+  for (const late of [1, 3, 5]) expect(await poll("wait=5&limit=1")).toEqual([uetrAt(late)]);
+  expect(await poll("wait=0")).toEqual([]);
+  await until(() => streamed.length >= 6);
+  expect(streamed).toEqual([2, 4, 6, 1, 3, 5].map(uetrAt));
+});

@@ -1,0 +1,144 @@
+/** The compliance desk's operations. Holds and decisions come from the chain, so every replica gives the same. */
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { receiptOf } from "../../protocol/ledger/receipt-codes.ts";
+import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { Exchange } from "../api/exchange.ts";
+import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
+import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
+import { UNDER_REVIEW } from "../chain/message-outcome.ts";
+import { readPendingPage } from "../chain/pending-lookup.ts";
+import { fetchMessage } from "../chain/private-payload-fetcher.ts";
+import { formatTime } from "../iso20022/field-validation.ts";
+import { readPrivateFields } from "../iso20022/private-fields.ts";
+import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { orUnknown } from "../netting/writer-api.ts";
+import { type HttpResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { paymentSubject } from "../screening/payment-subject.ts";
+import { DIRECTORY_OVERDUE_MS } from "../screening/watch.ts";
+import type { PaymentQuery } from "../store/file-record.ts";
+import { forEachConcurrently } from "../submission/reconciliation.ts";
+import { type ReviewDecision, readReviewDecision, submitReviewDecision } from "../submission/review-decisions.ts";
+import { describePending } from "./pending-payments-handler.ts";
+
+const UNKNOWN = retryLater(503, 1_000, "the answer is not known yet: repeat the request");
+const json = (body: object): HttpResponse => ({
+  status: 200,
+  type: "application/json",
+  body: `${JSON.stringify(body)}\n`,
+});
+
+/** Asks the service again, since lists change and a payment that was held in an outage has had no verdict. */
+export async function listHolds(
+  exchange: Exchange,
+  { after: pageToken, limit: pageSize }: { readonly after: string; readonly limit: number },
+): Promise<HttpResponse> {
+  const { gateway, caller } = exchange;
+  // The payloads of a page may be as large as a file.
+  if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return TOO_MANY_UNREAD;
+  const page = await readPendingPage(gateway, { institution: caller.index, underReview: true, pageToken, pageSize });
+  if (page === undefined) return UNKNOWN;
+  if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
+  const scope = gateway.scopeOf(caller.index);
+  const found = await readSubjects(scope, page.payments);
+  const results = await caller.institution.screening!.ask(
+    "review",
+    found.map(({ subject }) => subject),
+  );
+  const holds = page.payments.map((payment) => {
+    const at = found.findIndex((one) => one.payment === payment);
+    const { messageId, subject } = found[at] ?? {};
+    return {
+      ...describePending(scope.directory, payment),
+      messageId,
+      details: subject?.details,
+      screening: results[at],
+    };
+  });
+  return json({ holds, next: page.next });
+}
+
+/** Leaves out the payments whose private fields are not served. */
+async function readSubjects(scope: LookupScope, payments: readonly PendingPayment[]) {
+  const found: { payment: PendingPayment; messageId: string; subject: ReturnType<typeof paymentSubject> }[] = [];
+  await forEachConcurrently([...Map.groupBy(payments, ({ message }) => toHex(message)).values()], async (ofMessage) => {
+    const opened = await fetchMessage(payloadSources(scope), ofMessage[0]!, ofMessage[0]!.height, scope.timeoutMs);
+    for (const payment of ofMessage) {
+      const item = opened?.items?.[payment.index];
+      const fields = item && readPrivateFields(item.content);
+      if (fields === undefined) continue;
+      const {
+        uetr,
+        amount,
+        currency,
+        debtor: debtorAccount,
+        creditor: creditorAccount,
+      } = readRecord(payment.record, 0);
+      const terms = { uetr: uuidFromBytes(uetr), amount: BigInt(amount), currency, debtorAccount, creditorAccount };
+      const subject = paymentSubject(scope.directory, terms, fields, fields);
+      found.push({ payment, messageId: fields.messageId, subject });
+    }
+  });
+  return found;
+}
+
+export async function decideHold(
+  exchange: Exchange,
+  id: string,
+  action: ReviewDecision["action"],
+  officer: string,
+): Promise<HttpResponse> {
+  const { gateway, caller } = exchange;
+  if (!exchange.takeStream()) return TOO_MANY_UNREAD;
+  const state = await gateway.decider.find(caller.index, id);
+  if (state === undefined || (state.kind === "pending" && !state.payment)) return UNKNOWN;
+  if (state.kind === "pending" && state.payment?.reason === UNDER_REVIEW && state.payment.sender === caller.index) {
+    const decision = { action, officer, time: formatTime(Date.now()) };
+    const result = await submitReviewDecision(
+      gateway.scopeOf(caller.index),
+      caller.institution,
+      state.payment,
+      decision,
+    );
+    if (result !== "decided") return result === "unknown" ? UNKNOWN : problem(409, result.refusal);
+  }
+  return getDecision(exchange, id, action);
+}
+
+/** `wanted`: the action that the caller has asked for. */
+export async function getDecision({ gateway, caller }: Exchange, id: string, wanted?: string): Promise<HttpResponse> {
+  const decision = await readReviewDecision(gateway.scopeOf(caller.index), id);
+  if (decision === "unknown") return UNKNOWN;
+  if (decision === "forgotten") return problem(410, "it was decided in a block that is no longer kept");
+  if (decision === "none")
+    return problem(
+      404,
+      wanted ? "no such payment waits for your desk: it may have expired" : "no decision on it is known",
+    );
+  if (wanted && wanted !== decision.action)
+    return problem(409, `${decision.officer} decided at ${decision.time} to ${decision.action} it`);
+  const state = await gateway.decider.find(caller.index, id);
+  const code = state?.kind === "resolved" ? state.code : state?.payment?.reason;
+  // These validators are behind the decision's block.
+  if (state?.kind !== "unknown" && (code === undefined || code === UNDER_REVIEW)) return UNKNOWN;
+  return json({ pendingId: id, ...decision, outcome: receiptOf(code ?? -1)?.name });
+}
+
+export async function listVerdicts({ gateway, caller }: Exchange, query: PaymentQuery): Promise<HttpResponse> {
+  const found = await gateway.store.search(caller.index, query);
+  const writer = query.uetr ? gateway.netting.ofMember(caller.index) : undefined;
+  const netted = writer && (await orUnknown(writer.findPayment({ uetr: query.uetr })));
+  const attempts = found.map(({ file, at }) => ({ ...file.payments[at]!, received: file.received }));
+  if (netted?.file) attempts.push({ ...netted.payments[0]!.references, received: netted.file.received });
+  if (attempts.length === 0) return problem(404, "this replica has no record of it; another one may have");
+  const verdicts = attempts.flatMap(({ uetr, screening, received }) =>
+    screening ? { uetr, time: formatTime(received), ...screening } : [],
+  );
+  return json({ verdicts });
+}
+
+export async function getParticipants({ caller }: Exchange): Promise<HttpResponse> {
+  const run = caller.institution.screening!.directoryRun;
+  const overdue = run === undefined || Date.now() > run.time + DIRECTORY_OVERDUE_MS;
+  return json({ screenedAt: run && formatTime(run.time), overdue, hits: run?.hits });
+}

@@ -1,0 +1,53 @@
+/** The pending payments that an institution has sent or has to decide, by quorum read. */
+import { readRecord } from "../../protocol/codec/payment-message.ts";
+import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { Exchange } from "../api/exchange.ts";
+import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";
+import { HELD } from "../chain/message-outcome.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import { readPendingPage, requestIdOf } from "../chain/pending-lookup.ts";
+import { formatTime } from "../iso20022/field-validation.ts";
+import { formatMinorUnits } from "../iso20022/money.ts";
+import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { type HttpResponse, problem, retryLater } from "../runtime/http-responses.ts";
+import { outcomeOfPending } from "../submission/status-report-builder.ts";
+
+export async function getPendingResponse(
+  { gateway, caller: { index: institution }, reserveCapacity }: Exchange,
+  { after: pageToken, limit: pageSize }: { readonly after: string; readonly limit: number },
+): Promise<HttpResponse> {
+  if (!reserveCapacity(pageSize)) return TOO_MANY_UNREAD;
+  const page = await readPendingPage(gateway, { institution, pageToken, pageSize });
+  if (page === undefined) return retryLater(503, 1000, "too few validators agree on the pending payments");
+  if (page === "invalid") return problem(400, "`after`: not the `next` of a page");
+  const { directory } = gateway.scopeOf(institution);
+  const body = { ...page, payments: page.payments.map((one) => describePending(directory, one)) };
+  return { status: 200, type: "application/json", body: `${JSON.stringify(body)}\n` };
+}
+
+export function describePending({ institutions }: Directory, payment: PendingPayment) {
+  const {
+    uetr,
+    amount,
+    currency,
+    valueDate,
+    urgent = false,
+    type = "customer-transfer",
+  } = readRecord(payment.record, 0);
+  const { code = "XXX", digits = 0 } = currencyByNumber(currency) ?? {};
+  const { pendingId, pending } = outcomeOfPending(payment);
+  return {
+    pendingId,
+    ...pending,
+    type,
+    uetr: uuidFromBytes(uetr),
+    from: institutions.get(payment.sender)?.bic ?? "",
+    to: institutions.get(payment.receiver)?.bic ?? "",
+    amount: formatMinorUnits(BigInt(amount), digits),
+    currency: code,
+    urgent,
+    since: formatTime(Number(payment.time)),
+    requestId: payment.reason === HELD ? requestIdOf(payment.id, valueDate) : undefined,
+  };
+}

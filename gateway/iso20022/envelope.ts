@@ -1,0 +1,68 @@
+/** Puts a message's root element into its document and, where the recipient's profile has one, under a header. */
+import type { Recipient } from "./bank-profiles.ts";
+import { escapeXml, xmlText } from "./escape.ts";
+import { formatTime } from "./field-validation.ts";
+import { namespaceOf, type Version } from "./pacs008-types.ts";
+
+export interface OutgoingMessage {
+  readonly version: Version;
+  /** At most 35 characters, in the form of the recipient's profile. */
+  readonly messageId: string;
+  /** ms since the Unix epoch. */
+  readonly time: number;
+  /** XML of the root element. */
+  readonly body: Iterable<string>;
+}
+
+const DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
+
+/** Feeds encode each piece on its own, so a document of one payment should be one piece. In UTF-16 units. */
+const MIN_PIECE_LENGTH = 4_096;
+
+/** Writes one XML document. With `isBatch`, its root `Batch` holds any number of messages. */
+export function* writeMessages(
+  messages: Iterable<OutgoingMessage>,
+  to: Recipient | undefined,
+  isBatch = false,
+): Generator<string> {
+  const [start, end] = isBatch ? ["", ""] : [DECLARATION, "\n"];
+  if (isBatch) yield `${DECLARATION}<Batch>`;
+  for (const message of messages) {
+    const header = to ? headerXml(message, to) : "";
+    let text = `${start}${header && "<Envelope>"}${header}<Document xmlns="${namespaceOf(message.version)}">`;
+    for (const piece of message.body) {
+      text += piece;
+      if (text.length < MIN_PIECE_LENGTH) continue;
+      yield text;
+      text = "";
+    }
+    yield `${text}</Document>${header && "</Envelope>"}${end}`;
+  }
+  if (isBatch) yield "</Batch>\n";
+}
+
+function headerXml({ version, messageId, time }: OutgoingMessage, { profile: { header }, agent }: Recipient): string {
+  if (header === undefined) return "";
+  // The Federal Reserve's headers give a number without its clearing system.
+  const party = (name: string) => agentXml("FIId", name.replace(/^\w+\//, "/"));
+  return `<AppHdr xmlns="${namespaceOf(header.version)}"><Fr>${party(header.operator)}</Fr><To>${party(agent)}</To><BizMsgIdr>${escapeXml(messageId)}</BizMsgIdr><MsgDefIdr>${version}</MsgDefIdr>${header.service}<CreDt>${formatTime(time)}</CreDt></AppHdr>`;
+}
+
+/** Returns an identifier in the form of the recipient's profile. That of a decision request names a hold, and stays. */
+export const messageIdFor = (to: Recipient | undefined, id: string, time: number): string =>
+  to?.profile.messageId === undefined || /^\d{8}RQ/.test(id) ? id : to.profile.messageId(id, time);
+
+/** Returns the text of `MsgId`. */
+export const messageIdXml = (id: string, profile: Recipient["profile"] | undefined): string =>
+  profile?.hasNoReference && !/^\d{8}RQ/.test(id) ? "NONREF" : xmlText(id, 35);
+
+/** Writes an agent that is named by its BIC, or by a clearing system's code, `/` and its number there. */
+export function agentXml(name: string, agent: string, bicElement = "BICFI"): string {
+  const slash = agent.indexOf("/");
+  const system = slash > 0 ? `<ClrSysId><Cd>${escapeXml(agent.slice(0, slash))}</Cd></ClrSysId>` : "";
+  const id =
+    slash < 0
+      ? `<${bicElement}>${escapeXml(agent)}</${bicElement}>`
+      : `<ClrSysMmbId>${system}<MmbId>${xmlText(agent.slice(slash + 1), 35)}</MmbId></ClrSysMmbId>`;
+  return `<${name}><FinInstnId>${id}</FinInstnId></${name}>`;
+}

@@ -1,0 +1,80 @@
+/** What a module of `messages/` defines. */
+import type { RecordType } from "../../protocol/codec/record-types.ts";
+import type { Participants, Route } from "./agent-routing.ts";
+import type { BankProfile } from "./bank-profiles.ts";
+import type { Delivery } from "./delivery-writer.ts";
+import type { Mappings } from "./field-mapping.ts";
+import type { Profile } from "./market-profiles.ts";
+import type { GroupHeader, Header, ReadDocument, Transaction } from "./pacs008-types.ts";
+import type { KeyProfile, PaymentKeys, RecordedReferences } from "./payment-keys.ts";
+import type { Finding } from "./reason-codes.ts";
+
+interface ReadableType {
+  /** E.g. `pacs.004`. */
+  readonly kind: string;
+  readonly versions: readonly number[];
+  /** Per document, where that is below the gateway's limit. */
+  readonly maxTransactions?: number;
+  /** The children of the message's root. */
+  readonly mapping: Mappings;
+  /** Fills in fields that follow from others, at the end of each transaction. */
+  readonly complete?: (transaction: Transaction, group: GroupHeader, header: Header) => void;
+}
+
+/** A message that is answered without becoming a file of the store. */
+export interface RequestType<Request> extends ReadableType {
+  /** Called only for a document that is valid by its schema. */
+  readonly interpret: (document: ReadDocument) => Request | Finding;
+}
+
+/** A message whose transactions each become one record. All share store, idempotency, signing and feeds. */
+export interface OrderType extends ReadableType {
+  readonly recordType: RecordType;
+  /** The version that is written where the sender's is not known. */
+  readonly usualVersion: number;
+  /** The message that reports on it. */
+  readonly answer: "pacs.002" | "camt.025";
+  /** Paths for findings: the first two below the root, the others below a transaction. A notice has no amount. */
+  readonly paths: {
+    readonly messageId: string;
+    readonly transaction: string;
+    readonly identifier: string;
+    readonly amount?: string;
+    readonly date: string;
+  };
+  /** Returns the market whose rules and time limit apply. */
+  readonly market?: (group: GroupHeader, transaction: Transaction) => Profile | undefined;
+  /** Returns the first broken rule that the schema cannot express. */
+  readonly check?: (transaction: Transaction, group: GroupHeader) => Finding | undefined;
+  /** `place` returns the file's MsgId with the transaction's position. */
+  readonly keys: (bank: KeyProfile, transaction: Transaction, place: () => string) => PaymentKeys;
+  /** See `routePayment`. */
+  readonly route: (
+    participants: Participants,
+    sender: number | undefined,
+    transaction: Transaction,
+    currency: string | undefined,
+  ) => Route | Finding;
+  /** Writes the root element of the document that the receiver gets. */
+  readonly write: (delivery: Delivery, profile: BankProfile | undefined) => Iterable<string>;
+}
+
+/** A document whose transactions become records of the ledger. */
+export interface CreditTransfer extends ReadDocument {
+  readonly type: OrderType;
+}
+
+/** Returns the keys of the transaction at a position of a document. */
+export const keysAt = (bank: KeyProfile, { type, group, transactions }: CreditTransfer, at: number): PaymentKeys =>
+  type.keys(bank, transactions[at]!, () => `${group.messageId}\0${at}`);
+
+/** Returns the references of the transaction at a position, which has these keys. */
+export function referencesAt(
+  { type, transactions }: CreditTransfer,
+  at: number,
+  { uetr, reference }: PaymentKeys,
+): RecordedReferences {
+  const { instructionId, endToEndId, transactionId, debtorAgent, uetr: own, originalUetr } = transactions[at]!;
+  const references = { instructionId, endToEndId, transactionId, debtorAgent, uetr, reference };
+  return type.kind === "pacs.008" ? references : { ...references, kind: type.kind, statedUetr: own ?? originalUetr };
+}

@@ -1,0 +1,60 @@
+/** pacs.009: transfers between banks, on their own account or as the cover of a customer's transfer. */
+import { routePayment } from "../agent-routing.ts";
+import { checkCrossElementRules } from "../cross-element-rules.ts";
+import { referencesXml, type SettledPayment, writePayments } from "../delivery-writer.ts";
+import { agentXml } from "../envelope.ts";
+import { AGENTS, accountId, agent, GROUP_HEADER, PAYMENT_ID, payment, text, within } from "../field-mapping.ts";
+import type { OrderType } from "../message-type.ts";
+import { type KeyProfile, keysOf, type PaymentKeys, type PaymentReferences, typedKey } from "../payment-keys.ts";
+
+const kind = "pacs.009";
+
+const layout = {
+  root: "FICdtTrf",
+  transaction: "CdtTrfTxInf",
+  amount: "IntrBkSttlmAmt",
+  identify: ({ fields }: SettledPayment) => `<PmtId>${referencesXml(fields, fields?.statedUetr)}</PmtId>`,
+  placeholders: ({ instructingAgent, instructedAgent }: SettledPayment) => ({
+    terms: "",
+    parties: agentXml("Dbtr", instructingAgent) + agentXml("Cdtr", instructedAgent),
+  }),
+};
+
+export function institutionTransferKeys(bank: KeyProfile, references: PaymentReferences): PaymentKeys {
+  const { uetr, reference } = keysOf(bank, references);
+  return { uetr: uetr && typedKey(kind, uetr), reference: reference && typedKey(kind, reference) };
+}
+
+export const pacs009: OrderType = {
+  kind,
+  versions: [8, 9, 10, 11, 12],
+  usualVersion: 8,
+  recordType: "institution-transfer",
+  answer: "pacs.002",
+  paths: {
+    messageId: "GrpHdr/MsgId",
+    transaction: layout.transaction,
+    identifier: "PmtId",
+    amount: layout.amount,
+    date: "IntrBkSttlmDt",
+  },
+  mapping: {
+    GrpHdr: GROUP_HEADER,
+    CdtTrfTxInf: payment(layout.amount, {
+      ...AGENTS,
+      PmtId: PAYMENT_ID,
+      Dbtr: agent(text("debtorBank")),
+      Cdtr: agent(text("creditorBank")),
+      CdtrAcct: within({ Id: accountId("creditorIban", "creditorNumber") }),
+      UndrlygCstmrCdtTrf: within({ Cdtr: within({ Nm: text("creditorName") }) }),
+    }),
+  },
+  complete(transaction) {
+    transaction.debtorAgent ??= transaction.debtorBank;
+    transaction.creditorAgent ??= transaction.creditorBank;
+  },
+  check: checkCrossElementRules,
+  keys: institutionTransferKeys,
+  route: routePayment,
+  write: (delivery, profile) => writePayments(layout, delivery, profile),
+};

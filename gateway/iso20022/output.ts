@@ -1,0 +1,105 @@
+/** Chooses the messages in which a report or a delivery goes out: by the table of types and the recipient's profile. */
+import { hash } from "node:crypto";
+import { rejectMessage } from "./admi002-reject-writer.ts";
+import type { Recipient } from "./bank-profiles.ts";
+import type { Delivery, SettledPayment } from "./delivery-writer.ts";
+import { messageIdFor, type OutgoingMessage, writeMessages } from "./envelope.ts";
+import { orderTypeOf } from "./message-table.ts";
+import { pacs008 } from "./messages/pacs008.ts";
+import { groupReportXml, type StatusReport, transactionReportXml, uetrOf } from "./pacs002-status-writer.ts";
+import { type Version, versionOf } from "./pacs008-types.ts";
+import { acknowledgementXml, receiptXml } from "./receipt-writer.ts";
+
+/** One XML document. Name and id are those of its first message. */
+export interface Output {
+  /** E.g. `pacs.008`; `batch` if the root is `Batch`. */
+  readonly kind: `${string}.${string}` | "batch";
+  readonly name: Version;
+  readonly messageId: string;
+  /** Generated as it is read, once. */
+  readonly xml: Iterable<string>;
+}
+
+/** `messageAt` is called as the XML is read: a batch may have thousands of messages. */
+function outputOf(count: number, messageAt: (at: number) => OutgoingMessage, to: Recipient | undefined): Output {
+  const first = messageAt(0);
+  const { version: name, messageId } = first;
+  if (count <= 1)
+    return { kind: `${name.slice(0, 4)}.${name.slice(5, 8)}`, name, messageId, xml: writeMessages([first], to) };
+  return { kind: "batch", name, messageId, xml: writeMessages(new Array(count).keys().map(messageAt), to, true) };
+}
+
+/** Returns the id of a batch's message, in the form of the first. */
+const idAt = (id: string, at: number): string => (at === 0 ? id : id[0] + hash("sha256", `${id}/${at}`).slice(0, 34));
+
+/** Writes the report on a document: pacs.002, or the receipt that its type has instead. */
+export function reportOutput(report: StatusReport, to?: Recipient): Output {
+  const { transactions } = report;
+  if (to === undefined) return outputOf(1, () => reportMessage(report, to), to);
+  const isSplit = to.profile.header !== undefined && transactions.length > 1;
+  const messageAt = (at: number) => {
+    const own = isSplit && { status: transactions[at]!.status, transactions: transactions.slice(at, at + 1) };
+    return reportMessage(
+      { ...report, ...own, messageId: messageIdFor(to, idAt(report.messageId, at), report.time) },
+      to,
+    );
+  };
+  return outputOf(isSplit ? transactions.length : 1, messageAt, to);
+}
+
+export const writeStatusReport = (report: StatusReport, to?: Recipient): Iterable<string> =>
+  reportOutput(report, to).xml;
+
+function reportMessage(report: StatusReport, to: Recipient | undefined): OutgoingMessage {
+  const {
+    messageId,
+    time,
+    status,
+    transactions: [first],
+  } = report;
+  const type = orderTypeOf(report.version) ?? pacs008;
+  const message = (version: Version, body: Iterable<string>) => ({ version, messageId, time, body });
+  const isNotice = type.recordType === "notice";
+  if (to?.profile.hasFedwireReports && (isNotice || type.answer === "pacs.002")) {
+    // Fedwire's pacs.002 is about a payment with a UETR. It rejects anything else by admi.002.
+    const reason = first?.reason ?? report.reasons[0];
+    if (status === "RJCT" && (isNotice || first === undefined || uetrOf(first) === undefined)) {
+      const cause = { reason: reason?.code ?? "NARR", description: reason?.message ?? "rejected" };
+      return rejectMessage({ reference: report.original.messageId, time, ...cause }, messageId);
+    }
+    const named = {
+      ...report,
+      version: report.version?.length === 15 ? report.version : versionOf(type.kind, type.usualVersion),
+    };
+    return isNotice
+      ? message("admi.007.001.01", [acknowledgementXml(named)])
+      : message("pacs.002.001.10", [transactionReportXml(named, to)]);
+  }
+  if (type.answer === "camt.025") return message("camt.025.001.05", [receiptXml(report, isNotice, to?.profile)]);
+  if (to?.profile.header) return message("pacs.002.001.10", [transactionReportXml(report, to)]);
+  const isNewer = to === undefined && type === pacs008 && (report.version ?? "") >= "pacs.008.001.10";
+  return message(isNewer ? "pacs.002.001.12" : "pacs.002.001.10", groupReportXml(report, to));
+}
+
+/** Writes at least one payment for its receiver, each in the version that it came in. */
+export function writeDelivery({ messageId: id, time, payments }: Omit<Delivery, "version">, to?: Recipient): Output {
+  const documents = splitDelivery(payments, to?.profile.header !== undefined);
+  const messageAt = (at: number): OutgoingMessage => {
+    const { version } = documents[at]![0]!;
+    const messageId = messageIdFor(to, idAt(id, at), time);
+    const body = orderTypeOf(version)!.write({ messageId, time, version, payments: documents[at]! }, to?.profile);
+    return { version, messageId, time, body };
+  };
+  return outputOf(documents.length, messageAt, to);
+}
+
+/** A gateway puts one type into a message, but any program with a bank's key may sign a mixture. */
+function splitDelivery(
+  payments: readonly SettledPayment[],
+  isOneEach: boolean,
+): readonly (readonly SettledPayment[])[] {
+  if (payments.length === 1) return [payments];
+  return [...Map.groupBy(payments, ({ version }) => version)].flatMap(([version, some]) =>
+    isOneEach || orderTypeOf(version)?.maxTransactions === 1 ? some.map((one) => [one]) : [some],
+  );
+}

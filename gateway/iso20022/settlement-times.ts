@@ -1,0 +1,127 @@
+/** When a transaction may settle: its date, its earliest and latest times, and the time limit of an instant payment. */
+import { type RecordTerms, recordTimeRange } from "../../protocol/codec/record-types.ts";
+import { dayAt, daysOf, endOfDate, formatDate, parseDateTime } from "./field-validation.ts";
+import type { TimeLimit } from "./market-profiles.ts";
+import type { CreditTransfer } from "./message-type.ts";
+import type { GroupHeader, Transaction } from "./pacs008-types.ts";
+import type { Finding } from "./reason-codes.ts";
+
+/** How far a bank's clock may be ahead of this one, ms. An instant payment can gain that much time. */
+const MAX_CLOCK_SKEW_MS = 1_000;
+
+/** The ledger schedules a payment for at most this long. */
+const MAX_DAYS_AHEAD = 10;
+
+/** The bounds of one validation. Times are in ms since the Unix epoch, days yyyymmdd. */
+export interface TimeContext {
+  readonly now: number;
+  /** The latest time that a time stamp may name: a later one comes from a wrong clock or a missing time zone. */
+  readonly latest: number;
+  /** The days that are today somewhere. */
+  readonly days: readonly [first: number, last: number];
+  /** The last day for which a payment may be scheduled. */
+  readonly horizon: number;
+}
+
+/** Without `now`, no date or time is too early or too late. */
+export function timeContextAt(now: number | undefined): TimeContext {
+  const never = Number.POSITIVE_INFINITY;
+  if (now === undefined) return { now: 0, latest: never, days: [0, never], horizon: never };
+  return { now, latest: now + MAX_CLOCK_SKEW_MS, days: daysOf(now), horizon: dayAt(now + MAX_DAYS_AHEAD * 86_400_000) };
+}
+
+export interface SettlementTimes extends Pick<RecordTerms, "notBefore" | "rejectAt"> {
+  /** ms since the Unix epoch, by which the payment must be in a block; undefined when only the file's expiry applies. */
+  readonly expiry: number | undefined;
+}
+
+/** `deadline`: that of a payment that came too late, ms since the Unix epoch. */
+type TimeFault = Finding & { readonly deadline?: number };
+
+/** Returns the times of a transaction with this date, or its fault. `limit` makes it an instant payment. */
+export function checkTimes(
+  context: TimeContext,
+  { type, group }: CreditTransfer,
+  transaction: Transaction,
+  valueDate: number,
+  limit: TimeLimit | undefined,
+): SettlementTimes | TimeFault {
+  const element = type.paths.date;
+  const mayWait = limit === undefined && type.recordType !== "notice" && type.recordType !== "liquidity-transfer";
+  if (valueDate < context.days[0])
+    return { code: "DT05", element, message: "the date has passed", deadline: endOfDate(valueDate) };
+  if (!mayWait && valueDate > context.days[1])
+    return { code: "DT04", element, message: "the date is in the future, and such a transaction never waits" };
+  if (valueDate > context.horizon)
+    return { code: "DT04", element, message: `the date is more than ${MAX_DAYS_AHEAD} days ahead` };
+  const earliest = transaction.earliestTime === undefined ? 0 : timeOn(valueDate, transaction.earliestTime);
+  if (!mayWait && earliest > context.latest)
+    return {
+      code: "DT04",
+      element: "SttlmTmReq/FrTm",
+      message: "the time is in the future, and an instant payment never waits",
+    };
+  const timer = limit && timerOf(limit, group, transaction);
+  if (timer !== undefined && timer.start > context.latest)
+    return {
+      code: "DT04",
+      element: timer.element,
+      message: "the time stamp is in the future: check the clock and the time zone",
+    };
+  const deadline = deadlineOf(transaction, timer, valueDate);
+  if (deadline !== undefined && deadline.time <= context.now)
+    return { code: "TM01", element: deadline.element, message: deadline.passed, deadline: deadline.time };
+  const expiry = deadline?.time;
+  if (!mayWait || (earliest === 0 && expiry === undefined && group.expiry === undefined))
+    return { expiry, notBefore: undefined, rejectAt: undefined };
+
+  // A message's expiry does not end a payment that waits in the ledger, so its record needs the times too.
+  const range = recordTimeRange(valueDate);
+  const never = Number.POSITIVE_INFINITY;
+  const end = Math.floor(Math.min(expiry ?? never, parseDateTime(group.expiry ?? "") ?? never) / 1_000);
+  const notBefore = earliest === 0 ? undefined : Math.max(range.first, Math.ceil(earliest / 1_000));
+  if (end <= (notBefore ?? range.first))
+    return {
+      code: "DT01",
+      element: deadline?.element ?? "GrpHdr/XpryDtTm",
+      message: "the time is before the payment may settle",
+    };
+  return { expiry, notBefore, rejectAt: end === never ? undefined : Math.min(end, range.last) };
+}
+
+interface Deadline {
+  /** ms since the Unix epoch. */
+  readonly time: number;
+  /** The element that sets the deadline. */
+  readonly element: string;
+  readonly passed: string;
+}
+
+/** Returns a time of day on a date (yyyymmdd) in ms since the Unix epoch. */
+const timeOn = (date: number, time: string): number => parseDateTime(`${formatDate(date)}T${time}`) ?? 0;
+
+/** Returns the earliest of the times after which a payment may not settle. */
+function deadlineOf(transaction: Transaction, timer: Timer | undefined, valueDate: number): Deadline | undefined {
+  const { expiry, rejectionTime } = transaction;
+  const deadlines: Deadline[] = [];
+  const add = (element: string, time: number, passed = "the time has passed") =>
+    void deadlines.push({ element, time, passed });
+  if (expiry !== undefined) add("XpryDtTm", parseDateTime(expiry) ?? 0);
+  if (rejectionTime !== undefined) add("SttlmTmReq/RjctTm", timeOn(valueDate, rejectionTime));
+  if (timer !== undefined)
+    add(
+      timer.element,
+      timer.start + timer.ms,
+      `an instant payment must settle within ${timer.ms / 1_000} s of this time, and that has passed`,
+    );
+  return deadlines.sort((one, other) => one.time - other.time)[0];
+}
+
+/** An instant payment's time limit of `ms`, from `start` (ms since the Unix epoch), the time stamp in `element`. */
+type Timer = { readonly element: string; readonly start: number; readonly ms: number };
+
+function timerOf({ from, ms }: TimeLimit, { creationTime = "" }: GroupHeader, { acceptanceTime }: Transaction): Timer {
+  return from === "acceptance" && acceptanceTime !== undefined
+    ? { element: "AccptncDtTm", start: parseDateTime(acceptanceTime) ?? 0, ms }
+    : { element: "GrpHdr/CreDtTm", start: parseDateTime(creationTime) ?? 0, ms };
+}

@@ -1,0 +1,157 @@
+/** Decides which route may use a payment's keys, and which payments enter a journal. */
+import { randomBytes } from "node:crypto";
+import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { commitmentOf } from "../../protocol/netting/content.ts";
+import { maxCycleEntries } from "../../protocol/netting/journal.ts";
+import type { StatusReason } from "../iso20022/pacs002-status-writer.ts";
+import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { Statement } from "../store/database.ts";
+import type { Journal } from "./journal.ts";
+import {
+  CLAIM_RETENTION_MS,
+  LISTED,
+  LOST_CLAIMS_END,
+  type NewPayment,
+  type PaymentRow,
+  saveFile,
+  savePayment,
+  toNettedPayment,
+  type WriterTables,
+} from "./tables.ts";
+import { type FileOffer, type KeyVerdict, type NettedPayments, type Offer, WriterUnavailable } from "./writer-api.ts";
+
+/** The rest of the store is for deliveries, outcomes and claims. */
+const MAX_USAGE = 0.6;
+
+export const DUPLICATE_REASONS = {
+  settled: { code: "DU03", message: "a payment with this UETR or reference has settled" },
+  pending: { code: "DUPL", message: "it repeated a payment that was pending" },
+} as const;
+
+const listKeys = (all: readonly PaymentKeys[]) =>
+  JSON.stringify(all.flatMap(({ uetr, reference }) => [uetr, reference].filter(Boolean)));
+
+const HOLDS_KEY = "(uetr = value OR reference = value) AND +state IN ('open', 'settled')";
+const selectUsed = (keys: string): Statement => [
+  `SELECT value, state FROM json_each(?) CROSS JOIN payments ON ${HOLDS_KEY}`,
+  keys,
+];
+type UsedKey = { readonly value: string; readonly state: string };
+const byKey = (rows: readonly UsedKey[]) =>
+  new Map<string | undefined, string>(rows.map((row) => [row.value, row.state]));
+
+function verdictOf(used: ReturnType<typeof byKey>, { uetr, reference }: PaymentKeys): KeyVerdict {
+  const states = [used.get(uetr), used.get(reference)];
+  return states.includes("settled") ? "settled" : states.includes("open") ? "pending" : "not-settled";
+}
+
+/** See `WriterApi.checkKeys`. */
+export async function checkKeys(tables: WriterTables, keys: readonly PaymentKeys[], claimUntil?: number) {
+  const listed = listKeys(keys);
+  const claim = `INSERT INTO claims SELECT value, ? FROM json_each(?) WHERE NOT EXISTS (SELECT 1 FROM payments WHERE ${HOLDS_KEY})
+    ON CONFLICT DO UPDATE SET time = max(time, excluded.time)`;
+  const claims: Statement[] = claimUntil === undefined ? [] : [[claim, claimUntil, listed]];
+  // The lock only orders the transaction, so concurrent claims share a commit.
+  const { rows } = await tables.exclusive(async () => ({
+    rows: tables.database.run<UsedKey>(...claims, selectUsed(listed)),
+  }));
+  const used = byKey(await rows);
+  return keys.map((each) => verdictOf(used, each));
+}
+
+export const rowsOfFile = (tables: WriterTables, messageId: string) =>
+  tables.all<PaymentRow>("SELECT at, state, refs, height, time FROM payments WHERE file = ? ORDER BY at", messageId);
+
+/** See `WriterApi.accept`. A file that was rebuilt in part gets its missing payments. */
+export function admitFile(journal: Journal, offer: FileOffer): Promise<NettedPayments | "other-file"> {
+  const { tables, now } = journal.owner;
+  const keys = listKeys(offer.offers.flatMap(({ references, order }) => (order ? references : [])));
+  return tables.exclusive(async () => {
+    const [[file = offer.file], stored, used, claim, usage, lostClaimsEnd] = await Promise.all([
+      tables.files([offer.file.messageId]),
+      rowsOfFile(tables, offer.file.messageId),
+      tables.all<UsedKey>(...selectUsed(keys)),
+      tables.one<{ time: number }>(
+        `SELECT time FROM claims WHERE key IN ${LISTED} AND +time > ? LIMIT 1`,
+        keys,
+        offer.checkedAt,
+      ),
+      tables.usage(),
+      tables.setting(LOST_CLAIMS_END).then((time) => Number(time ?? 0)),
+    ]);
+    if (file.digest !== offer.file.digest && file.content !== offer.file.content) return "other-file";
+    if (now() - offer.checkedAt > CLAIM_RETENTION_MS) throw new WriterUnavailable("the request took too long");
+    if (claim)
+      throw new WriterUnavailable(
+        `an ordinary payment with one of these references may settle until ${new Date(claim.time).toISOString()}`,
+      );
+    if (usage > MAX_USAGE) throw new WriterUnavailable("the netting store is full");
+    if (journal.open.count + file.total > maxCycleEntries)
+      throw new WriterUnavailable("too many netted payments wait for a cycle");
+    const rows = await runCooperatively(decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used)));
+    const opened = rows.filter(({ state }) => state === "open");
+    if (opened.length > 0 && offer.checkedAt < lostClaimsEnd)
+      throw new WriterUnavailable(
+        `ordinary payments that only the previous writer knew may settle until ${new Date(lostClaimsEnd).toISOString()}`,
+      );
+    // A file without a payment does not use up its message id.
+    if (!offer.isDryRun && opened.length + stored.length > 0) {
+      await tables.database.runAll([saveFile(file), ...rows.map(savePayment)]);
+      for (const { amount = 0, time } of opened) {
+        journal.open.count += 1;
+        journal.open.amount += amount;
+        journal.open.since ??= time;
+      }
+    }
+    return { file, payments: [...stored, ...rows].sort((a, b) => a.at! - b.at!).map(toNettedPayment) };
+  });
+}
+
+function* decideRows(
+  journal: Journal,
+  { file, offers }: FileOffer,
+  stored: ReadonlySet<number | null>,
+  used: ReturnType<typeof byKey>,
+): Generator<void, readonly NewPayment[]> {
+  const rows: NewPayment[] = [];
+  const salts = randomBytes(16 * offers.length);
+  let available = journal.balance - journal.open.amount;
+  for (const [at, { references, order }] of offers.entries()) {
+    yield;
+    if (stored.has(at)) continue;
+    const { uetr = null, reference = null } = references;
+    const row = { journal: journal.name, file: file.messageId, at, uetr, reference, height: 0, time: file.received };
+    const verdict = verdictOf(used, references);
+    const duplicate = verdict === "not-settled" ? undefined : DUPLICATE_REASONS[verdict];
+    const refused = order ? (duplicate ?? refusalOf(journal, { references, order }, available)) : references.refused;
+    if (refused || !order) {
+      rows.push({ ...row, state: "refused", refs: JSON.stringify({ ...references, refused }) });
+      continue;
+    }
+    const { amount, content } = order;
+    const salt = salts.toString("hex", 16 * at, 16 * at + 16);
+    const creditor = journal.group.members.findIndex(({ bic }) => bic === order.creditor);
+    const entry = { debtor: journal.member, creditor, amount, commitment: commitmentOf(salt, content) };
+    rows.push({ ...row, ...entry, state: "open", refs: JSON.stringify(references), salt, content });
+    available -= amount;
+    for (const key of [uetr, reference]) if (key) used.set(key, "open");
+  }
+  return rows;
+}
+
+/** The agent would refuse such a payment, and with it all that follow in the journal. */
+function refusalOf(
+  { group, member }: Journal,
+  { references, order }: Required<Offer>,
+  available: number,
+): StatusReason | undefined {
+  const [debtor, creditor] = [group.members[member]!, group.members.find(({ bic }) => bic === order.creditor)];
+  if (references.currency !== currencyOf(group.currency)?.numeric)
+    return { code: "AM03", message: `the netting group's currency is ${group.currency}` };
+  if (!creditor?.writer || creditor.retired || creditor === debtor)
+    return { code: "AGNT", message: "the creditor's bank is not another active member of the netting group" };
+  if (order.amount > Math.min(debtor.paymentLimit, debtor.cycleLimit))
+    return { code: "AM14", message: "the amount is above your limit in the netting group" };
+  return order.amount > available ? { code: "AM04", message: "your prefunding does not cover the amount" } : undefined;
+}

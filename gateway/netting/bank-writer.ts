@@ -1,0 +1,245 @@
+/** The single writer of one bank's journals. It answers only while it knows every netted payment that can settle. */
+
+import { hash, randomBytes } from "node:crypto";
+import type { Logger } from "pino";
+import { hpkePublicKey } from "../../lib/keys/hpke.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { encodeNettedProof } from "../../protocol/ledger/netting-proof.ts";
+import { fieldFromHex, type NettingGroup } from "../../protocol/netting/group.ts";
+import { appendEntry, buildCycleTree, type CycleTree } from "../../protocol/netting/journal.ts";
+import { fieldToBytes, leavesOf } from "../../protocol/netting/segment.ts";
+import { proveShare } from "../../protocol/netting/share-tree.ts";
+import { ALL_INSTITUTIONS } from "../chain/block-follower.ts";
+import type { InstitutionKey } from "../chain/institution-keys.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import { runAsInstitution, runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import { RETENTION_MS } from "../store/tables.ts";
+import { admitFile, checkKeys, rowsOfFile } from "./admission.ts";
+import { readCycleProof } from "./chain-reads.ts";
+import { Journal, type JournalOwner, journalName } from "./journal.ts";
+import { type MemberBank, Membership } from "./membership.ts";
+import { entryOf, type WriterKey } from "./payloads.ts";
+import { LISTED, type PaymentRow, saveSetting, toNettedPayment } from "./tables.ts";
+import {
+  CLAIM_MARGIN_MS,
+  type FileOffer,
+  type NettedEntry,
+  type NettedPayments,
+  type WriterApi,
+  WriterUnavailable,
+} from "./writer-api.ts";
+
+interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "log" | "signal"> {
+  readonly metrics: Metrics;
+  /** Returns the bank's key that the chain names. Throws if the gateway lacks it. */
+  readonly bankKey: () => InstitutionKey;
+  /** See `netting.reconciledUntil` in the configuration; ms since the Unix epoch. */
+  readonly reconciledUntil: number;
+  readonly messageLifetimeMs: number;
+}
+
+/** A writer that has not read the chain for this long may have been replaced. */
+const MAX_STATE_AGE_MS = 30_000;
+const PRUNE_INTERVAL_MS = 60_000;
+const KEPT_SEEDS = 8;
+const FEED_PAGE = { entries: 64, payments: 1_000 };
+
+/** Derives 32 secret bytes that all gateways with the bank's key share. */
+export const secretOf = ({ salts }: InstitutionKey, purpose: string): Uint8Array =>
+  salts.for(ALL_INSTITUTIONS, hash("sha256", `validator-swarm/v1/netting-${purpose}`, "buffer"), 2);
+
+/** Refuses every payment of a file that names a group in which the bank is not active. */
+export function refuseOutsider({ file, offers }: FileOffer): NettedPayments {
+  const refused = { code: "AG01", message: "you are not a member of an open netting group of this name" };
+  const common = { state: "refused", height: 0, time: file.received } as const;
+  return { file, payments: offers.map(({ references }) => ({ ...common, references: { refused, ...references } })) };
+}
+
+export class BankWriter implements WriterApi, MemberBank {
+  id = "";
+  key: WriterKey = { seed: new Uint8Array(0), publicKey: "" };
+  seeds: readonly Uint8Array[] = [];
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+  readonly scope: () => LookupScope;
+  private readonly options: BankOptions;
+  private readonly memberships = new Map<string, Membership>();
+  private readonly running: Promise<void>[] = [];
+  private updatedAt = Number.NEGATIVE_INFINITY;
+  private prunedAt = performance.now();
+  private tree: { readonly cycle: string; readonly built: Promise<CycleTree> } | undefined;
+
+  constructor(options: BankOptions) {
+    this.options = options;
+    this.log = options.log;
+    this.signal = options.signal;
+    this.scope = options.scope;
+  }
+
+  async sign(digest: Uint8Array): Promise<Uint8Array> {
+    const signed = await this.options.bankKey().signer.sign(digest);
+    if (signed.kind === "failed") throw new Error(signed.reason);
+    return signed.signature;
+  }
+
+  reconciledUntil(): number {
+    return Math.min(this.options.reconciledUntil, this.options.now());
+  }
+
+  lastClaimEnd(): number {
+    const { messageLifetimeMs, now } = this.options;
+    // A lifetime counts from the file's creation time, which may be a twentieth of it ahead.
+    const lifetime = Math.min(Math.ceil(1.05 * messageLifetimeMs), this.scope().directory.expiryWindow);
+    return now() + MAX_STATE_AGE_MS + lifetime + CLAIM_MARGIN_MS;
+  }
+
+  horizon(): number {
+    return Math.max(this.retainedFrom(), this.reconciledUntil());
+  }
+
+  private retainedFrom(): number {
+    return this.options.now() - Math.max(RETENTION_MS, this.scope().directory.duplicateWindow);
+  }
+
+  /** Takes the newest state of the bank's groups. Calls must not overlap. */
+  async update(groups: readonly NettingGroup[]): Promise<void> {
+    const { tables, bic, now } = this.options;
+    await this.loadIdentity();
+    for (const group of groups) {
+      const known = this.memberships.get(journalName(group));
+      if (known) {
+        known.latest = group;
+        continue;
+      }
+      const journal = new Journal(this.options, group);
+      await journal.load();
+      const membership = new Membership(this, journal);
+      this.memberships.set(journal.name, membership);
+      this.running.push(runAsInstitution(`${bic} netting`, () => membership.run()));
+    }
+    this.updatedAt = performance.now();
+    await this.measure();
+    if (performance.now() < this.prunedAt + PRUNE_INTERVAL_MS) return;
+    this.prunedAt = performance.now();
+    await tables.prune(now(), this.retainedFrom());
+  }
+
+  /** The HPKE key derives from the bank's key, so that a new volume can read the agent's copy. */
+  private async loadIdentity(): Promise<void> {
+    const { tables, bankKey } = this.options;
+    const seed = secretOf(bankKey(), "writer");
+    if (toHex(seed) === toHex(this.key.seed)) return;
+    const { chainId, restored } = this.scope().directory;
+    await tables.followChain(toHex(chainId), restored && { ...restored, chainId: toHex(restored.chainId) });
+    const id = (await tables.setting("id")) ?? toHex(randomBytes(16));
+    const seeds = [...new Set([toHex(seed), ...((await tables.setting("seeds"))?.split(",") ?? [])])].slice(
+      0,
+      KEPT_SEEDS,
+    );
+    await tables.database.run(saveSetting("id", id), saveSetting("seeds", seeds.join()));
+    const key = { seed, publicKey: Buffer.from(await hpkePublicKey(seed)).toString("base64") };
+    Object.assign(this, { id, key, seeds: seeds.map((each) => Buffer.from(each, "hex")) });
+  }
+
+  private async measure(): Promise<void> {
+    const { metrics, tables, bic, now } = this.options;
+    metrics.nettingStore.set({ bic }, await tables.usage());
+    for (const { journal } of this.memberships.values()) {
+      const since = { cycle: journal.open.since, delivery: (await journal.undelivered())?.time };
+      for (const [awaited, time] of Object.entries(since))
+        metrics.nettingWait.set({ bic, group: journal.group.name, awaited }, time ? (now() - time) / 1_000 : 0);
+    }
+  }
+
+  /** Call it after the signal has aborted. */
+  async close(): Promise<void> {
+    await Promise.all(this.running);
+    await this.options.tables.database.close();
+  }
+
+  /** Why no question about a payment can be answered now; undefined if all can. */
+  get fault(): string | undefined {
+    if (performance.now() > this.updatedAt + MAX_STATE_AGE_MS) return "the netting writer has not read its groups";
+    const faulty = this.memberships.values().find(({ fault }) => fault !== undefined);
+    return faulty && `the netting writer for ${faulty.latest.name} ${faulty.fault}`;
+  }
+
+  async accept(offer: FileOffer) {
+    const membership = this.memberships
+      .values()
+      .find(({ journal: { group, member } }) => group.name === offer.group && !group.members[member]!.retired);
+    if (!membership) return refuseOutsider(offer);
+    if (this.options.now() < membership.activeFrom) throw new WriterUnavailable("the netting writer is registering");
+    return admitFile(membership.journal, offer);
+  }
+
+  checkKeys({ keys, claimUntil }: Parameters<WriterApi["checkKeys"]>[0]) {
+    return checkKeys(this.options.tables, keys, claimUntil);
+  }
+
+  async findFile({ messageId }: { messageId: string }): Promise<NettedPayments> {
+    const { tables } = this.options;
+    const [[file], rows] = await Promise.all([tables.files([messageId]), rowsOfFile(tables, messageId)]);
+    return { file, payments: rows.map(toNettedPayment) };
+  }
+
+  async findPayment({ uetr, reference = "" }: PaymentKeys): Promise<NettedPayments> {
+    const order = "state IN ('open', 'settled') DESC, state = 'received', id DESC";
+    const sql = `SELECT * FROM payments WHERE ${uetr ? "uetr" : "reference"} = ? ORDER BY ${order} LIMIT 1`;
+    return this.withFile(await this.options.tables.all<PaymentRow>(sql, uetr ?? reference));
+  }
+
+  private async withFile(rows: readonly PaymentRow[]): Promise<NettedPayments> {
+    const [file] = rows[0]?.file ? await this.options.tables.files([rows[0].file]) : [];
+    return { file, payments: rows.map(toNettedPayment) };
+  }
+
+  async readFeed({ after }: { after: string }) {
+    const { tables } = this.options;
+    const listed = await tables.all<{ place: string; sender: string; ids: string }>(
+      `SELECT CAST(cursor AS TEXT) AS place, sender, ids FROM feed WHERE cursor > CAST(? AS INTEGER) ORDER BY cursor LIMIT ${FEED_PAGE.entries}`,
+      after,
+    );
+    const columns =
+      "file, state, refs, height, time, amount, before, commitment, iif(file IS NULL, content, '') AS content";
+    const entries: NettedEntry[] = [];
+    let count = 0;
+    for (const { place: cursor, sender, ids } of listed) {
+      const rows = await tables.all<PaymentRow>(
+        `SELECT ${columns} FROM payments WHERE id IN ${LISTED} ORDER BY at, id`,
+        ids,
+      );
+      const received = rows.filter(({ state }) => state === "received");
+      const credits = received.map(({ amount, content, before, commitment }) => ({
+        amount,
+        content,
+        leaf: before + commitment,
+      }));
+      entries.push({ cursor, sender, credits, ...(await this.withFile(rows)) });
+      count += rows.length;
+      if (count >= FEED_PAGE.payments) break;
+    }
+    return { entries, prunedUntil: (await tables.setting("pruned")) ?? "0" };
+  }
+
+  async prove({ uetr }: { uetr: string }): Promise<string | null> {
+    const row = await this.options.tables.one<PaymentRow & { json: string; leaves: Uint8Array | null; shares: string }>(
+      "SELECT payments.*, json, leaves, shares FROM payments JOIN cycles USING (journal, cycle) WHERE uetr = ? ORDER BY state = 'received' LIMIT 1",
+      uetr,
+    );
+    if (!row) return null;
+    const { json, leaves, salt, content } = row;
+    if (!leaves) throw new WriterUnavailable("the agent has not served the payment's cycle yet");
+    const proof = await readCycleProof(this.scope(), JSON.parse(json));
+    if (!proof) throw new WriterUnavailable("neither a validator nor the archive serves the cycle's block");
+    if (this.tree?.cycle !== json)
+      this.tree = { cycle: json, built: runCooperatively(buildCycleTree(leavesOf({ leaves }))) };
+    const [entry, before] = [entryOf(row), fieldFromHex(row.before!)];
+    const slot = Buffer.from(leaves).indexOf(fieldToBytes(appendEntry(before, entry))) / 32;
+    const share = JSON.parse(json).proven ? undefined : proveShare(JSON.parse(row.shares), entry);
+    const inclusion = { entry, before, slot, share, siblings: (await this.tree.built).siblingsOf(slot) };
+    return encodeNettedProof(proof, inclusion, salt ? { salt, content } : undefined);
+  }
+}

@@ -1,0 +1,51 @@
+/** What a writer reads from validators and the archive. */
+import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
+import { decodeRange } from "../../protocol/ledger/block-range-codec.ts";
+import { type CycleProof, cyclesIn, proveCycle } from "../../protocol/ledger/netting-proof.ts";
+import { settledCycleDigest } from "../../protocol/netting/digests.ts";
+import { decodeGroups, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
+import { failOver } from "../chain/failover.ts";
+import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
+import { quorumRead } from "../chain/quorum-read.ts";
+import type { Validator } from "../chain/validator-client.ts";
+
+/** Quorum read of all groups in a settled state; undefined without a quorum. */
+export async function readGroups(scope: LookupScope): Promise<readonly NettingGroup[] | undefined> {
+  const { validators, directory, timeoutMs } = scope;
+  const query = async (client: Validator["client"]) => {
+    const { chainId, groups } = await client.getNetting({}, { timeoutMs });
+    return bytesEqual(chainId, directory.chainId) ? groups : undefined;
+  };
+  const agreed = await quorumRead(validators, directory, query, String);
+  return agreed === undefined ? undefined : decodeGroups(agreed);
+}
+
+/** Other sites serve no block ranges. */
+const rangeSources = (scope: LookupScope) => [
+  ...scope.validators.filter(({ site }) => site === undefined),
+  ...(archiveScope(scope)?.validators ?? []),
+];
+
+/** Reads the cycle with this digest from its block; undefined if no source serves it. */
+export function readCycle(scope: LookupScope, { digest, height }: NonNullable<SettledCycle["previous"]>) {
+  return failOver(rangeSources(scope), height, async ({ client }) => {
+    const request = { fromHeight: BigInt(height) };
+    const response = await client.getBlockRange(request, { timeoutMs: scope.timeoutMs }).catch(() => undefined);
+    const range = response && decodeRange(response.range);
+    if (!range || range.kind === "refused") return undefined;
+    return range.value.blocks.flatMap(cyclesIn).find((cycle) => settledCycleDigest(cycle) === digest);
+  });
+}
+
+/** The bank verifies the proof, so each call starts at another source. */
+export function readCycleProof(
+  scope: LookupScope,
+  { group, cycle, height }: SettledCycle,
+): Promise<CycleProof | undefined> {
+  return failOver(rangeSources(scope), Date.now(), ({ client }) =>
+    client.getBlockRange({ fromHeight: BigInt(height) }, { timeoutMs: scope.timeoutMs }).then(
+      (response) => proveCycle(response, group, cycle),
+      () => undefined,
+    ),
+  );
+}

@@ -1,0 +1,117 @@
+/** Fetches what settled cycles paid to the bank. A cycle that the agent withholds delays no other. */
+import { Code, ConnectError } from "@connectrpc/connect";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { uetrIn } from "../../protocol/netting/content.ts";
+import type { SettledCycle } from "../../protocol/netting/group.ts";
+import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
+import { deriveUetr } from "../iso20022/uetr.ts";
+import type { Statement } from "../store/database.ts";
+import { type CheckedCycle, checkCycle, fingerprintOf } from "./cycle-check.ts";
+import type { Journal } from "./journal.ts";
+import { openCredits } from "./payloads.ts";
+import { advanceFeed, savePayment } from "./tables.ts";
+
+const RETRY_MS = 5_000;
+/** The newest cycles go first, or they would wait for a failed attempt at each one that the agent has lost. */
+const URGENT_CYCLES = 3;
+/** The rest of the store is for the claims of ordinary payments. The agent keeps what is not delivered. */
+const MAX_USAGE = 0.85;
+
+interface Sources {
+  readonly seeds: readonly Uint8Array[];
+  readonly segmentsOf: (cycle: number) => AsyncIterable<Segment>;
+  /** Returns, once, the result of checking this cycle before it was co-signed. */
+  readonly takeChecked: (cycle: SettledCycle) => CheckedCycle | undefined;
+  /** Returns whether the bank does without this cycle, of which the agent has no valid copy. */
+  readonly waive: (cycle: SettledCycle) => boolean;
+}
+
+async function nextDue({ name, cycle, owner: { tables, now } }: Journal) {
+  const first = (condition: string, ...values: number[]) =>
+    tables.one<{ json: string; paid: number; delivered: number }>(
+      `SELECT json, paid, delivered FROM cycles WHERE journal = ? AND ${condition} LIMIT 1`,
+      name,
+      ...values,
+    );
+  const urgent = await first("cycle > ? AND +due <= ? ORDER BY +due, cycle", cycle - URGENT_CYCLES, now());
+  return urgent ?? first("due <= ? ORDER BY due, cycle", now());
+}
+
+function explainMissing(error: unknown): string {
+  if (ConnectError.from(error).code !== Code.NotFound) throw error;
+  return "it has none";
+}
+
+/** Delivers the cycle that is due first. Returns false if none is. Rejects if it must be tried again. */
+export async function deliverNextCycle(
+  journal: Journal,
+  { seeds, segmentsOf, takeChecked, waive }: Sources,
+): Promise<boolean> {
+  const { name, member, owner } = journal;
+  const { tables, now } = owner;
+  const next = await nextDue(journal);
+  if (!next) return false;
+  const cycle: SettledCycle = JSON.parse(next.json);
+  const set = (column: string, value: Statement[1]): Statement => [
+    `UPDATE cycles SET ${column} = ? WHERE journal = ? AND cycle = ?`,
+    value,
+    name,
+    cycle.cycle,
+  ];
+  // The agent may learn of a settlement a moment after the bank.
+  await tables.database.run(set("due", now() + Math.min(RETRY_MS, Math.abs(now() - cycle.time) / 2)));
+  const checked =
+    takeChecked(cycle) ??
+    (await checkCycle(cycle, segmentsOf(cycle.cycle), { member, paid: next.paid }).catch(explainMissing));
+  if (typeof checked === "string" && waive(cycle)) {
+    await tables.database.run(set("due", null));
+    return true;
+  }
+  if (typeof checked === "string") throw new Error(`the agent's copy of cycle ${cycle.cycle} is wrong: ${checked}`);
+  // Progress counts leaves, which the root fixes. The agent could move the borders of segments.
+  let [position, slot, left] = [0, 0, checked.fingerprints.size];
+  for await (const segment of left > 0 ? segmentsOf(cycle.cycle) : []) {
+    const [expected, first] = [checked.fingerprints.get(position++), slot];
+    slot += segment.leaves.length / 32;
+    if (!checked.leaves.subarray(32 * first, 32 * slot).equals(segment.leaves)) break;
+    if (expected === undefined) continue;
+    if (expected !== fingerprintOf(segment)) break;
+    if ((await tables.usage()) > MAX_USAGE) throw new Error("the netting store is too full for deliveries");
+    const changes = await deliveryOf(journal, cycle, segment, seeds, next.delivered - first);
+    if (changes.length > 0) await tables.database.runAll([...changes, set("delivered", slot)]);
+    if (--left === 0) break;
+  }
+  if (left > 0) throw new Error(`the agent's copy of cycle ${cycle.cycle} has changed`);
+  await tables.database.run(
+    set("due", null),
+    set("leaves", checked.leaves),
+    set("shares", JSON.stringify(checked.shares)),
+  );
+  return true;
+}
+
+/** Records the credits of a verified segment from the index `first` on, with their feed entry. */
+async function deliveryOf(
+  { name: journal, member: creditor, owner }: Journal,
+  { cycle, height, time, positions, currency }: SettledCycle,
+  { debtor, from, leaves, shares }: Segment,
+  seeds: readonly Uint8Array[],
+  first: number,
+): Promise<readonly Statement[]> {
+  const share = shares.find((each) => each.creditor === creditor)!;
+  const items = await openCredits(seeds, share);
+  const sender = positions[debtor]!.bic;
+  const common = { journal, state: "received", debtor, creditor, cycle, height, time } as const;
+  const rows = share.credits.flatMap(({ index, amount, commitment }, at) => {
+    const before = toHex(index === 0 ? from : leaves.subarray(32 * index - 32, 32 * index));
+    const uetr = uetrIn(items[at]!.content) ?? deriveUetr(sender, `${journal}/${before}`, undefined);
+    const refs = JSON.stringify({ uetr, currency: currencyOf(currency)?.numeric });
+    const own = { uetr, refs, before, amount: Number(amount), commitment: toHex(commitment) };
+    return index < first ? [] : [savePayment({ ...common, ...own, ...items[at]! })];
+  });
+  const entry = `INSERT INTO feed (sender, height, time, ids)
+    SELECT ?, ?, ?, json_group_array(id) FROM (SELECT id FROM payments ORDER BY id DESC LIMIT ?)`;
+  if (rows.length === 0) return [];
+  return [...rows, ...advanceFeed(owner.feedStart(height)), [entry, sender, height, owner.now(), rows.length]];
+}

@@ -1,0 +1,232 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { expect, onTestFinished, test } from "vitest";
+import { hpkePublicKey } from "../../lib/keys/hpke.ts";
+import { encodeContent } from "../../protocol/netting/content.ts";
+import { nextCycle } from "../../protocol/netting/digests.ts";
+import { fieldFromHex, fieldToHex, type NettingGroup } from "../../protocol/netting/group.ts";
+import { maxCycleEntries, netCycle } from "../../protocol/netting/journal.ts";
+import { entriesOf } from "../../protocol/netting/segment.ts";
+import { segmentLeaf, sharesRootOf } from "../../protocol/netting/share-tree.ts";
+import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
+import { uetrAt } from "../testing/pacs008-fixtures.ts";
+import { admitFile, checkKeys } from "./admission.ts";
+import { checkCycle } from "./cycle-check.ts";
+import { deliverNextCycle } from "./deliveries.ts";
+import { Journal } from "./journal.ts";
+import { openBackup } from "./payloads.ts";
+import { WriterTables } from "./tables.ts";
+
+const seed = new Uint8Array(32).fill(1);
+const key = { seed, publicKey: Buffer.from(await hpkePublicKey(seed)).toString("base64") };
+const terms = { paymentLimit: 60, cycleLimit: 70, balance: 100, head: fieldToHex(0n), writer: { key: key.publicKey } };
+const groupIn = (generation: number) =>
+  ({
+    name: "g",
+    openedAt: 1,
+    currency: "EUR",
+    cycles: [],
+    members: ["A", "B", "C"].map((bic) => ({ bic, generation, ...terms })),
+  }) as unknown as NettingGroup;
+const keysAt = (at: number) => ({ uetr: uetrAt(at), reference: `reference-${at}` });
+
+function cycleOf(segments: readonly Segment[]) {
+  const netted = netCycle([0n, 0n, 0n], segments.flatMap(entriesOf));
+  return {
+    ...nextCycle(groupIn(0), netted),
+    sharesRoot: sharesRootOf(segments.map(segmentLeaf)),
+    height: 10,
+    time: 1_000,
+    proven: false,
+  };
+}
+
+async function openWriter(bic = "A", maxBytes = 1 << 24) {
+  const folder = mkdtempSync(join(tmpdir(), "writer-"));
+  const tables = await WriterTables.open(join(folder, "db"), maxBytes);
+  onTestFinished(() => tables.database.close().then(() => rmSync(folder, { recursive: true })));
+  await tables.followChain("first");
+  const clock = { time: 1_000 };
+  const journal = new Journal({ bic, tables, now: () => clock.time, feedStart: BigInt }, groupIn(0));
+  await journal.enter(groupIn(0));
+  return {
+    journal,
+    tables,
+    clock,
+    /** Each payment is its number and its amount. */
+    async pay(messageId: string, ...payments: (readonly [number, number])[]) {
+      const offers = payments.map(([at, amount]) => ({
+        references: { ...keysAt(at), currency: 978 },
+        order: { creditor: "B", amount, content: encodeContent(uetrAt(at), '{"parties":""}') },
+      }));
+      const [digest, total] = [`${payments}`, payments.length];
+      const file = {
+        messageId,
+        digest,
+        content: digest,
+        version: "",
+        received: clock.time,
+        original: {} as never,
+        total,
+      };
+      const result = await admitFile(journal, { group: "g", file, offers, checkedAt: clock.time, isDryRun: false });
+      return typeof result === "string"
+        ? result
+        : result.payments.map((one) => one.references.refused?.code ?? one.state).join();
+    },
+    async cut(maxEntries = 16) {
+      await journal.cut(key, maxEntries);
+      return (await journal.readSegment(journal.tip))!;
+    },
+    async settle(...segments: Segment[]) {
+      await journal.storeCycle(cycleOf(segments));
+      await journal.settle(cycleOf(segments));
+    },
+    verdicts: async (...numbers: number[]) => (await checkKeys(tables, numbers.map(keysAt))).join(),
+    count: async (table: string) => (await tables.all(`SELECT 1 FROM ${table}`)).length,
+  };
+}
+
+test("admits covered payments once, and cuts segments within the cycle limit", async () => {
+  const { pay, cut, journal } = await openWriter();
+  const file = [
+    [1, 50],
+    [1, 1],
+    [2, 61],
+    [3, 40],
+    [4, 11],
+  ] as const;
+  for (const _ of ["first", "again"]) expect(await pay("F", ...file)).toBe("open,DUPL,AM14,open,AM04");
+  expect(await pay("F", [5, 1])).toBe("other-file");
+  await cut().then(() => cut());
+  expect(journal.segments.map(({ paid }) => paid)).toEqual([50, 40]);
+  journal.open.count = maxCycleEntries;
+  await expect(pay("G", [5, 1])).rejects.toThrow("too many netted payments");
+});
+
+test("a nearly full store refuses netted files, but still takes claims", async () => {
+  const { pay, tables } = await openWriter("A", 160 << 10);
+  await expect(pay("F", [1, 1])).rejects.toThrow("is full");
+  expect(await checkKeys(tables, [keysAt(1)], 5_000)).toEqual(["not-settled"]);
+});
+
+test("of two routes that race for a key, one gets it", async () => {
+  const { pay, tables, clock } = await openWriter();
+  const claim = (at: number) => checkKeys(tables, [{ uetr: "other", reference: keysAt(at).reference }], 5_000);
+  expect(await Promise.all([pay("F", [1, 1]), claim(1)])).toEqual(["open", ["pending"]]);
+  expect(await Promise.all([claim(2), pay("G", [2, 1]).catch(String)])).toEqual([
+    ["not-settled"],
+    expect.stringContaining("may settle until"),
+  ]);
+  clock.time = 5_000;
+  expect(await pay("G", [2, 1])).toBe("open");
+});
+
+test("only a new generation frees open keys, and pruning spares them", async () => {
+  const { pay, cut, settle, verdicts, journal, tables, count } = await openWriter();
+  await pay("F", [1, 1], [2, 1]);
+  await settle(await cut(1));
+  await journal.enter(groupIn(0));
+  await tables.prune(0, 1_000);
+  expect(await verdicts(1, 2)).toBe("settled,pending");
+  await tables.prune(0, 1_001);
+  expect([await verdicts(1, 2), await tables.setting("pruned")]).toEqual(["not-settled,pending", "11"]);
+  await journal.enter(groupIn(1));
+  expect([await verdicts(2), await count("feed")]).toEqual(["not-settled", 1]);
+  await tables.prune(0, 1_001);
+  expect(await Promise.all(["payments", "files", "feed", "segments"].map(count))).toEqual([0, 0, 0, 0]);
+});
+
+test.for([
+  [9, "not-settled"],
+  [10, "settled"],
+] as const)("after a restore to block %i, a payment of block 10 is %s", async ([height, verdict]) => {
+  const { pay, cut, settle, verdicts, journal, tables } = await openWriter();
+  await pay("F", [1, 1], [2, 1]);
+  await settle(await cut(1));
+  const { head } = journal;
+  await tables.followChain("second", { chainId: "first", height });
+  await journal.load();
+  await journal.enter(groupIn(0));
+  expect([await verdicts(1, 2), journal.tip]).toEqual([`${verdict},not-settled`, height < 10 ? terms.head : head]);
+});
+
+test("an old copy whose branch lost sends again only what the settled branch lacks", async () => {
+  const [lost, copy] = [await openWriter(), await openWriter()];
+  await lost.pay("F", [1, 10]);
+  const segment = await lost.cut();
+  await copy.pay("G", [1, 10], [2, 20]);
+  await copy.cut();
+  const backup = (await openBackup([seed], segment))!;
+  expect(await openBackup([seed], { ...segment, from: new Uint8Array(32).fill(1) })).toBeUndefined();
+  expect(await copy.journal.adopt(segment, backup, false)).toBe(false);
+  expect(await copy.journal.adopt(segment, backup, true)).toBe(true);
+  await copy.settle(segment);
+  expect(entriesOf(await copy.cut()).map(({ amount }) => amount)).toEqual([20]);
+  expect(await copy.verdicts(1, 2)).toBe("settled,pending");
+});
+
+test("a creditor co-signs no cycle that hides a credit", async () => {
+  const { pay, cut } = await openWriter();
+  await pay("F", [1, 10], [2, 20]);
+  const [one, two] = [await cut(1), await cut(1)];
+  const honest = cycleOf([one, two]);
+  const heads = honest.positions.map(({ head }) => fieldFromHex(head));
+  const diverted = nextCycle(groupIn(0), { root: fieldFromHex(honest.root), heads, nets: [-30n, 10n, 20n] });
+  const check = (cycle: typeof diverted, segments: Segment[], isSigned = () => true) =>
+    checkCycle(cycle, segments, { member: 1, paid: 0, proposal: { heads: heads.map(() => terms.head), isSigned } });
+  const emptied = { ...two, shares: two.shares.map((share) => ({ ...share, credits: [] })) };
+  expect(await check(honest, [one, two])).toMatchObject({ root: honest.root });
+  expect(await check(diverted, [one, two])).toContain("net differs");
+  expect(await check(diverted, [one])).toContain("does not reach its head");
+  expect(await check(diverted, [two])).toContain("gap");
+  expect(await check(diverted, [one, emptied])).toContain("credits differ");
+  expect(await check(diverted, [one, emptied], () => false)).toContain("signature");
+  expect(await check({ ...honest, root: terms.head }, [one, two])).toContain("root differs");
+  for (const sharesRoot of [undefined, sharesRootOf([one, { ...two, debtor: 2 }].map(segmentLeaf))])
+    expect(await check({ ...honest, sharesRoot }, [one, two])).toContain("root of the shares");
+});
+
+test("a delivery that the agent interrupts continues without repeating a credit", async () => {
+  const [debtor, { journal, settle, clock, tables }] = [await openWriter(), await openWriter("B")];
+  await debtor.pay("F", [1, 10], [2, 20]);
+  const segments = [await debtor.cut(1), await debtor.cut(1)];
+  await settle(...segments);
+  let calls = 0;
+  async function* segmentsOf() {
+    yield* segments.slice(0, ++calls === 2 ? 1 : 2);
+  }
+  const deliver = () =>
+    deliverNextCycle(journal, { seeds: [seed], segmentsOf, takeChecked: () => undefined, waive: () => false });
+  await expect(deliver()).rejects.toThrow("has changed");
+  clock.time += 5_000;
+  expect([await deliver(), await journal.undelivered()]).toEqual([true, undefined]);
+  expect(await tables.all("SELECT uetr FROM payments")).toEqual([{ uetr: uetrAt(1) }, { uetr: uetrAt(2) }]);
+});
+
+test("cycles that the agent lost delay no new one, and stay due until the bank waives them", async () => {
+  const [debtor, { journal, clock, count }] = [await openWriter(), await openWriter("B")];
+  await debtor.pay("F", [1, 10]);
+  const segment = await debtor.cut();
+  const settled = cycleOf([segment]);
+  for (let cycle = 1; cycle <= 8; cycle++)
+    await journal.storeCycle({ ...settled, cycle }).then(() => journal.settle({ ...settled, cycle }));
+  const deliver = (code: Code, isWaived: boolean) =>
+    deliverNextCycle(journal, {
+      seeds: [seed],
+      async *segmentsOf(cycle) {
+        if (cycle < 8) throw new ConnectError("no answer", code);
+        yield segment;
+      },
+      takeChecked: () => undefined,
+      waive: () => isWaived,
+    });
+  await expect(deliver(Code.NotFound, false)).rejects.toThrow("it has none");
+  await expect(deliver(Code.Unavailable, true)).rejects.toThrow("no answer");
+  expect([await deliver(Code.NotFound, false), await count("payments")]).toEqual([true, 1]);
+  clock.time += 5_000;
+  for (let lost = 0; lost < 7; lost++) expect(await deliver(Code.NotFound, true)).toBe(true);
+  expect(await journal.undelivered()).toBeUndefined();
+});

@@ -1,0 +1,233 @@
+/** A bank's journal in one group, on the writer's volume. Only settled chain state ends a payment. */
+import { fromBinary, toBinary } from "@bufbuild/protobuf";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { fieldToHex, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
+import { headOf } from "../../protocol/netting/segment.ts";
+import { type Segment, SegmentSchema } from "../../protocol/proto/netting/v1/agent_pb.js";
+import type { Statement } from "../store/database.ts";
+import { type Backup, sealSegment, type WriterKey } from "./payloads.ts";
+import { advanceFeed, LISTED, type PaymentRow, saveFile, savePayment, type WriterTables } from "./tables.ts";
+
+export interface JournalOwner {
+  readonly bic: string;
+  readonly tables: WriterTables;
+  readonly now: () => number;
+  /** Returns the first feed cursor of the newest block, or of this one if it is later. */
+  readonly feedStart: (height: number) => bigint;
+}
+
+const EMPTY_HEAD = fieldToHex(0n);
+/** A segment holds its content twice, and must fit `maxSegmentBytes` even if that is escaped and not compressible. */
+const MAX_CONTENT_BYTES = 1 << 20;
+const OPEN = "journal = ? AND state = 'open'";
+
+export const journalName = ({ name, openedAt }: NettingGroup): string => `${name}/${openedAt}`;
+
+export class Journal {
+  readonly owner: JournalOwner;
+  readonly name: string;
+  /** The bank's index in the group. */
+  readonly member: number;
+  /** The newest state that has been applied in full. */
+  group: NettingGroup;
+  /** The newest applied cycle, the bank's head and balance after it, and the generation of the open payments. */
+  cycle = 0;
+  head = EMPTY_HEAD;
+  balance = 0;
+  generation = -1;
+  /** Segments that follow `head`, in order. `paid`: their sum, minor units. */
+  segments: { readonly head: string; readonly paid: number }[] = [];
+  /** Payments without an outcome. `since`: when the oldest was accepted. */
+  open = { count: 0, amount: 0, since: null as number | null };
+
+  constructor(owner: JournalOwner, group: NettingGroup) {
+    this.owner = owner;
+    this.group = group;
+    this.name = journalName(group);
+    this.member = group.members.findIndex(({ bic }) => bic === owner.bic);
+  }
+
+  /** The head after the last segment. */
+  get tip(): string {
+    return this.segments.at(-1)?.head ?? this.head;
+  }
+
+  async load(): Promise<void> {
+    const { tables } = this.owner;
+    const stored = await tables.one<{ cycle: number; head: string | null; generation: number }>(
+      "SELECT cycle, head, generation FROM journals WHERE journal = ?",
+      this.name,
+    );
+    const head =
+      stored?.head ?? (await this.storedCycle(stored?.cycle ?? 0))?.positions[this.member]?.head ?? EMPTY_HEAD;
+    const [segments, open] = await Promise.all([
+      tables.all("SELECT head, paid FROM segments WHERE journal = ? ORDER BY id", this.name),
+      tables.one(
+        `SELECT count(*) AS count, total(amount) AS amount, min(time) AS since FROM payments WHERE ${OPEN}`,
+        this.name,
+      ),
+    ]);
+    Object.assign(this, stored, { head, segments, open });
+  }
+
+  async storedCycle(cycle: number): Promise<SettledCycle | undefined> {
+    const sql = "SELECT json FROM cycles WHERE journal = ? AND cycle = ?";
+    const row = await this.owner.tables.one<{ json: string }>(sql, this.name, cycle);
+    return row && JSON.parse(row.json);
+  }
+
+  /** Returns the oldest applied cycle whose content has not been fetched. */
+  undelivered(): Promise<{ cycle: number; time: number } | undefined> {
+    const due = "cycles INDEXED BY due_cycles WHERE journal = ? AND due IS NOT NULL";
+    return this.owner.tables.one(`SELECT cycle, time FROM ${due} ORDER BY cycle LIMIT 1`, this.name);
+  }
+
+  /** Keeps a verified cycle, to be applied in its turn. */
+  async storeCycle(settled: SettledCycle): Promise<void> {
+    const sql = "INSERT OR IGNORE INTO cycles (journal, cycle, height, time, json) VALUES (?, ?, ?, ?, ?)";
+    await this.owner.tables.all(sql, this.name, settled.cycle, settled.height, settled.time, JSON.stringify(settled));
+  }
+
+  /** Returns the segments from the settled head up to this one; undefined if the journal does not lead there. */
+  upTo(head: string): Journal["segments"] | undefined {
+    const count = this.segments.findIndex((each) => each.head === head) + 1;
+    return count > 0 || head === this.head ? this.segments.slice(0, count) : undefined;
+  }
+
+  async readSegment(head: string): Promise<Segment | undefined> {
+    const sql = "SELECT bytes FROM segments WHERE journal = ? AND head = ?";
+    const row = await this.owner.tables.one<{ bytes: Uint8Array }>(sql, this.name, head);
+    return row && fromBinary(SegmentSchema, row.bytes);
+  }
+
+  /** Puts the oldest payments that are in no segment into a durable one. Returns false if there are none. */
+  async cut(key: WriterKey, maxEntries: number): Promise<boolean> {
+    const { tables } = this.owner;
+    const { group, tip } = this;
+    const { cycleLimit, generation } = group.members[this.member]!;
+    const uncut = await tables.all<PaymentRow>(
+      `SELECT * FROM payments WHERE id IN (SELECT id FROM (
+         SELECT id, sum(amount) OVER earlier AS paid, sum(size) OVER earlier - size AS bytes FROM (
+           SELECT id, amount, octet_length(content) AS size FROM payments WHERE ${OPEN} AND segment IS NULL ORDER BY id LIMIT ?
+         ) WINDOW earlier AS (ORDER BY id)
+       ) WHERE paid <= ? AND bytes < ${MAX_CONTENT_BYTES}) ORDER BY id`,
+      this.name,
+      maxEntries,
+      cycleLimit,
+    );
+    if (uncut.length === 0) return false;
+    const files = await tables.files(uncut.map(({ file }) => file));
+    const { segment, rows } = await sealSegment(group, key, tip, { files, rows: uncut });
+    return tables.exclusive(async () => {
+      if (this.tip !== tip || this.generation !== generation) return false;
+      const sql = "UPDATE payments SET segment = ?, before = ? WHERE id = ?";
+      await this.append(
+        segment,
+        rows,
+        rows.map((row) => [sql, row.segment, row.before, row.id]),
+      );
+      return true;
+    });
+  }
+
+  /**
+   * Takes over an authenticated segment that this volume lacks. It replaces the segments that start at the same head,
+   * whose payments wait for a new one: of two branches only one can settle. Returns false if it does not connect.
+   */
+  adopt(segment: Segment, { files, rows }: Backup, isSettled: boolean): Promise<boolean> {
+    return this.owner.tables.exclusive(async () => {
+      if (this.upTo(fieldToHex(headOf(segment)))) return true;
+      const shared = this.upTo(toHex(segment.from));
+      if (!shared) return false;
+      if (!isSettled && (shared.length < this.segments.length || segment.generation !== this.generation)) return false;
+      const forked = JSON.stringify(this.segments.slice(shared.length).map(({ head }) => head));
+      const keys = JSON.stringify(rows.flatMap(({ uetr, reference }) => [uetr, reference]));
+      const copies = `state = 'open' AND segment IS NULL AND (uetr IN ${LISTED} OR reference IN ${LISTED})`;
+      await this.append(segment, rows, [
+        [`DELETE FROM segments WHERE journal = ? AND head IN ${LISTED}`, this.name, forked],
+        [`UPDATE payments SET segment = NULL WHERE ${OPEN} AND segment IN ${LISTED}`, this.name, forked],
+        [`UPDATE payments SET state = 'void' WHERE ${copies}`, keys, keys],
+        ...files.map(saveFile),
+        ...rows.map(savePayment),
+      ]);
+      await this.load();
+      return true;
+    });
+  }
+
+  private async append(segment: Segment, rows: readonly PaymentRow[], changes: readonly Statement[]): Promise<void> {
+    const [head, paid] = [fieldToHex(headOf(segment)), rows.reduce((sum, { amount }) => sum + amount, 0)];
+    const sql = "INSERT INTO segments (journal, head, paid, bytes) VALUES (?, ?, ?, ?)";
+    await this.owner.tables.database.runAll([
+      ...changes,
+      [sql, this.name, head, paid, toBinary(SegmentSchema, segment)],
+    ]);
+    this.segments.push({ head, paid });
+  }
+
+  /** Applies a stored cycle. If the journal does not lead to its head, the open payments' outcomes are unknown: they are dropped. */
+  settle({ cycle, height, time, positions }: SettledCycle): Promise<void> {
+    const { head = EMPTY_HEAD, net = 0 } = positions[this.member] ?? {};
+    return this.owner.tables.exclusive(async () => {
+      const covered = this.upTo(head);
+      const paid = covered?.reduce((sum, each) => sum + each.paid, 0) ?? null;
+      const due = paid === null || (paid === 0 && net === 0) ? null : 0;
+      const heads = JSON.stringify((covered ?? this.segments).map((each) => each.head));
+      const changes: readonly Statement[] = covered
+        ? this.end([`${OPEN} AND segment IN ${LISTED}`, this.name, heads], { state: "settled", cycle, height, time })
+        : [[`DELETE FROM payments WHERE ${OPEN}`, this.name]];
+      await this.commit({ cycle, head, generation: this.generation }, [
+        ...changes,
+        [`DELETE FROM segments WHERE journal = ? AND head IN ${LISTED}`, this.name, heads],
+        ["UPDATE cycles SET paid = ?, due = ? WHERE journal = ? AND cycle = ?", paid, due, this.name, cycle],
+      ]);
+      this.balance += net;
+    });
+  }
+
+  /** Applies the rest of a state whose cycles are all applied. A new generation voids every open payment. */
+  enter(group: NettingGroup): Promise<void> {
+    const { generation, balance } = group.members[this.member]!;
+    return this.owner.tables.exclusive(async () => {
+      if (generation > this.generation)
+        await this.commit({ cycle: this.cycle, head: this.head, generation }, [
+          ...this.end([OPEN, this.name], { state: "void", cycle: null, height: 0, time: this.owner.now() }),
+          ["DELETE FROM segments WHERE journal = ?", this.name],
+        ]);
+      Object.assign(this, { group, balance });
+    });
+  }
+
+  /** Gives the selected payments their outcome, and each of their files a report. */
+  private end(
+    [selected, ...values]: Statement,
+    { state, cycle, height, time }: Pick<PaymentRow, "state" | "cycle" | "height" | "time">,
+  ): readonly Statement[] {
+    const { bic, now, feedStart } = this.owner;
+    const reports = `SELECT ?, ?, ?, json_group_array(id) FROM payments INDEXED BY open_payments WHERE ${selected} GROUP BY file ORDER BY min(id)`;
+    return [
+      ...advanceFeed(feedStart(height)),
+      [`INSERT INTO feed (sender, height, time, ids) ${reports}`, bic, height, height > 0 ? now() : time, ...values],
+      [
+        `UPDATE payments SET state = ?, cycle = ?, height = ?, time = ? WHERE ${selected}`,
+        state,
+        cycle,
+        height,
+        time,
+        ...values,
+      ],
+    ];
+  }
+
+  private async commit(next: Pick<Journal, "cycle" | "head" | "generation">, changes: readonly Statement[]) {
+    const save: Statement = [
+      "REPLACE INTO journals VALUES (?, ?, ?, ?)",
+      this.name,
+      next.cycle,
+      next.head,
+      next.generation,
+    ];
+    await this.owner.tables.database.run(...changes, save);
+    await this.load();
+  }
+}

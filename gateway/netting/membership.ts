@@ -1,0 +1,354 @@
+/** Runs a bank's part in one group: follows the chain, sends its journal to the agent, co-signs, and fetches credits. */
+import type { Logger } from "pino";
+import { sleep } from "../../lib/async/sleep.ts";
+import { verifySignature } from "../../lib/keys/hybrid.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
+import { buildInstitutionTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { cycleDigest, headDigest, nextCycle, settledCycleDigest } from "../../protocol/netting/digests.ts";
+import {
+  cycleSchema,
+  fieldFromHex,
+  lastCycle,
+  type NettingGroup,
+  type SettledCycle,
+  settledCycleSchema,
+} from "../../protocol/netting/group.ts";
+import { maxCycleEntries } from "../../protocol/netting/journal.ts";
+import { headOf, maxSegmentEntries, segmentDigest } from "../../protocol/netting/segment.ts";
+import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";
+import { failOver } from "../chain/failover.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import { type AgentConnection, connectAgent, memberTokens } from "./agent-client.ts";
+import { readCycle } from "./chain-reads.ts";
+import { type CheckedCycle, checkCycle } from "./cycle-check.ts";
+import { deliverNextCycle } from "./deliveries.ts";
+import type { Journal } from "./journal.ts";
+import { openBackup, type WriterKey } from "./payloads.ts";
+import { LOST_CLAIMS_END, saveSetting } from "./tables.ts";
+
+export interface MemberBank {
+  /** Random id of the writer's volume. */
+  readonly id: string;
+  /** The newest HPKE key, and the seeds of all that are kept. */
+  readonly key: WriterKey;
+  readonly seeds: readonly Uint8Array[];
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+  scope(): LookupScope;
+  /** Signs with the bank's key. Rejects if that cannot be used. */
+  sign(digest: Uint8Array): Promise<Uint8Array>;
+  /** Payments that settled up to this time need not be known, ms since the Unix epoch. */
+  horizon(): number;
+  /** Up to this time the bank does without credits that no source serves, ms since the Unix epoch. */
+  reconciledUntil(): number;
+  /** The latest end of a claim at a writer that is replaced now, ms since the Unix epoch. */
+  lastClaimEnd(): number;
+}
+
+const [IDLE_MS, RETRY_MS, NOTICE_RETRY_MS] = [200, 1_000, 3_000];
+const [HEAD_LIFETIME_MS, ORDER_LIFETIME_MS] = [86_400_000, 600_000];
+/** The agent is not trusted, so it may delay a starting writer only this long. */
+const FIRST_SYNC_MS = 5_000;
+/** Lets every replica read from the directory that it must claim keys, before the first payment is netted. */
+const ACTIVATION_MS = 15_000;
+const PAST_ALL_SEGMENTS = 0xffff_ffff;
+
+export class Membership {
+  readonly journal: Journal;
+  /** The newest quorum read. */
+  latest: NettingGroup;
+  /** From when payments are accepted, ms since the Unix epoch. */
+  activeFrom = Number.POSITIVE_INFINITY;
+  private readonly bank: MemberBank;
+  private readonly chainId: Digest;
+  private chainFault: string | undefined = "is reading the settled cycles";
+  private comparesUntil = Number.POSITIVE_INFINITY;
+  /** The settled head and generation at which the agent showed a signed branch that this volume lacks. */
+  private forkedAt = "";
+  private connection: (AgentConnection & { readonly agent: string }) | undefined;
+  private version = "";
+  private sentHead = "";
+  private proposal = "";
+  private checked: { readonly proposal: string; readonly result: CheckedCycle } | undefined;
+  private noticedAt = 0;
+
+  constructor(bank: MemberBank, journal: Journal) {
+    this.bank = bank;
+    this.journal = journal;
+    this.latest = journal.group;
+    this.chainId = toHex(bank.scope().directory.chainId) as Digest;
+  }
+
+  /** Why the journal may lack a payment that can settle; undefined if it has all. */
+  get fault(): string | undefined {
+    const { retired, writer, notice } = this.journal.group.members[this.journal.member]!;
+    if (this.chainFault || retired || !writer) return this.chainFault;
+    if (writer.id !== this.bank.id || this.latest.members[this.journal.member]!.writer?.id !== writer.id)
+      return notice?.writer?.id === this.bank.id
+        ? `takes over at ${new Date(notice.maturesAt).toISOString()}`
+        : "is not the one that the chain names";
+    if (this.forkedAt === this.place) return "has an outdated journal, until the next cycle";
+    return performance.now() < this.comparesUntil ? "is comparing its journal with the agent's" : undefined;
+  }
+
+  private get place(): string {
+    return `${this.journal.head}/${this.journal.generation}`;
+  }
+
+  /** Resolves after the bank's signal has aborted. */
+  async run(): Promise<void> {
+    const close = () => this.connection?.close();
+    this.bank.signal.addEventListener("abort", close);
+    const takeChecked = ({ root, sharesRoot }: SettledCycle) => {
+      const result = this.checked?.result;
+      if (result?.root !== root || result.sharesRoot !== sharesRoot) return undefined;
+      this.checked = undefined;
+      return result;
+    };
+    const segmentsOf = (cycle: number) => this.segmentsOf(cycle);
+    await Promise.all([
+      this.repeat("follow the chain", () => this.followChain()),
+      this.repeat("register", () => this.register()),
+      this.repeat("send its journal", () => this.sendJournal()),
+      this.repeat("co-sign", () => this.coSign()),
+      this.repeat("fetch a cycle", () =>
+        deliverNextCycle(this.journal, {
+          seeds: this.bank.seeds,
+          segmentsOf,
+          takeChecked,
+          waive: (cycle) => this.waive(cycle),
+        }),
+      ),
+    ]);
+    close();
+  }
+
+  /** `step` returns true if more work is waiting. */
+  private async repeat(task: string, step: () => Promise<unknown>): Promise<void> {
+    const { log, signal } = this.bank;
+    for (let [quietUntil, failedAt] = [0, Number.NEGATIVE_INFINITY]; !signal.aborted; ) {
+      // A single failure is usually a race with the agent.
+      const isRetry = performance.now() < failedAt + 7 * RETRY_MS;
+      try {
+        if ((await step()) !== true) await sleep(IDLE_MS, signal);
+      } catch (error) {
+        failedAt = performance.now();
+        if (isRetry && failedAt > quietUntil && !signal.aborted) {
+          log.warn(
+            { group: this.latest.name, reason: String(error).slice(0, 500) },
+            `the netting writer cannot ${task}`,
+          );
+          quietUntil = performance.now() + 10_000;
+        }
+        await sleep(RETRY_MS, signal);
+      }
+    }
+  }
+
+  private waive({ cycle, time }: Pick<SettledCycle, "cycle" | "time">): boolean {
+    if (time > this.bank.reconciledUntil()) return false;
+    this.bank.log.warn({ group: this.latest.name, cycle }, "the netting writer skips a cycle that it cannot fetch");
+    return true;
+  }
+
+  private get agent() {
+    this.bank.signal.throwIfAborted();
+    const agent = JSON.stringify(this.latest.agent);
+    if (this.connection?.agent !== agent) {
+      this.connection?.close();
+      const tokens = memberTokens(this.chainId, this.latest, this.journal.member, (digest) => this.bank.sign(digest));
+      this.connection = { ...connectAgent(this.latest.agent, tokens), agent };
+    }
+    return this.connection.client;
+  }
+
+  private async *segmentsOf(cycle: number): AsyncGenerator<Segment> {
+    for (let offset = 0; offset < maxCycleEntries; ) {
+      const { segments, more } = await this.agent.getCycle({ cycle: BigInt(cycle), offset });
+      yield* segments;
+      if (!more || segments.length === 0) return;
+      offset += segments.length;
+    }
+  }
+
+  private isSigned(segment: Segment): boolean {
+    const { directory } = this.bank.scope();
+    const { group } = this.journal;
+    const debtor = directory.institutions.get(directory.institution(group.members[segment.debtor]?.bic ?? "") ?? -1);
+    return !!debtor && verifySignature(debtor.key, segmentDigest(this.chainId, group, segment), segment.signature);
+  }
+
+  private async followChain(): Promise<void> {
+    const { journal, latest: group } = this;
+    // A quorum may include a validator that lags.
+    if (lastCycle(group) < journal.cycle || group.members[journal.member]!.generation < journal.generation) return;
+    for (let number = await this.storeCycles(group); number <= lastCycle(group); number++) {
+      this.bank.signal.throwIfAborted();
+      const cycle = (await journal.storedCycle(number))!;
+      const head = cycle.positions[journal.member]?.head ?? journal.head;
+      if (!journal.upTo(head)) await this.rebuild(cycle, head);
+      await journal.settle(cycle);
+    }
+    await journal.enter(group);
+    this.chainFault = undefined;
+    this.comparesUntil = Math.min(this.comparesUntil, performance.now() + FIRST_SYNC_MS);
+  }
+
+  /** Stores the cycles that are not applied, each verified by its successor. Returns the number of the first. */
+  private async storeCycles(group: NettingGroup): Promise<number> {
+    const { journal, bank } = this;
+    if (lastCycle(group) === journal.cycle) return journal.cycle + 1;
+    for (let cycle = group.cycles.at(-1)!; ; ) {
+      await journal.storeCycle(cycle);
+      const [number, isOld] = [cycle.cycle - 1, cycle.time <= bank.horizon()];
+      const isBeforeJoining = !cycle.positions[journal.member] || !group.members[journal.member]!.writer;
+      if (number === journal.cycle || isBeforeJoining || (isOld && journal.generation < 0)) return cycle.cycle;
+      const earlier =
+        group.cycles.find((each) => each.cycle === number) ??
+        (await journal.storedCycle(number)) ??
+        (await this.fetchCycleBefore(cycle));
+      if (!earlier && this.waive({ cycle: number, time: cycle.time })) return cycle.cycle;
+      if (!earlier) throw new Error(`neither the agent, the validators nor the archive serve cycle ${number}`);
+      cycle = earlier;
+    }
+  }
+
+  private async fetchCycleBefore({ cycle, previous }: SettledCycle): Promise<SettledCycle | undefined> {
+    const served = await this.agent
+      .getCycle({ cycle: BigInt(cycle - 1), offset: PAST_ALL_SEGMENTS }, { timeoutMs: 2_000 })
+      .then((response) => settledCycleSchema.parse(JSON.parse(response.cycle)))
+      .catch(() => undefined);
+    return served && settledCycleDigest(served) === previous!.digest ? served : readCycle(this.bank.scope(), previous!);
+  }
+
+  /** Recovers the bank's payments of a cycle from the backups in the agent's copy. */
+  private async rebuild({ cycle, time }: SettledCycle, head: string): Promise<void> {
+    const { journal, bank } = this;
+    this.chainFault = `is rebuilding cycle ${cycle} of ${new Date(time).toISOString()} from the agent's copy`;
+    try {
+      const own: Segment[] = [];
+      let tip = journal.head;
+      for await (const segment of this.segmentsOf(cycle)) {
+        if (tip === head || segment.debtor !== journal.member || toHex(segment.from) !== tip) continue;
+        if (!(await openBackup(bank.seeds, segment))) break;
+        own.push(segment);
+        tip = toHex(segment.leaves.subarray(-32));
+      }
+      // Only a path that ends at the settled head has settled: a voided segment has a genuine backup too.
+      if (tip !== head) throw new Error(`the agent has no copy of cycle ${cycle} that the bank's key opens`);
+      for (const segment of own)
+        if (!(await journal.adopt(segment, (await openBackup(bank.seeds, segment))!, true)))
+          throw new Error("the journal changed while it was rebuilt");
+    } catch (error) {
+      if (time > bank.horizon()) throw error;
+      bank.log.warn({ group: this.latest.name, cycle }, "the netting writer skips a cycle that it cannot rebuild");
+    }
+  }
+
+  /** Names this volume and its key on the chain. A writer that was replaced does not, or two would take turns. */
+  private async register(): Promise<void> {
+    const { journal, bank, latest: group, chainId } = this;
+    const { tables, bic, now } = journal.owner;
+    const { retired, writer, notice, sequence } = group.members[journal.member]!;
+    const [setting, predecessor] = [`in force ${journal.name}`, `predecessor ${journal.name}`];
+    if (!Number.isFinite(this.activeFrom)) {
+      const stored = await tables.setting(setting);
+      if (stored) this.activeFrom = Number(stored) + ACTIVATION_MS;
+      else if (writer?.id === bank.id) {
+        const lost = (await tables.setting(predecessor))
+          ? [saveSetting(LOST_CLAIMS_END, `${bank.lastClaimEnd()}`)]
+          : [];
+        await tables.database.run(...lost, saveSetting(predecessor, ""), saveSetting(setting, `${now()}`));
+      } else if (writer && !(await tables.setting(predecessor)))
+        await tables.database.run(saveSetting(predecessor, writer.id));
+    }
+    const isDue = writer?.id === bank.id ? writer.key !== bank.key.publicKey : !Number.isFinite(this.activeFrom);
+    // Another notice would restart the period of the pending one.
+    if (!isDue || retired || notice || now() < this.noticedAt + NOTICE_RETRY_MS) return;
+    this.noticedAt = now();
+    const order = { group: group.name, bic, sequence, expiresAt: now() + ORDER_LIFETIME_MS };
+    const action = { kind: "give-netting-notice", ...order, writer: { id: bank.id, key: bank.key.publicKey } } as const;
+    // The builder signs synchronously, and a device does not.
+    let signing: Promise<Uint8Array> | undefined;
+    buildInstitutionTransaction(chainId, action, (digest) => {
+      signing = bank.sign(digest);
+      return new Uint8Array(64);
+    });
+    const signature = await signing!;
+    const transaction = buildInstitutionTransaction(chainId, action, () => signature).bytes;
+    const { validators, timeoutMs } = bank.scope();
+    if (!(await failOver(validators, now(), ({ client }) => client.submitNetting({ transaction }, { timeoutMs }))))
+      throw new Error("no validator accepts the notice");
+  }
+
+  private async sendJournal(): Promise<boolean> {
+    const { journal, bank } = this;
+    if (this.chainFault || this.latest.members[journal.member]!.retired) return false;
+    const undelivered = await journal.undelivered();
+    const storedCycle = BigInt(undelivered ? undelivered.cycle - 1 : journal.cycle);
+    const state = await this.agent.sync({ knownVersion: this.version, storedCycle });
+    [this.version, this.proposal] = [state.version, state.proposal];
+    if (state.generation !== journal.generation) return false;
+    const accepted = toHex(state.acceptedHead);
+    if (!journal.upTo(accepted)) await this.adoptUnsettled();
+    this.comparesUntil = 0;
+    if (this.fault) return false;
+    if (accepted === journal.tip) await journal.cut(bank.key, Math.min(state.maxSegmentEntries, maxSegmentEntries));
+    const next = journal.segments[journal.upTo(accepted)?.length ?? -1];
+    const segment = next && (await journal.readSegment(next.head));
+    if (!segment) return false;
+    const { group, member, owner } = journal;
+    const signed = {
+      member,
+      generation: segment.generation,
+      head: headOf(segment),
+      expiresAt: owner.now() + HEAD_LIFETIME_MS,
+    };
+    segment.expiresAt = BigInt(signed.expiresAt);
+    segment.signature = await bank.sign(segmentDigest(this.chainId, group, segment));
+    segment.headSignature = await bank.sign(headDigest(this.chainId, group, signed));
+    const { refusal } = await this.agent.append({ segments: [segment] });
+    if (refusal !== "") throw new Error(`the agent refuses a segment: ${refusal}`);
+    // A pause after a short segment lets single payments share the next one's signatures.
+    const isNew = next.head !== this.sentHead;
+    this.sentHead = next.head;
+    return isNew && (next.head !== journal.tip || segment.leaves.length / 32 >= state.maxSegmentEntries);
+  }
+
+  /** Takes over the segments that the bank signed from another volume, or after this one's backup was made. */
+  private async adoptUnsettled(): Promise<void> {
+    const { journal } = this;
+    for await (const segment of this.segmentsOf(0)) {
+      if (segment.debtor !== journal.member || !this.isSigned(segment)) return;
+      const backup = await openBackup(this.bank.seeds, segment);
+      if (backup && (await journal.adopt(segment, backup, false))) continue;
+      if (segment.generation === journal.generation && journal.upTo(toHex(segment.from))) this.forkedAt = this.place;
+    }
+  }
+
+  private async coSign(): Promise<void> {
+    const { journal, proposal, chainId } = this;
+    const { group, member } = journal;
+    if (proposal === "" || this.chainFault || lastCycle(group) !== journal.cycle) return;
+    const { root, sharesRoot, positions, cycle: number } = cycleSchema.parse(JSON.parse(proposal));
+    if (number !== journal.cycle + 1 || positions.length !== group.members.length) return;
+    // Everything but the result comes from the chain.
+    const [heads, nets] = [positions.map(({ head }) => fieldFromHex(head)), positions.map(({ net }) => BigInt(net))];
+    const cycle = nextCycle(group, { root: fieldFromHex(root), sharesRoot, heads, nets });
+    const paid = journal.upTo(positions[member]!.head)?.reduce((sum, each) => sum + each.paid, 0);
+    if (paid === undefined) throw new Error(`cycle ${number} is refused: the bank's journal does not have its head`);
+    const debtors = { heads: group.members.map(({ head }) => head), isSigned: (one: Segment) => this.isSigned(one) };
+    const identity = JSON.stringify(cycle);
+    const result =
+      this.checked?.proposal === identity
+        ? this.checked.result
+        : await checkCycle(cycle, this.segmentsOf(number), { member, paid, proposal: debtors });
+    if (typeof result === "string") throw new Error(`cycle ${number} is refused: ${result}`);
+    this.checked = { proposal: identity, result };
+    const expiresAt = journal.owner.now() + ORDER_LIFETIME_MS;
+    const signature = await this.bank.sign(cycleDigest(chainId, group, cycle, expiresAt));
+    await this.agent.coSign({ expiresAt: BigInt(expiresAt), signature });
+    if (this.proposal === proposal) this.proposal = "";
+  }
+}

@@ -1,0 +1,158 @@
+/** A gateway's part in netting: it is the writer of its banks, reaches that writer, or does neither. */
+import { statfs } from "node:fs/promises";
+import { join } from "node:path";
+import type { Logger } from "pino";
+import { sleep } from "../../lib/async/sleep.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { NettingGroup } from "../../protocol/netting/group.ts";
+import { readSettledHeight } from "../chain/block-history.ts";
+import type { Keys } from "../chain/institution-keys.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import { type GatewayConfig, isNettingWriter, outsideZoneError } from "../runtime/config.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import { BankWriter, refuseOutsider, secretOf } from "./bank-writer.ts";
+import { readGroups } from "./chain-reads.ts";
+import { connectWriter, serveReplicas } from "./replica-link.ts";
+import { WriterTables } from "./tables.ts";
+import { orUnknown, type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts";
+
+interface NettingOptions {
+  readonly config: GatewayConfig;
+  readonly institutions: ReadonlyMap<string, { readonly keys: Keys; readonly zone: string | undefined }>;
+  readonly scopeOf: (institution: number) => LookupScope;
+  readonly recent: { readonly height: number };
+  readonly cursorOf: (place: { height: number; position: number }) => bigint;
+  readonly metrics: Metrics;
+  readonly log: Logger;
+  readonly now: () => number;
+  readonly signal: AbortSignal;
+}
+
+const POLL_MS = 500;
+const PROBE_MS = 5_000;
+/** The store of ordinary files takes up to half. */
+const VOLUME_SHARE = 0.45;
+
+/** Answers for a bank that is in no group. */
+const OUTSIDER: WriterApi = {
+  accept: async (offer) => refuseOutsider(offer),
+  checkKeys: async ({ keys }) => keys.map(() => "not-settled"),
+  findFile: async () => ({ payments: [] }),
+  findPayment: async () => ({ payments: [] }),
+  readFeed: async () => ({ entries: [], prunedUntil: "0" }),
+  prove: async () => null,
+};
+
+export class Netting {
+  private readonly options: NettingOptions;
+  private readonly banks = new Map<string, BankWriter>();
+  private remote: ((bic: string) => WriterApi) | undefined;
+  /** Undefined until the writer has read them. */
+  private groups: readonly NettingGroup[] | undefined;
+
+  constructor(options: NettingOptions) {
+    this.options = options;
+  }
+
+  /** Returns the writer of a bank that may have netted payments, as the chain's directory says; else undefined. */
+  ofMember(institution: number): WriterApi | undefined {
+    const { nettingMembers, institutions } = this.options.scopeOf(institution).directory;
+    const { bic = "" } = institutions.get(institution) ?? {};
+    return nettingMembers.includes(bic) ? this.of(bic) : undefined;
+  }
+
+  of(bic: string): WriterApi {
+    return this.remote?.(bic) ?? writerApiOf(async (method, request) => this.local(bic, method)[method](request));
+  }
+
+  private local(bic: string, method: keyof WriterApi): WriterApi {
+    const { config, scopeOf } = this.options;
+    const bank = this.banks.get(bic);
+    // What has settled stays true.
+    const fault = method === "readFeed" && bank?.id ? undefined : bank?.fault;
+    if (fault) throw new WriterUnavailable(fault);
+    if (bank) return bank;
+    const mayBeMember = config.netting && this.groupsOf(bic)?.length !== 0;
+    if (!mayBeMember && !scopeOf(0).directory.nettingMembers.includes(bic)) return OUTSIDER;
+    throw new WriterUnavailable(
+      config.netting
+        ? "the netting writer has not opened the bank's journal"
+        : "the bank is in a netting group, but this gateway has no netting configuration",
+    );
+  }
+
+  private groupsOf(bic: string) {
+    return this.groups?.filter(({ members }) => members.some((member) => member.bic === bic));
+  }
+
+  private bankKey(bic: string) {
+    const { directory } = this.options.scopeOf(0);
+    const named = directory.institutions.get(directory.institution(bic) ?? -1)?.key;
+    const keys = this.options.institutions.get(bic)?.keys.all();
+    // During a rotation the key file may lag behind the chain, where the old key still counts.
+    const key = keys?.find(({ signer }) => named && bytesEqual(signer.publicKey, named)) ?? keys?.[0];
+    if (!key) throw new WriterUnavailable("the institution's key cannot be used now");
+    return key;
+  }
+
+  /** Runs until the signal aborts. The directory must be known. */
+  async run(): Promise<void> {
+    const { config, institutions, scopeOf, metrics, log, signal } = this.options;
+    if (!config.netting) return this.probeWriter();
+    const tokenOf = (bic: string) => toHex(secretOf(this.bankKey(bic), "replica"));
+    const link = { tls: config.validatorTls, tokenOf, log, signal };
+    if (!isNettingWriter(config)) {
+      this.remote = connectWriter(link, config.netting.writerUrl!);
+      return this.probeWriter();
+    }
+    await serveReplicas(link, { host: config.listen.host, port: config.netting.port! }, (bic) => this.of(bic));
+    const served = [...institutions].flatMap(([bic, { zone }]) => (outsideZoneError(config, zone) ? [] : bic));
+    const failures = new Map<string, string | undefined>();
+    for (; !signal.aborted; await sleep(POLL_MS, signal)) {
+      const groups = await readGroups(scopeOf(0));
+      this.groups = groups ?? this.groups;
+      const members = served.filter((bic) => this.banks.has(bic) || this.groupsOf(bic)?.length);
+      for (const bic of members) {
+        const failure = groups && (await this.update(bic, members.length).catch(String));
+        const reason = failure ?? (this.banks.has(bic) ? this.banks.get(bic)!.fault : failures.get(bic));
+        if (reason && reason !== failures.get(bic)) log.warn({ bic, reason }, "the netting writer is not ready");
+        failures.set(bic, reason);
+        metrics.nettingReady.set({ bic }, reason ? 0 : 1);
+      }
+    }
+    await Promise.all(this.banks.values().map((bank) => bank.close()));
+  }
+
+  /** A writer that is down exports no metric, so the other replicas do. */
+  private async probeWriter(): Promise<void> {
+    const { institutions, scopeOf, metrics, signal } = this.options;
+    for (; !signal.aborted; await sleep(PROBE_MS, signal))
+      for (const bic of scopeOf(0).directory.nettingMembers.filter((each) => institutions.has(each)))
+        if (!signal.aborted)
+          metrics.nettingReady.set({ bic }, (await orUnknown(this.of(bic).checkKeys({ keys: [] }))) ? 1 : 0);
+  }
+
+  private async update(bic: string, memberCount: number): Promise<undefined> {
+    const { config, scopeOf, recent, cursorOf, log } = this.options;
+    if (!this.banks.has(bic)) {
+      const scope = () => scopeOf(scopeOf(0).directory.institution(bic) ?? 0);
+      const start = await readSettledHeight(scope());
+      if (start === undefined) throw new Error("the chain's height is not known");
+      const { blocks, bsize } = await statfs(config.dataDir);
+      const maxBytes = (VOLUME_SHARE * blocks * bsize) / memberCount;
+      const writer = new BankWriter({
+        ...this.options,
+        bic,
+        scope,
+        log: log.child({ bic }),
+        tables: await WriterTables.open(join(config.dataDir, `netting-${bic}.db`), maxBytes),
+        bankKey: () => this.bankKey(bic),
+        feedStart: (height) => cursorOf({ height: Math.max(height, start + 1, recent.height), position: 0 }),
+        messageLifetimeMs: config.messageLifetimeMs,
+        reconciledUntil: Date.parse(config.netting?.reconciledUntil ?? "") || 0,
+      });
+      this.banks.set(bic, writer);
+    }
+    await this.banks.get(bic)!.update(this.groupsOf(bic)!);
+  }
+}

@@ -1,0 +1,86 @@
+/** What every gateway replica asks of a bank's netting writer. All values are plain JSON. Times: ms since the Unix epoch. */
+import type { PaymentKeys } from "../iso20022/payment-keys.ts";
+import { StorageError } from "../store/database.ts";
+import type { FilePayment, FileRecord } from "../store/file-record.ts";
+
+/** The writer cannot answer now. Like any `StorageError`, it becomes a 503 response. */
+export class WriterUnavailable extends StorageError {}
+
+export const MAX_NETTED_FILE_PAYMENTS = 10_000;
+
+export interface NettedFile
+  extends Pick<FileRecord, "messageId" | "digest" | "content" | "version" | "received" | "original"> {
+  /** Number of its payments. */
+  readonly total: number;
+}
+
+/** A payment of a file. One that was refused has no `order`. */
+export interface Offer {
+  readonly references: FilePayment;
+  /** `creditor`: a BIC. `amount`: minor units. `content`: see `encodeContent`. */
+  readonly order?: { readonly creditor: string; readonly amount: number; readonly content: string };
+}
+
+export interface NettedPayment {
+  /** `void`: accepted, but no head that covers it can settle any more. */
+  readonly state: "refused" | "open" | "settled" | "void" | "received";
+  readonly references: FilePayment;
+  /** Of its cycle's block; 0 without one. */
+  readonly height: number;
+  /** Of its last change. */
+  readonly time: number;
+}
+
+/** Some or all payments of a file, in its order. A received payment has no file. */
+export interface NettedPayments {
+  readonly file?: NettedFile | undefined;
+  readonly payments: readonly NettedPayment[];
+}
+
+/** A report, or without a file a delivery. */
+export interface NettedEntry extends NettedPayments {
+  /** Decimal. */
+  readonly cursor: string;
+  /** BIC of the debtor's bank. */
+  readonly sender: string;
+  /** Of a delivery, by payment. `leaf` identifies it. `content` is empty if the debtor sent none that is valid. */
+  readonly credits: readonly { readonly amount: number; readonly content: string; readonly leaf: string }[];
+}
+
+export type KeyVerdict = "settled" | "pending" | "not-settled";
+
+export interface FileOffer {
+  readonly group: string;
+  readonly file: NettedFile;
+  readonly offers: readonly Offer[];
+  /** When the ledger was asked about the payments' keys. */
+  readonly checkedAt: number;
+  readonly isDryRun: boolean;
+}
+
+/** A claim outlasts its message by this much, ms: clocks differ, and a block executes after its time. */
+export const CLAIM_MARGIN_MS = 60_000;
+
+/** Each call may be repeated, and rejects with a `StorageError` if the answer is not known. */
+export interface WriterApi {
+  /** Resolves once the payments are durable. `other-file`: the message id is taken. */
+  accept(offer: FileOffer): Promise<NettedPayments | "other-file">;
+  /** Returns whether a netted payment has these keys. With `claimUntil`, durably reserves the free ones until then. */
+  checkKeys(request: { keys: readonly PaymentKeys[]; claimUntil?: number | undefined }): Promise<readonly KeyVerdict[]>;
+  findFile(request: { messageId: string }): Promise<NettedPayments>;
+  /** Finds one payment by its UETR, or else its second reference. Prefers one that was sent, and that pays. */
+  findPayment(keys: PaymentKeys): Promise<NettedPayments>;
+  readFeed(request: { after: string }): Promise<{ entries: readonly NettedEntry[]; prunedUntil: string }>;
+  /** Returns the proof's JSON; null if no such payment has settled. */
+  prove(request: { uetr: string }): Promise<string | null>;
+}
+
+export const WRITER_METHODS = ["accept", "checkKeys", "findFile", "findPayment", "readFeed", "prove"] as const;
+
+/** Makes an API whose methods all go through one function. */
+export const writerApiOf = (call: (method: keyof WriterApi, request: never) => Promise<unknown>): WriterApi =>
+  Object.fromEntries(WRITER_METHODS.map((name) => [name, (request: never) => call(name, request)])) as never;
+
+/** Resolves with undefined if the writer cannot answer. */
+export const orUnknown = <Answer>(call: Promise<Answer>): Promise<Answer | undefined> =>
+  call.catch((error) => (error instanceof StorageError ? undefined : Promise.reject(error)));

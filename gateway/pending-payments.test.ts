@@ -1,0 +1,246 @@
+/** Pending payments under faults that real validators do not produce on demand. `e2e/schemes` has the usual cases. */
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { pino } from "pino";
+import { expect, onTestFinished, test } from "vitest";
+import { utcDayOf } from "../lib/utc-day.ts";
+import { readRecord } from "../protocol/codec/payment-message.ts";
+import { receiptCode } from "../protocol/ledger/receipt-codes.ts";
+import {
+  GetMessageResponse_State as State,
+  SubmitResponse_Outcome,
+} from "../protocol/proto/validator/v1/validator_pb.js";
+import { HELD } from "./chain/message-outcome.ts";
+import { pendingIdIn, requestIdOf } from "./chain/pending-lookup.ts";
+import { settlementDateOf } from "./chain/settlement-date.ts";
+import { pushRequests } from "./delivery/request-webhook.ts";
+import { parseStoredMessage } from "./testing/fake-ledger.ts";
+import { openPayments } from "./testing/fake-pending.ts";
+import { harness, until } from "./testing/harness.ts";
+import { outcomesIn, writeDecision, writeStatusRequest } from "./testing/instant-fixtures.ts";
+import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
+
+const it = harness();
+const [payer, payee] = ["QSWADEFFXXX", "QSWDSESSXXX"];
+const TIMED_OUT = receiptCode("timed-out");
+
+/** Returns the MsgIds of the requests. Validators then accept every decision, and lose it. */
+async function hold(count = 1, time = Date.now()): Promise<readonly string[]> {
+  await it.post(writeFile({ payments: Array(count).fill({}) }));
+  it.swarm.submissions.length = 0;
+  it.swarm.scriptAll({ submit: () => ({ outcome: SubmitResponse_Outcome.ACCEPTED }) });
+  await it.settle(() => HELD, time);
+  return openPayments(it.swarm).map(({ id, record }) => requestIdOf(id, readRecord(record, 0).valueDate));
+}
+
+async function resolve(...codes: number[]): Promise<void> {
+  const { height } = it.swarm.resolve(codes);
+  await until(() => it.settledHeight() === Number(height));
+}
+
+/** Starts a webhook that leaves its responses to the test. */
+async function listen() {
+  const calls: { readonly id: string; readonly response: ServerResponse }[] = [];
+  const server = createServer((request, response) =>
+    calls.push({ id: String(request.resume().headers["webhook-id"]), response }),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return {
+    calls,
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    secretFile: join(it.folder, "secret"),
+  };
+}
+
+test("requests go out concurrently, and only a 2xx with a pacs.002 on the request decides", async () => {
+  const { calls, url: requestsUrl, secretFile } = await listen();
+  await it.restart({
+    institutions: [payer, payee].map((bic) => ({
+      bic,
+      keyFile: join(it.folder, bic),
+      webhook: { requestsUrl, secretFile },
+    })),
+  });
+  const ids = await hold(6);
+  await until(() => calls.length === 6);
+  const yes = (at: number) => writeDecision({ messageId: ids[at]! });
+  const answers = [
+    [200, ""],
+    [200, "OK"],
+    [200, yes(0)],
+    [500, yes(3)],
+    [200, yes(4).padEnd(70_000)],
+    [200, yes(5)],
+  ] as const;
+  for (const [at, [status, body]] of answers.entries())
+    calls
+      .find(({ id }) => id === ids[at])!
+      .response.writeHead(status)
+      .end(body);
+  await until(() => calls.length === 8 && it.swarm.submissions.length > 0);
+  expect(new Set(calls.slice(6).map(({ id }) => id))).toEqual(new Set(ids.slice(3, 5)));
+  for (const { header, records } of it.swarm.submissions.map(({ message }) => parseStoredMessage(message))) {
+    const { type, uetr, valueDate } = readRecord(records, 0);
+    expect([header.count, type, requestIdOf(uetr, valueDate)]).toEqual([1, "accept", ids[5]]);
+  }
+});
+
+test("a gateway without the Lease posts only the requests that are undecided after two seconds", async () => {
+  const [webhook, stop, time] = [await listen(), new AbortController(), Date.now() - 1_700];
+  const ids = await hold(2, time);
+  await resolve(0);
+  const standby = { bic: payee, webhook, isSender: () => false, onAnswer: async () => "", signal: stop.signal };
+  const running = pushRequests({ ...it.gateway, ...standby, log: pino({ level: "silent" }) });
+  await until(() => webhook.calls.length > 0);
+  expect(Date.now() - time).toBeGreaterThan(1_990);
+  expect(webhook.calls).toMatchObject([{ id: ids[1] }]);
+  stop.abort();
+  await running;
+});
+
+test("requests beyond the bound wait, and are dropped if their holds end meanwhile", async () => {
+  const [webhook, stop, ids] = [await listen(), new AbortController(), await hold(3)];
+  const sender = { bic: payee, webhook, isSender: () => true, onAnswer: async () => "", signal: stop.signal };
+  const running = pushRequests({ ...it.gateway, ...sender, log: pino({ level: "silent" }) }, 1);
+  await until(() => webhook.calls.length > 0);
+  await resolve(TIMED_OUT, TIMED_OUT);
+  webhook.calls[0]!.response.writeHead(500).end();
+  await until(() => webhook.calls.length > 1);
+  expect(webhook.calls).toMatchObject([{ id: ids[0] }, { id: ids[2] }]);
+  stop.abort();
+  await running;
+});
+
+test("a lost decision goes to another validator, a second one to none, and only the block answers them", async () => {
+  const [messageId = ""] = await hold();
+  const answer = it.post(writeDecision({ messageId }, { messageId, reason: "AC04" }), { "x-institution": payee });
+  await until(() => new Set(it.swarm.submissions.map(({ seat }) => seat)).size === 2);
+  await resolve(TIMED_OUT);
+  expect(outcomesIn(await (await answer).text())).toBe("AB05 AB05");
+  expect(parseStoredMessage(it.swarm.submissions[0]!.message).header.count).toBe(1);
+});
+
+test("one validator's forged resolution settles nothing", async () => {
+  await hold();
+  it.swarm.scriptAll({ report: () => undefined });
+  it.swarm.scripts.delete("b");
+  it.swarm.scripts.set("a", {
+    report: (block) => ({ ...block, resolutions: block.resolutions.map((one) => ({ ...one, code: 0 })) }),
+  });
+  it.swarm.resolve([TIMED_OUT]);
+  expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
+  expect([await it.feedOf(payee), it.settledHeight()]).toEqual([[], 1]);
+});
+
+test("a gateway that missed the blocks finds each pending payment's state, and admits when it is forgotten", async () => {
+  await it.post(writeFile({ payments: [{}, {}, {}] }));
+  await it.stop();
+  it.swarm.settle(() => receiptCode("queued"));
+  it.swarm.resolve([0, receiptCode("day-closed")]);
+  it.swarm.keptFrom = 3;
+  it.swarm.pass(Date.now() + 3_700_000);
+  await it.start();
+  await until(() => it.settledHeight() === 3);
+  const pending = { status: "PDNG", pending: { waitsFor: "funds" } };
+  expect((await it.statusOf()).payments).toMatchObject([{ status: "ACSC" }, { reason: { code: "AM04" } }, pending]);
+  it.swarm.forget();
+  const unknown = { status: "ACTC", reason: { code: "NARR" } };
+  expect((await it.statusOf()).payments).toMatchObject([unknown, unknown, pending]);
+});
+
+test("a hold that timed out is found by its UETR after a restart, when its blocks are gone", async () => {
+  await hold();
+  await resolve(TIMED_OUT);
+  await it.restart();
+  it.swarm.keptFrom = 3;
+  expect(await (await it.get(`/payments/${uetrAt(1)}`)).json()).toMatchObject({
+    payments: [{ reason: { code: "AB05" } }],
+  });
+});
+
+test("both banks get the final report even if the payload is gone", async () => {
+  await hold();
+  await resolve(receiptCode("chain-restored"));
+  it.swarm.held.clear();
+  await it.restart({ dataDir: join(it.folder, "empty") });
+  for (const bic of [payer, payee])
+    expect(await it.feedOf(bic, "", "reports")).toMatchObject([
+      { uetrs: [uetrAt(1)], xml: expect.stringContaining("AB04") },
+    ]);
+});
+
+test("a notice under a payment's UETR does not read as money received", async () => {
+  for (const [receipt, status] of [
+    ["settled", 200],
+    ["delivered", 404],
+  ] as const) {
+    it.swarm.scriptAll({
+      received: () => ({ state: State.SETTLED, sender: 1, height: 1n, reason: receiptCode(receipt) }),
+    });
+    expect((await it.get(`/payments/${uetrAt(1)}`)).status).toBe(status);
+  }
+});
+
+test("the payment of a forgotten request is no longer known, rather than not found", async () => {
+  const [messageId = ""] = await hold();
+  await resolve(0);
+  it.swarm.forget();
+  await it.restart();
+  for (const original of [{ messageId }, { messageId, uetr: uetrAt(1) }])
+    expect((await it.post(writeStatusRequest(original), { "x-institution": payee })).status).toBe(410);
+});
+
+const timed = (name: string, time: string, index: number) => ({
+  uetr: uetrAt(index),
+  date: utcDayOf(Date.now() + 86_400_000),
+  before: `<SttlmTmReq><${name}>${time}</${name}></SttlmTmReq>`,
+});
+const writeTimed = (...payments: ReturnType<typeof timed>[]) =>
+  writeFile({ payments }).replace(/(<ChrgBr>\w+<\/ChrgBr>)\s*(<SttlmTmReq>.*?<\/SttlmTmReq>)/g, "$2$1");
+
+test("a report on some of a file's payments has no group status, at any gateway", async () => {
+  await it.post(writeTimed(timed("RjctTm", "10:00:00Z", 1), timed("RjctTm", "11:00:00Z", 2)));
+  await it.settle((_, message) => (message === 0 ? receiptCode("insufficient-funds") : HELD));
+  await resolve(0);
+  const reports = await it.feedOf(payer, "", "reports");
+  expect(reports.map(({ xml }) => xml.match(/<(GrpSts|TxSts)>\w+/g))).toEqual([["<TxSts>RJCT"], ["<TxSts>ACSC"]]);
+  await it.restart({ dataDir: join(it.folder, "empty") });
+  expect(await it.feedOf(payer, "", "reports")).toEqual(reports);
+});
+
+test("a file that is resent with another time is the same file at another gateway", async () => {
+  await it.post(writeTimed(timed("FrTm", "10:00:00Z", 1)));
+  await it.settle(() => receiptCode("scheduled"));
+  await it.restart({ dataDir: join(it.folder, "empty") });
+  await until(() => it.settledHeight() === 1);
+  it.swarm.scriptAll({ submit: () => ({ outcome: SubmitResponse_Outcome.REFUSED, reasonCode: "DU01" }) });
+  expect((await it.post(writeTimed(timed("FrTm", "11:00:01Z", 1)))).status).toBe(202);
+});
+
+test("a request's MsgId has 35 characters, and gives its pending id back", () => {
+  for (const id of ["00", "0f", "ff"].map((byte) => byte.repeat(16))) {
+    const messageId = requestIdOf(Buffer.from(id, "hex"), 2026_12_29);
+    expect([messageId.length, pendingIdIn(messageId)]).toEqual([35, id]);
+  }
+  expect(pendingIdIn(`20261229RQ${"Z".repeat(25)}`)).toBeUndefined();
+});
+
+test("the settlement date is that of the block's business day, and absent while that is uncertain", () => {
+  const [friday, monday] = [Date.parse("2027-01-08T17:00Z"), Date.parse("2027-01-11T17:00Z")];
+  const calendars = new Map([
+    [
+      978,
+      [
+        { date: 2027_01_08, closesAt: friday, height: 50 },
+        { date: 2027_01_11, closesAt: monday },
+      ],
+    ],
+  ]);
+  const dateOf = (height: number, now: number, time?: number) =>
+    settlementDateOf({ calendars }, 978, { height, time }, now);
+  expect([dateOf(49, monday), dateOf(50, friday), dateOf(50, monday)]).toEqual(["2027-01-08", "2027-01-11", undefined]);
+  expect([dateOf(50, monday, friday), dateOf(90, monday, monday)]).toEqual(["2027-01-11", "2027-01-12"]);
+});

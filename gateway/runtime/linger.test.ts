@@ -1,0 +1,25 @@
+import { performance } from "node:perf_hooks";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { createLinger } from "./linger.ts";
+
+test.each([
+  { when: "the gateway has spare CPU", utilization: 0.5, queued: [200], waits: 0 },
+  { when: "other work keeps it busy", utilization: 1, queued: [1], waits: 0 },
+  { when: "the bundle fills up", utilization: 1, queued: [200, 300, 512], waits: 2 },
+  { when: "the interval ends", utilization: 1, queued: [200], waits: 5 },
+  { when: "a trickle follows a wave", utilization: 1, before: [600, 1], queued: [1], waits: 5 },
+])("a bundle is sent after $waits waits when $when", async ({ utilization, before = [], queued, waits }) => {
+  let checks = 0;
+  // Each wait counts as 50 ms.
+  const loop = vi.spyOn(performance, "eventLoopUtilization").mockImplementation(() => {
+    const ms = 50 * (checks - 1);
+    return { active: ms * utilization, idle: ms * (1 - utilization), utilization };
+  });
+  onTestFinished(() => loop.mockRestore());
+  const linger = createLinger();
+  for (const sizes of [...before.map((size) => [size]), queued]) {
+    checks = 0;
+    await linger(() => sizes[checks++] ?? sizes.at(-1)!);
+  }
+  expect(checks - 1).toBe(waits);
+});

@@ -1,0 +1,250 @@
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { json } from "node:stream/consumers";
+import fc from "fast-check";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { readRecord } from "../protocol/codec/payment-message.ts";
+import { MAX_ANSWER_BYTES, TIMED_OUT } from "./screening/connection.ts";
+import { type ScreeningRequest, screeningRequest } from "./screening/schema.ts";
+import { watchScreening } from "./screening/watch.ts";
+import { parseStoredMessage } from "./testing/fake-ledger.ts";
+import { BANKS } from "./testing/fake-swarm.ts";
+import { asSender, harness, statusesIn, until } from "./testing/harness.ts";
+import { writeInstant } from "./testing/instant-fixtures.ts";
+import { uetrAt, writeFile } from "./testing/pacs008-fixtures.ts";
+import { sample } from "./testing/sample-documents.ts";
+
+const it = harness();
+const bic = "QSWADEFFXXX";
+type Answer = { listVersion: unknown; results: { id: string; verdict: unknown }[] };
+/** Gets the answer that clears everything. */
+type Behaviour = (response: ServerResponse, clear: Answer) => unknown;
+const changing =
+  (change: (clear: Answer) => unknown): Behaviour =>
+  (response, clear) =>
+    response.end(JSON.stringify(change(clear)));
+const answering = (...verdicts: unknown[]) =>
+  changing((clear) => ({
+    ...clear,
+    results: clear.results.map(({ id }, at) => ({ id, verdict: at in verdicts ? verdicts[at] : "clear" })),
+  }));
+const failing: Behaviour = (response) => response.destroy();
+
+let behave: Behaviour;
+let requests: ScreeningRequest[] = [];
+const service = createServer(async (request, response) => {
+  const body = screeningRequest.parse(await json(request));
+  if (body.purpose === "submission") requests.push(body);
+  behave(response, { listVersion: "v1", results: body.subjects.map(({ id }) => ({ id, verdict: "clear" })) });
+});
+await once(service.listen(0, "127.0.0.1"), "listening");
+afterAll(() => service.close().closeAllConnections());
+
+async function start(behaviour: Behaviour, hook = {}, volume = "data") {
+  [behave, requests] = [behaviour, []];
+  const screening = {
+    url: `http://127.0.0.1:${(service.address() as AddressInfo).port}/`,
+    deadlineMs: 30_000,
+    ...hook,
+  };
+  await it.restart({
+    institutions: BANKS.map((each) => ({ bic: each, keyFile: join(it.folder, each), screening })),
+    dataDir: join(it.folder, volume),
+  });
+}
+
+const three = writeFile({ payments: [{}, {}, {}] });
+const send = async (...args: Parameters<typeof it.post>) => {
+  const response = await it.post(...args);
+  return (await statusesIn(response)) || response.status;
+};
+/** For each record that a validator has got: whether it waits for the desk. */
+const submitted = () =>
+  [...it.swarm.held.values()].flatMap(({ message }) => {
+    const { header, records } = parseStoredMessage(message);
+    return Array.from({ length: header.count }, (_, at) => readRecord(records, at).review === true);
+  });
+
+const faults = fc.oneof(
+  fc.integer({ min: 201, max: 599 }).map(
+    (status): Behaviour =>
+      (response, clear) =>
+        response.writeHead(status, { location: "/" }).end(JSON.stringify(clear)),
+  ),
+  fc.integer({ min: 1, max: 200 }).map(
+    (cut): Behaviour =>
+      (response, clear) =>
+        response.end(JSON.stringify(clear).slice(0, -cut)),
+  ),
+  fc.jsonValue().map((value) => changing(() => value)),
+  fc
+    .oneof(fc.constantFrom("CLEAR", "clear ", undefined, true, ["clear"], "outage"), fc.jsonValue())
+    .map((verdict) => answering("clear", verdict)),
+);
+const knownFaults: Behaviour[] = [
+  failing,
+  changing(({ results }) => ({ results })),
+  changing((clear) => ({ ...clear, listVersion: "Erika Mustermann" })),
+  changing((clear) => ({ ...clear, padding: "x".repeat(MAX_ANSWER_BYTES) })),
+  ...[[], [0], [1, 0], [0, 0], [0, 1, 1]].map((order) =>
+    changing((clear) => ({ ...clear, results: order.map((at) => clear.results[at]) })),
+  ),
+  (response, clear) => response.write(JSON.stringify(clear), () => response.destroy()),
+];
+
+test.each(["Refuse", "Hold"])("no outage or malformed answer clears a payment, with %s", async (onOutage) => {
+  await start(answering(), { onOutage });
+  let serial = 0;
+  const pay = () =>
+    send(writeFile({ messageId: `M${serial}`, payments: [{ uetr: uetrAt(++serial) }, { uetr: uetrAt(++serial) }] }));
+  const property = fc.asyncProperty(faults, async (fault) => {
+    behave = fault;
+    expect(await pay()).toBe(onOutage === "Hold" ? "ACTC ACTC" : 503);
+    expect(submitted()).toEqual(Array(onOutage === "Hold" ? serial : 0).fill(true));
+  });
+  await fc.assert(property, { numRuns: 50, examples: knownFaults.map((fault): [Behaviour] => [fault]) });
+  behave = answering();
+  await pay();
+  expect(submitted().slice(-2)).toEqual([false, false]);
+});
+
+test("an answer that does not end by the deadline is an outage, and so is a missing Secret", async () => {
+  await start((response, clear) => response.write(JSON.stringify(clear)), { deadlineMs: 50 });
+  expect(await send(three)).toBe(503);
+  await start(answering(), { url: "https://127.0.0.1:1/", secretFolder: join(it.folder, "missing") });
+  expect([await send(three), submitted()]).toEqual([503, []]);
+});
+
+test.each([
+  [["clear", "refuse", "hold"], "ACTC RR04 ACTC"],
+  [["clear", "hold", "refuse"], "ACTC ACTC RR04"],
+  [["clear", "clear", "clear"], "ACTC ACTC ACTC"],
+])("a file that got %j keeps its answer at any gateway, whatever the service says later", async (verdicts, first) => {
+  await start(answering(...verdicts));
+  expect(await send(three)).toBe(first);
+  expect(await send(three.replace("T09:00", "T09:01"))).toBe(first);
+  const signed = submitted();
+  const later = [answering(), answering("refuse", "refuse", "refuse"), answering("hold", "refuse"), failing];
+  await start(failing, {}, "empty");
+  for (behave of later) expect(await send(three)).toBe(503);
+  await it.settle();
+  for (behave of later) expect(String(await send(three)).replace("MS03", "RR04")).toBe(first);
+  expect(submitted()).toEqual(signed);
+});
+
+test("a retry of a recorded file keeps its verdicts, even after the hook is removed", async () => {
+  await start(answering("hold", "refuse"));
+  await sendInVain(three);
+  await it.restart();
+  expect([await send(three), submitted()]).toEqual(["ACTC RR04 ACTC", [true, false]]);
+});
+
+/** Leaves the gateway with a record of the document, which no validator has got. */
+async function sendInVain(...args: Parameters<typeof send>) {
+  it.swarm.scriptAll({ submit: () => Promise.reject(new Error("down")) });
+  expect(await send(...args)).toBe(503);
+  it.swarm.scriptAll({ submit: () => undefined });
+}
+
+test("a retry with another name is not signed on the first attempt's verdict", async () => {
+  await start(answering());
+  await sendInVain(three);
+  const renamed = three.replace("Erika Mustermann", "Zorvath Quillonek");
+  behave = failing;
+  expect([await send(renamed), submitted()]).toEqual([503, []]);
+  behave = answering("refuse");
+  expect([await send(renamed), submitted()]).toEqual(["ACTC ACTC ACTC", [true, false, false]]);
+  expect(JSON.stringify(requests.at(-1))).toContain("Zorvath");
+  await it.settle();
+  expect((await it.gateway.store.find(0, "FILE-1"))?.parts).toMatchObject([{ kind: "settled" }]);
+});
+
+test("a payment that one gateway has refused is not paid on another's earlier verdict", async () => {
+  const atomic = { ...asSender, "x-atomicity": "message" };
+  await start(answering());
+  await sendInVain(three, atomic);
+  await start(answering("refuse"), {}, "other");
+  expect(await send(three, atomic)).toBe("RR04 ED05 ED05");
+  await start(answering("refuse"));
+  expect([await send(three, atomic), submitted()]).toEqual([503, []]);
+});
+
+test("a file that was recorded before the hook was added is screened at its retry", async () => {
+  await sendInVain(three);
+  await start(answering("clear", "hold"));
+  expect([await send(three), submitted()]).toEqual(["ACTC ACTC ACTC", [false, true, false]]);
+});
+
+test("the service gets a party that a return names outside its transactions", async () => {
+  await start(answering());
+  const original = "<OrgnlMsgId>M</OrgnlMsgId><OrgnlMsgNmId>pacs.008.001.08</OrgnlMsgNmId>";
+  const group = `<OrgnlGrpInf>${original}<RtrRsnInf><Orgtr><Nm>Zorvath</Nm></Orgtr></RtrRsnInf></OrgnlGrpInf>`;
+  const xml = sample("pacs.004").replace("</GrpHdr>", `</GrpHdr>${group}`);
+  expect(await send(xml, { "x-institution": "QSWDSESSXXX" })).toBe("ACTC");
+  expect(JSON.stringify(requests)).toContain("Zorvath");
+});
+
+test("one document at a time waits for a silent service, until it answers again", async () => {
+  await start(() => {});
+  const { screening } = it.gateway.institutions.get(bic)!;
+  const ask = async () => (await screening!.screen([{ kind: "institution", id: "1", bic }]))[0]?.verdict;
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  onTestFinished(() => timers.mockRestore());
+  const first = ask();
+  await until(() => requests.length === 1);
+  const calls = timers.mock.calls as unknown as [(reason: string) => void, number, unknown][];
+  for (const [expire, , reason] of calls) if (reason === TIMED_OUT) expire(reason);
+  expect(await first).toBe("outage");
+  behave = answering();
+  expect(await Promise.all([ask(), ask()])).toEqual(["clear", "outage"]);
+  expect(await Promise.all([ask(), ask()])).toEqual(["clear", "clear"]);
+});
+
+test("what cannot wait is refused instead of held, and SCT Inst is screened only on request", async () => {
+  await start(answering("hold"), { instant: true, onOutage: "Hold" });
+  expect(await send(three, { ...asSender, "x-atomicity": "message" })).toBe("RR04 ED05 ED05");
+  expect(await send(writeInstant({}))).toBe("RR04");
+  behave = failing;
+  expect(await send(writeInstant({}))).toBe(503);
+  await start(answering("refuse"));
+  expect(await send(writeInstant({}).replace(/<SvcLvl>.*?<\/SvcLvl>/, ""))).toBe("RR04");
+  expect([await send(writeInstant({})), requests.length]).toEqual(["ACTC", 1]);
+});
+
+test("returns and transfers between banks are screened", async () => {
+  await start(answering("refuse"));
+  expect(await send(sample("pacs.009"))).toBe("RR04");
+  expect(await send(sample("pacs.004"), { "x-institution": "QSWDSESSXXX" })).toBe("RR04");
+});
+
+test("concurrent documents share a request, and a large file is split", async () => {
+  await start(answering());
+  const { screening } = it.gateway.institutions.get(bic)!;
+  const subjects = Array.from({ length: 1_100 }, (_, at) => ({ kind: "institution", id: String(at), bic }) as const);
+  await Promise.all(subjects.slice(0, 600).map((one) => screening!.screen([one])));
+  await screening!.screen(subjects);
+  expect(requests.map(({ subjects }) => subjects.length)).toEqual([500, 100, 500, 500, 100]);
+});
+
+test("participants are overdue until a run succeeds, and are screened again after an hour", async () => {
+  await start(failing);
+  const read = async () => (await it.get("/desk/participants")).json();
+  expect(await read()).toEqual({ overdue: true });
+  const [stop, { screening }] = [new AbortController(), it.gateway.institutions.get(bic)!];
+  onTestFinished(() => stop.abort());
+  let ahead = 0;
+  behave = answering();
+  void watchScreening({ ...it.gateway, signal: stop.signal, now: () => Date.now() + ahead }, 5);
+  await until(() => screening?.directoryRun !== undefined);
+  [behave, ahead] = [answering("clear", "hold"), 3_600_000];
+  await until(() => screening?.directoryRun?.hits.length === 1);
+  expect(await read()).toMatchObject({ overdue: false, hits: [{ bic: BANKS[1], verdict: "hold" }] });
+});
+
+test("a netted payment is screened, and cannot be held", async () => {
+  await start(answering("hold", "refuse"));
+  const netted = three.replace("</SttlmMtd>", "$&<ClrSys><Prtry>NG/none</Prtry></ClrSys>");
+  expect(await statusesIn(await it.post(netted))).toBe("RR04 RR04 AG01");
+});

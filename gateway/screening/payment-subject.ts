@@ -1,0 +1,47 @@
+import { hash } from "node:crypto";
+import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import { formatMinorUnits } from "../iso20022/money.ts";
+import type { Payment } from "../iso20022/pacs008-validation.ts";
+import type { PrivateFields } from "../iso20022/private-fields.ts";
+import type { Subject } from "./schema.ts";
+
+/** Describes a payment to the service, alike from its document and from the chain. */
+export function paymentSubject(
+  { accounts, institutions }: Directory,
+  payment: Pick<Payment, "uetr" | "amount" | "currency" | "debtorAccount" | "creditorAccount">,
+  fields: Pick<PrivateFields, "endToEndId" | "instructingAgent" | "instructedAgent" | "terms" | "parties">,
+  { version: message, groupDetails = "" }: Pick<PrivateFields, "version" | "groupDetails">,
+  scheme?: string,
+): Subject & { readonly kind: "payment" } {
+  const ownerOf = (account: number) => institutions.get(accounts.get(account)?.institution ?? -1)?.bic ?? "";
+  const { code: currency = "XXX", digits = 0 } = currencyByNumber(payment.currency) ?? {};
+  const { uetr } = payment;
+  const { endToEndId, instructingAgent, instructedAgent } = fields;
+  const amount = formatMinorUnits(payment.amount, digits);
+  const from = ownerOf(payment.debtorAccount);
+  const to = ownerOf(payment.creditorAccount);
+  // A return may name its originator once for the whole document.
+  const details = groupDetails + fields.terms + fields.parties;
+  // XML cannot contain the separator.
+  const id = hash(
+    "sha256",
+    `${uetr}${amount}${currency}${from}${to}${endToEndId}\0${instructingAgent}\0${instructedAgent}\0${details}`,
+    "base64url",
+  );
+  return {
+    kind: "payment",
+    id,
+    uetr,
+    message,
+    scheme,
+    endToEndId,
+    amount,
+    currency,
+    from,
+    to,
+    instructingAgent,
+    instructedAgent,
+    details,
+  };
+}

@@ -1,0 +1,73 @@
+/** The screening hook's request and answer. The OpenAPI document publishes both as the webhook `screening`. */
+import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
+import type { ScreeningResult } from "../store/file-record.ts";
+
+export const MAX_SUBJECTS = 500;
+
+const text = (description: string) => z.string().describe(description);
+
+const payment = z.object({
+  kind: z.literal("payment"),
+  id: text("Digest of its UETR, amount, banks and details: the same at every retry and gateway"),
+  uetr: text("Its key in the ledger: the UETR of a pacs.008, else derived from its references"),
+  message: text("Such as pacs.008.001.08; also pacs.009 and pacs.004"),
+  scheme: text("Such as SCT or FedNow, where the payment names one. Absent in a review").optional(),
+  endToEndId: z.string().optional(),
+  amount: text("Decimal, in major units"),
+  currency: text("ISO 4217"),
+  from: text("BIC of the debited participant"),
+  to: text("BIC of the credited participant"),
+  instructingAgent: z.string().optional(),
+  instructedAgent: z.string().optional(),
+  details: text("All parties, agents, accounts and the remittance as sent: XML elements without a root or namespace"),
+});
+
+const institution = z.object({
+  kind: z.literal("institution"),
+  id: z.string(),
+  bic: z.string(),
+  lei: text("ISO 17442").optional(),
+});
+
+export const screeningRequest = z.object({
+  institution: text("BIC of the institution that asks"),
+  purpose: z
+    .enum(["submission", "review", "directory"])
+    .describe("`review`: the desk lists held payments; the answer is shown to it, and decides nothing"),
+  subjects: z
+    .array(z.discriminatedUnion("kind", [payment, institution]))
+    .min(1)
+    .max(MAX_SUBJECTS),
+});
+
+/** These are stored, so free text is not admitted. */
+const token = z.string().regex(/^[\w.:/+-]{1,64}$/);
+
+export const screeningAnswer = z.object({
+  listVersion: token,
+  results: z
+    .array(
+      z.object({
+        id: text("The subject's id"),
+        verdict: z.enum(["clear", "refuse", "hold"]),
+        caseReference: token.optional(),
+        reasonCode: z.enum(["RR04", "MS03"]).optional().describe("Reported with a refusal; default: RR04"),
+      }),
+    )
+    .describe("One for each subject, in the same order"),
+});
+
+export type ScreeningRequest = z.infer<typeof screeningRequest>;
+export type Subject = ScreeningRequest["subjects"][number];
+
+/** Returns a result for each subject, without any other fields; undefined unless the whole answer is valid. */
+export function readAnswer(body: string, subjects: readonly Subject[]): readonly ScreeningResult[] | undefined {
+  const { listVersion, results } = screeningAnswer.safeParse(tryParseJson(body)).data ?? {};
+  if (results?.length !== subjects.length || results.some(({ id }, at) => id !== subjects[at]!.id)) return undefined;
+  // Results live as long as their files' records, and nearly all are this one.
+  const clear = { verdict: "clear", listVersion } as const;
+  return results.map(({ verdict, caseReference, reasonCode }) =>
+    verdict === "clear" && !caseReference ? clear : { verdict, listVersion, caseReference, reasonCode },
+  );
+}

@@ -1,0 +1,86 @@
+/** The second pass over an account's history: writes a period's document piece by piece, however long it is. */
+import { hash } from "node:crypto";
+import type { RecordType } from "../../protocol/codec/record-types.ts";
+import type { Booking } from "../../protocol/ledger/bookings.ts";
+import { businessDayAt } from "../../protocol/ledger/business-days.ts";
+import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import { chainPrefix } from "../delivery/feed-cursor.ts";
+import { readPrivateFields } from "../iso20022/private-fields.ts";
+import { type StatementEntry, writeStatementEntry, writeStatementFrame } from "../iso20022/statement-writer.ts";
+import { uuidFromBytes } from "../iso20022/uetr.ts";
+import { StatementError } from "./account-history.ts";
+import { type Detailed, withDetails } from "./payment-details.ts";
+import type { AccountBooks, Period } from "./period.ts";
+
+const SUBFAMILIES: Partial<Record<RecordType, string>> = {
+  "institution-transfer": "FICT",
+  return: "RRTN",
+  "liquidity-transfer": "BOOK",
+};
+
+const NO_DETAILS = "References and parties are missing: they are erased, or their source did not answer.";
+
+function codeOf({ record }: Booking, isCredit: boolean): StatementEntry["code"] {
+  if (!record) return [isCredit ? "MCOP" : "MDOP", "OTHR"];
+  return [
+    (isCredit ? "R" : "I") + (record.instant ? "RCT" : "CDT"),
+    SUBFAMILIES[record.type ?? "customer-transfer"] ?? "DMCT",
+  ];
+}
+
+/** Yields lazy pieces of XML. Throws before the closing tags if a booking is missing, so a partial document is no XML. */
+export async function* writePeriod(
+  scope: LookupScope,
+  { account, calendar, read }: AccountBooks,
+  period: Period,
+  hasDetails: boolean,
+): AsyncGenerator<Iterable<string>> {
+  const { directory } = scope;
+  const ownerOf = (index: number) => directory.institutions.get(directory.accounts.get(index)?.institution ?? -1)?.bic;
+  const { iban, currency: code } = directory.accounts.get(account)!;
+  const [currency, owner] = [currencyOf(code)!, ownerOf(account)!];
+
+  function* entriesOf(detailed: Detailed): Generator<string> {
+    for (const [booking, content] of detailed) {
+      const { height, index, time, debit, credit, amount, record, kind, cycle } = booking;
+      const cause = cycle ? `Netting cycle ${cycle}` : `Governance: ${kind}`;
+      const [from, to] = [debit, credit].map((each) => ownerOf(Number(each)));
+      const common = {
+        date: period.day?.date ?? businessDayAt(calendar, time).date,
+        uetr: record && uuidFromBytes(record.uetr),
+        agents: from && to ? ([from, to] as const) : undefined,
+        fields: content instanceof Uint8Array ? readPrivateFields(content) : undefined,
+        note: content === "missing" ? NO_DETAILS : record ? undefined : cause,
+      };
+      // A payment between two banks behind one account is both.
+      for (const isCredit of [false, true].filter((side) => (side ? credit : debit) === account)) {
+        const reference = `${height}-${index}${isCredit ? "C" : "D"}`;
+        const side = { reference, amount: BigInt(isCredit ? amount : -amount), code: codeOf(booking, isCredit) };
+        yield writeStatementEntry({ ...common, ...side }, currency);
+      }
+    }
+  }
+
+  const id = hash("sha256", [chainPrefix(directory), period.name, account, period.first, period.last].join()).slice(
+    0,
+    32,
+  );
+  const [head, tail] = writeStatementFrame({
+    ...period,
+    id,
+    currency,
+    account: { iban, owner, id: `${owner}${code}${account}` },
+  });
+  yield [head];
+  let left = period.bookings;
+  for await (const { blocks } of left > 0 ? read(period.first) : []) {
+    const bookings = blocks.flatMap((block) => (block.height <= period.last ? block.bookings : []));
+    const groups = hasDetails ? withDetails(scope, bookings) : [bookings.map((booking) => [booking] as const)];
+    for await (const detailed of groups) yield entriesOf(detailed);
+    left -= bookings.length;
+    if (left <= 0) break;
+  }
+  if (left !== 0) throw new StatementError(500, "the archive's bookings changed while the document was written");
+  yield [tail];
+}

@@ -1,0 +1,69 @@
+/** Fetches the references and parties of booked payments from their private payloads, within bounded memory. */
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import type { Booking } from "../../protocol/ledger/bookings.ts";
+import type { LookupScope } from "../chain/message-lookup.ts";
+import { fetchMessages, MAX_FETCH_MESSAGES } from "../chain/private-payload-fetcher.ts";
+
+/** A group above this size is fetched again, message by message. */
+const MAX_GROUP_BYTES = 2 ** 20;
+/** Groups that are fetched at once. */
+const READ_AHEAD = 8;
+
+/** Consecutive bookings, with the private content of those that have one. "missing": no source serves it. */
+export type Detailed = readonly (readonly [Booking, (Uint8Array | "missing" | undefined)?])[];
+
+const nameOf = ({ origin }: Booking) => (origin ? toHex(origin.message) : "");
+
+/** Splits bookings into runs from at most `limit` messages of one block. */
+function groupByOrigin(bookings: readonly Booking[], limit: number): readonly (readonly Booking[])[] {
+  const groups: { readonly height: number | undefined; readonly names: Set<string>; readonly run: Booking[] }[] = [];
+  for (const booking of bookings) {
+    const [last, name, height] = [groups.at(-1), nameOf(booking), booking.origin?.height];
+    if (last && last.height === height && last.names.add(name).size <= limit) last.run.push(booking);
+    else groups.push({ height, names: new Set([name]), run: [booking] });
+  }
+  return groups.map(({ run }) => run);
+}
+
+/** Returns undefined if the payloads exceed `maxBytes`, unless that is 0. */
+async function fetchGroup(
+  scope: LookupScope,
+  run: readonly Booking[],
+  maxBytes: number,
+): Promise<Detailed | undefined> {
+  const { validators, archives = [], directory, institution, timeoutMs } = scope;
+  const wanted = run.filter(({ record }) => record?.commitment.some(Boolean));
+  const contents = new Map<Booking, Uint8Array | "missing">(wanted.map((booking) => [booking, "missing"]));
+  const isSent = ({ debit }: Booking) => directory.accounts.get(Number(debit))?.institution === institution;
+  // Validators have what a zone's archiver has not reached yet.
+  for (const sources of [archives, validators]) {
+    const missing = wanted.filter((booking) => contents.get(booking) === "missing");
+    for (const [sent, bookings] of Map.groupBy(missing, isSent)) {
+      const origins = [...new Map(bookings.map((booking) => [nameOf(booking), booking.origin!])).values()];
+      const options = { recipient: sent ? undefined : scope, maxBytes };
+      const { opened, isTooLarge } = await fetchMessages(
+        sources,
+        origins,
+        BigInt(origins[0]!.height),
+        timeoutMs,
+        options,
+      );
+      if (isTooLarge) return undefined;
+      for (const booking of bookings)
+        contents.set(booking, opened.get(nameOf(booking))?.items?.[booking.origin!.index]?.content ?? "missing");
+    }
+  }
+  return run.map((booking) => [booking, contents.get(booking)]);
+}
+
+/** Yields the bookings in order. */
+export async function* withDetails(scope: LookupScope, bookings: readonly Booking[]): AsyncGenerator<Detailed> {
+  const groups = groupByOrigin(bookings, MAX_FETCH_MESSAGES);
+  for (let at = 0; at < groups.length; at += READ_AHEAD) {
+    const some = groups.slice(at, at + READ_AHEAD);
+    const fetched = await Promise.all(some.map((run) => fetchGroup(scope, run, MAX_GROUP_BYTES)));
+    for (const [index, detailed] of fetched.entries())
+      if (detailed) yield detailed;
+      else for (const run of groupByOrigin(some[index]!, 1)) yield (await fetchGroup(scope, run, 0))!;
+  }
+}

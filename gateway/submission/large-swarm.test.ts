@@ -1,0 +1,24 @@
+import { expect, test } from "vitest";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { harness, until } from "../testing/harness.ts";
+import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
+
+const it = harness(Array.from({ length: 17 }, (_, n) => `seat-${n}`));
+const pay = (n: number) => it.post(writeFile({ messageId: `FILE-${n}`, payments: [{ uetr: uetrAt(n) }] }));
+
+test("payments go to few batch makers, and no longer to one that has dropped a payment", async () => {
+  it.swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  await pay(0);
+  it.swarm.scripts.clear();
+  it.swarm.pass(Date.now() + 10_000);
+  await until(() => it.swarm.submissions.length === 2);
+  await expect
+    .poll(async () => it.swarm.settle() && (await it.statusOf("FILE-0")).status, { timeout: 20_000 })
+    .toBe("ACSC");
+  const before = it.swarm.submissions.length;
+  for (let n = 1; n <= 12; n++) expect((await pay(n)).status).toBe(202);
+  const used = new Set(it.swarm.submissions.slice(before).map(({ seat }) => seat));
+  expect(used).not.toContain(it.swarm.submissions[0]?.seat);
+  // The nearest changes with the first measurements, and a stalled host makes some look silent.
+  expect(used.size).toBeLessThanOrEqual(6);
+});

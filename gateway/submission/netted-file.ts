@@ -1,0 +1,149 @@
+/** Hands a file for a netting group to the bank's writer, and claims the keys of ordinary payments there. */
+
+import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import { businessDayAt } from "../../protocol/ledger/business-days.ts";
+import { encodeContent } from "../../protocol/netting/content.ts";
+import { isMessageKnown } from "../chain/message-lookup.ts";
+import type { Payment } from "../iso20022/pacs008-validation.ts";
+import { writePrivateFields } from "../iso20022/private-fields.ts";
+import type { Finding } from "../iso20022/reason-codes.ts";
+import { DUPLICATE_REASONS } from "../netting/admission.ts";
+import {
+  CLAIM_MARGIN_MS,
+  MAX_NETTED_FILE_PAYMENTS,
+  type NettedPayments,
+  type Offer,
+  type WriterApi,
+} from "../netting/writer-api.ts";
+import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
+import { checkNettedKeys, reviewReport, type Verdict, wasSettled } from "./idempotency.ts";
+import { buildNettedReport } from "./netted-report.ts";
+import {
+  buildFileRecord,
+  fingerprintOf,
+  isSameFile,
+  lookupScopeOf,
+  type PreparedFile,
+  prepareFile,
+  reviewRefusals,
+  type SubmissionAttempt,
+  UNDECIDED,
+} from "./pre-signing-checks.ts";
+import { screenFile } from "./screen-file.ts";
+import { declineFile, type FileResult, rejectDuplicate, toFileResult } from "./submission-results.ts";
+
+export async function acceptNettedFile(attempt: SubmissionAttempt, isDryRun: boolean): Promise<FileResult> {
+  const { options, client, messageId, transfer } = attempt;
+  const [writer, scope] = [options.netting.of(client.bic), lookupScopeOf(attempt)];
+  const earlier = await writer.findFile({ messageId });
+  if (earlier.file && !isSameFile(earlier.file, fingerprintOf(attempt)))
+    return rejectDuplicate(options.now(), transfer);
+  if (earlier.payments.length === earlier.file?.total) return resultOf(attempt, earlier, true);
+  const finding = checkFile(attempt);
+  if (finding) return (await reviewRefusals(attempt, { kind: "refused", findings: [finding] })) as FileResult;
+  const valid = await prepareFile(attempt);
+  if (valid.kind !== "prepared") return valid;
+  const isUsed = valid.record !== undefined || (await isMessageKnown(scope, messageKey(messageId, 1, sha256)));
+  if (isUsed !== false) return isUsed ? rejectDuplicate(options.now(), transfer) : UNDECIDED;
+  const prepared = client.screening && !isDryRun ? await screenFile(attempt, valid) : valid;
+  if (prepared.kind !== "prepared") return prepared;
+
+  const checkedAt = options.now();
+  const questions = prepared.checked.payments.map(({ uetr, reference }) => ({ uetr, reference, since: checkedAt }));
+  const verdicts = await wasSettled({ ...scope, netting: undefined, awaitsPending: true }, questions);
+  if (verdicts === undefined) return UNDECIDED;
+  const offered = await runCooperatively(buildOffers(attempt, prepared, verdicts));
+  const accepted = await writer.accept({ ...offered, group: attempt.nettingGroup!, checkedAt, isDryRun });
+  return accepted === "other-file" ? rejectDuplicate(options.now(), transfer) : resultOf(attempt, accepted, false);
+}
+
+async function resultOf(attempt: SubmissionAttempt, found: NettedPayments, isRepeated: boolean): Promise<FileResult> {
+  const { record, report } = await runCooperatively(buildNettedReport(found, attempt));
+  const reviewed = await reviewReport(lookupScopeOf(attempt), record, report);
+  return reviewed ? toFileResult(attempt.messageId, reviewed, isRepeated) : UNDECIDED;
+}
+
+function checkFile({ transfer, file, directory, institution }: SubmissionAttempt): Finding | undefined {
+  const [element, count] = ["GrpHdr/SttlmInf/ClrSys", transfer.transactions.length];
+  if (transfer.type.kind !== "pacs.008") return { code: "AG03", element, message: "only pacs.008 can be netted" };
+  if (file.atomic && count > 1)
+    return {
+      code: "AG03",
+      element,
+      message: "a netted file may settle in several cycles, so it cannot be all-or-none",
+    };
+  if (count > MAX_NETTED_FILE_PAYMENTS)
+    return {
+      code: "AM18",
+      element: "GrpHdr/NbOfTxs",
+      message: `a netted file has at most ${MAX_NETTED_FILE_PAYMENTS} payments`,
+    };
+  if (directory.institutions.get(institution)?.suspended)
+    return { code: "AG10", element: "", message: "you are suspended" };
+  return undefined;
+}
+
+/** A signed head settles whenever the agent submits it, so no time can be enforced. */
+function checkPayment({ directory, options }: SubmissionAttempt, payment: Payment) {
+  const [debtor, creditor] = [payment.debtorAccount, payment.creditorAccount].map(
+    (one) => directory.accounts.get(one)!,
+  );
+  if (payment.instant || (payment.expiry ?? payment.rejectAt ?? payment.notBefore) !== undefined)
+    return { code: "AG03", message: "a payment with a deadline or an earliest time cannot be netted" };
+  if (payment.valueDate > businessDayAt(directory.calendars.get(payment.currency) ?? [], options.now()).date)
+    return { code: "DT04", message: "a payment for a later business day cannot be netted" };
+  if (debtor!.name !== "" || creditor!.name !== "") return { code: "AG03", message: "only main accounts are netted" };
+  if (directory.institutions.get(creditor!.institution)?.suspended)
+    return { code: "AG10", message: "the creditor's bank is suspended" };
+  return undefined;
+}
+
+function* buildOffers(attempt: SubmissionAttempt, prepared: PreparedFile, verdicts: readonly Verdict[]) {
+  const { directory, transfer } = attempt;
+  const { payments, messageId, digest, content, version, received, original } = yield* buildFileRecord(
+    attempt,
+    prepared,
+    [],
+  );
+  const offers = payments.map((references): Offer => ({ references }));
+  for (const [at, payment] of prepared.checked.payments.entries()) {
+    const [references, verdict] = [payments[payment.index]!, verdicts[at]];
+    const refused =
+      verdict === "settled" || verdict === "pending" ? DUPLICATE_REASONS[verdict] : checkPayment(attempt, payment);
+    const order = {
+      creditor: directory.institutions.get(directory.accounts.get(payment.creditorAccount)!.institution)!.bic,
+      amount: Number(payment.amount),
+      content: encodeContent(payment.uetr, writePrivateFields(transfer, payment.transaction, false)),
+    };
+    offers[payment.index] = refused ? { references: { ...references, refused } } : { references, order };
+    yield;
+  }
+  return { offers, file: { messageId, digest, content, version, received, original, total: offers.length } };
+}
+
+/** Reserves an ordinary file's keys until it expires. Returns it without the payments that were netted, or its result. */
+export async function claimKeys(
+  attempt: SubmissionAttempt,
+  prepared: PreparedFile,
+  writer: WriterApi,
+): Promise<PreparedFile | FileResult> {
+  const { options, messageId, transfer } = attempt;
+  const { payments, refused } = prepared.checked;
+  if ((await writer.findFile({ messageId })).file) return rejectDuplicate(options.now(), transfer);
+  const verdicts = await checkNettedKeys(writer, payments, prepared.expiry + CLAIM_MARGIN_MS);
+  const pending = payments[verdicts.indexOf("pending")];
+  if (pending) {
+    const description = `nothing was executed: transaction ${pending.index + 1} repeats a netted payment that waits for its cycle`;
+    return declineFile(options.now(), messageId, { reason: "PENDING", description });
+  }
+  if (!verdicts.includes("settled")) return prepared;
+  const finding = { ...DUPLICATE_REASONS.settled, element: "" };
+  const netted = payments.flatMap(({ index }, at) => (verdicts[at] === "settled" ? { index, finding } : []));
+  const checked = await reviewRefusals(attempt, {
+    kind: "checked",
+    payments: payments.filter((_, at) => verdicts[at] !== "settled"),
+    refused: [...refused, ...netted].sort((a, b) => a.index - b.index),
+  });
+  return checked.kind === "checked" ? { ...prepared, checked } : checked;
+}

@@ -1,0 +1,51 @@
+/** Status reports on netted payments. */
+import { hash } from "node:crypto";
+import type { Directory } from "../chain/participant-directory.ts";
+import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
+import type { NettedPayment, NettedPayments } from "../netting/writer-api.ts";
+import type { FileRecord } from "../store/file-record.ts";
+import { EMPTY_RECORD } from "./rebuild-file-from-chain.ts";
+import { groupStatus, type Outcome, outcomeOfResolution } from "./status-report-builder.ts";
+
+const VOIDED = { code: "AB03", message: "no cycle settled it before a notice, new terms or a restore took effect" };
+
+function outcomeOf({ state, references, height, time }: NettedPayment, directory: Directory): Outcome {
+  if (state === "open") return { status: "ACSP", reason: undefined };
+  if (state === "refused" || state === "void") return { status: "RJCT", reason: references.refused ?? VOIDED };
+  return outcomeOfResolution(directory, { height, time, code: 0, reasonCode: "" }, references.currency);
+}
+
+/** Returns the report, whose rejections are not reviewed yet, with the heights of the payments' cycles. */
+export function* buildNettedReport(
+  { file, payments }: NettedPayments,
+  { directory, institution }: { readonly directory: Directory; readonly institution: number },
+): Generator<void, { record: FileRecord; report: StatusReport; heights: readonly number[] }> {
+  const transactions = [];
+  for (const payment of payments) {
+    const { instructionId, endToEndId, transactionId, uetr } = payment.references;
+    transactions.push({ instructionId, endToEndId, transactionId, uetr, ...outcomeOf(payment, directory) });
+    yield;
+  }
+  const record = {
+    ...EMPTY_RECORD,
+    institution,
+    messageId: "",
+    version: "pacs.008.001.08",
+    ...file,
+    messages: [],
+    payments: payments.map(({ references }) => references),
+  };
+  const id = hash("sha256", `${institution}/${file?.digest}/${transactions.map(({ uetr, status }) => uetr + status)}`);
+  const report = {
+    messageId: `N${id.slice(0, 34)}`,
+    time: payments.reduce((last, { time }) => Math.max(last, time), 0),
+    version: record.version,
+    original: { ...record.original, messageId: file?.messageId },
+    status: groupStatus(transactions),
+    isExcerpt: payments.length < (file?.total ?? 0),
+    note: file ? undefined : "you received this payment in a netting group",
+    reasons: [],
+    transactions,
+  };
+  return { record, report, heights: [...new Set(payments.flatMap(({ height }) => height || []))] };
+}

@@ -1,0 +1,100 @@
+/**
+ * A compliance desk's decisions. Each is a message whose key derives from the pending id, so the ledger applies one.
+ * Its private payload names the officer: that record is as durable as the payment's, and every gateway reads it.
+ */
+import { randomBytes } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
+import { z } from "zod";
+import { tryParseJson } from "../../lib/json.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { decisionRecord } from "../../protocol/codec/decision-record.ts";
+import { creditTransfer, readRecord, recordLength, writeRecord } from "../../protocol/codec/payment-message.ts";
+import { encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  archiveScope,
+  isMessageKnown,
+  type LookupScope,
+  payloadSources,
+  readMessageOutcome,
+  readSettledMessage,
+} from "../chain/message-lookup.ts";
+import { isAllRejected } from "../chain/message-outcome.ts";
+import { fetchMessage } from "../chain/private-payload-fetcher.ts";
+import { reasonOf } from "../chain/receipt-reason-codes.ts";
+import { signMessage, zoneIndex } from "../chain/signed-message-builder.ts";
+import { submitWithFailover } from "../chain/validator-client.ts";
+import { decisionKey } from "./decisions.ts";
+import { validatorsFor } from "./message-tracking.ts";
+import { type ClientInstitution, signingKeysOf } from "./pre-signing-checks.ts";
+
+export const reviewDecision = z.object({
+  action: z.enum(["release", "reject"]),
+  officer: z.string().describe("Subject of the officer's certificate"),
+  time: z.string().meta({ format: "date-time" }),
+});
+export type ReviewDecision = z.infer<typeof reviewDecision>;
+
+/** How long a decision may wait for its block, and how long a request waits for that, ms. */
+const [LIFETIME_MS, WAIT_MS] = [30_000, 10_000];
+
+const keyOf = (id: string) => decisionKey(`review/${id}`);
+
+/** Returns the applied decision on a pending id, hexadecimal; `forgotten` if its block is not kept. */
+export async function readReviewDecision(scope: LookupScope, id: string) {
+  const archive = archiveScope(scope);
+  const isKnown = await isMessageKnown(scope, keyOf(id));
+  const source = isKnown === false ? archive : scope;
+  if (!source || (source === archive && (await isMessageKnown(source, keyOf(id))) === false)) return "none";
+  const found = await readSettledMessage(source, keyOf(id));
+  if (found === undefined) return "unknown";
+  if (!("outcome" in found)) return "forgotten";
+  if (isAllRejected(found.outcome)) return "none";
+  const item = (await fetchMessage(payloadSources(scope), found.outcome, found.height, scope.timeoutMs))?.items?.[0];
+  const decision = item && reviewDecision.safeParse(tryParseJson(Buffer.from(item.content).toString())).data;
+  return decision ? { ...decision, height: Number(found.height) } : "unknown";
+}
+
+/** Resolves with `decided` once a block has applied this decision or another one, or with why the ledger refuses it. */
+export async function submitReviewDecision(
+  scope: LookupScope,
+  client: ClientInstitution,
+  payment: PendingPayment,
+  decision: ReviewDecision,
+): Promise<"decided" | "unknown" | { readonly refusal: string }> {
+  const signed = await signDecision(scope, client, payment, decision);
+  if (signed === undefined) return "unknown";
+  const validators = validatorsFor(scope, client, scope.directory);
+  const signal = AbortSignal.timeout(WAIT_MS);
+  // A retry has another hash, and so gets past a validator that loses messages.
+  const options = { traceparent: "", timeoutMs: scope.timeoutMs, first: signed.hash[0]!, signal };
+  const answer = await submitWithFailover(validators, signed.message, signed.privatePayload, options);
+  if (answer.kind === "refused" && answer.code !== "DU01") return { refusal: answer.reason };
+  for (; !signal.aborted; await delay(50)) {
+    const { outcome } = (await readMessageOutcome(scope, signed.key)) ?? {};
+    if (outcome && !isAllRejected(outcome)) return "decided";
+    if (outcome && bytesEqual(outcome.message, signed.hash)) return { refusal: reasonOf(outcome.reasons[0]!).message };
+  }
+  return "unknown";
+}
+
+function signDecision(
+  { directory, institution }: LookupScope,
+  client: ClientInstitution,
+  payment: PendingPayment,
+  decision: ReviewDecision,
+) {
+  const item = { salt: randomBytes(16), content: Buffer.from(JSON.stringify(decision)) };
+  const [key, leaves, records] = [keyOf(toHex(payment.id)), privateLeaf(item, sha256), Buffer.alloc(recordLength)];
+  const verdict = decision.action === "release" ? "accept" : "reject";
+  const record = decisionRecord({ pendingId: payment.id, record: readRecord(payment.record, 0), verdict });
+  writeRecord(records, 0, { ...record, commitment: leaves });
+  const expiry = Date.parse(decision.time) + Math.min(LIFETIME_MS, Math.floor(0.9 * directory.expiryWindow));
+  const [zone, chainId] = [zoneIndex({ zone: client.zone, directory }), toHex(directory.chainId) as Digest];
+  const fields = { kind: creditTransfer, atomic: false, messageKey: key, institution, zone, chainId, expiry };
+  const privatePayload = encodePrivatePayload([item]);
+  const [own] = signingKeysOf({ client, directory, institution });
+  return own && signMessage({ key, count: 1, paid: "", expiry, fields, records, leaves, privatePayload }, own.signer);
+}

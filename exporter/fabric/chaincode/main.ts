@@ -1,0 +1,66 @@
+/** The chaincode as a service. Each endorsing organization runs it next to its peer (docs/integration/fabric.md). */
+
+import { readFileSync } from "node:fs";
+import { Command } from "commander";
+import shim, { type ChaincodeInterface, type ChaincodeServerOpts } from "fabric-shim";
+import { exportedChainOf } from "../../chain.ts";
+import { invoke, type Stub } from "./contract.ts";
+
+const command = new Command("chaincode")
+  .description("Serves the Hyperledger Fabric chaincode that verifies and books a swarm's block ranges.")
+  .requiredOption("--id <package-id>", "the package id that the peer printed at installation")
+  .requiredOption("--genesis <file>", "the genesis document that the channel's members agreed on")
+  .requiredOption("--writers <msp-id...>", "organizations whose clients may submit ranges")
+  .option("--earlier-genesis <file...>", "genesis documents of the chains from which this one was restored", [])
+  .option("--anchor <file>", "a recent trust anchor, so that retired validator keys forge nothing")
+  .option("--start-from-balances", "let empty books begin with proven balances, without earlier bookings", false)
+  .option("--listen <host:port>", "address for the peer", "127.0.0.1:9999")
+  .option("--tls <folder>", "folder with tls.crt, tls.key, and the ca.crt of the peer's client certificate")
+  .option("--plaintext", "serve without TLS")
+  .parse();
+const options = command.opts<{
+  id: string;
+  genesis: string;
+  writers: string[];
+  earlierGenesis: string[];
+  anchor?: string;
+  startFromBalances: boolean;
+  listen: string;
+  tls?: string;
+  plaintext?: true;
+}>();
+
+async function serve(): Promise<void> {
+  if (!options.tls === !options.plaintext) throw new Error("give either --tls or --plaintext");
+  const text = (file: string) => readFileSync(file, "utf8");
+  const chain = exportedChainOf({
+    genesis: text(options.genesis),
+    anchor: options.anchor ? text(options.anchor) : "",
+    earlierGeneses: options.earlierGenesis.map(text),
+    startFromBalances: options.startFromBalances,
+  });
+  if (!chain.firstChainId && !chain.startFromBalances)
+    throw new Error(`--earlier-genesis lacks chain ${chain.ancestors.at(-1)?.chainId}`);
+  const chaincode: ChaincodeInterface = {
+    Init: async () => shim.success(),
+    // The shim's types omit `getBufferArgs`; the documented accessors decode arguments as UTF-8.
+    Invoke: (stub) =>
+      invoke(stub as unknown as Stub, { chain, writers: options.writers }).then(shim.success, (error: Error) =>
+        shim.error(error.message),
+      ),
+  };
+  const pem = (name: string) => readFileSync(`${options.tls}/${name}`);
+  const settings = {
+    ccid: options.id,
+    address: options.listen,
+    tlsProps: options.tls && { key: pem("tls.key"), cert: pem("tls.crt"), clientCACerts: pem("ca.crt") },
+    // A peer sends each argument twice: as input, and in the signed proposal. This is its own default limit.
+    "grpc.max_receive_message_length": 100 << 20,
+  };
+  await shim.Shim.server(chaincode, settings as ChaincodeServerOpts).start();
+  console.log(`serving chain ${chain.chainId} at ${options.listen}`);
+}
+
+// A container's first process has no default handler.
+process.once("SIGTERM", () => process.exit(0));
+await serve().catch((error: Error) => command.error(`error: ${error.message}`));

@@ -1,0 +1,112 @@
+/** The records of the bookings topic. `npm run generate` publishes their schema. */
+
+import { z } from "zod";
+import type { Booking } from "../../protocol/ledger/bookings.ts";
+import type { Cursor, Movement } from "../cursor.ts";
+import { startOf } from "../value-date.ts";
+
+const side = z
+  .object({
+    account: z.int().nonnegative().describe("The ledger's index. After a restore it may be given to another account."),
+    institution: z.string().describe("BIC of the owner."),
+    name: z.string().optional().describe("Absent for the institution's main account in the currency."),
+  })
+  .nullable();
+
+const recordSchema = z
+  .object({
+    version: z.literal(1).describe("Fields may be added within a version."),
+    id: z.string().describe("Unique: the record's key CHAIN:HEIGHT:INDEX, followed by `:reversal` in a reversal."),
+    chainId: z.string().regex(/^[0-9a-f]{64}$/),
+    height: z.int().nonnegative().describe("The booking's block; 0 for the opening balances of genesis."),
+    index: z.int().nonnegative().describe("Position among the block's bookings."),
+    time: z.iso.datetime().describe("Time of the block; in a reversal, of the restore."),
+    kind: z.enum([
+      "customer-transfer",
+      "institution-transfer",
+      "liquidity-transfer",
+      "return",
+      "opening",
+      "fund",
+      "withdraw",
+      "netting",
+    ]),
+    reversal: z
+      .boolean()
+      .describe("True: undoes the record with the same key. Debit and credit are already exchanged."),
+    debit: side.describe("The account whose balance falls; null if money enters the ledger."),
+    credit: side.describe("The account whose balance rises; null if money leaves the ledger."),
+    amount: z.string().regex(/^\d+$/).describe("Minor units."),
+    currency: z
+      .string()
+      .regex(/^[A-Z]{3}$/)
+      .describe("ISO 4217."),
+    uetr: z.guid().optional().describe("Payments only. Not unique across senders or over time."),
+    valueDate: z
+      .string()
+      .regex(/^\d{4}-\d\d-\d\d$/)
+      .optional()
+      .describe("Payments only: the settlement date."),
+  })
+  .meta({ title: "Booking", description: "One movement of money, as exported to Kafka." });
+
+export type BookingRecord = z.output<typeof recordSchema>;
+
+/** Draft 7, which schema registries accept. It allows further properties. */
+export const recordJsonSchema = () => z.toJSONSchema(recordSchema, { target: "draft-7", io: "input" });
+
+export const keyOf = ({ chainId, height, index }: Pick<BookingRecord, "chainId" | "height" | "index">): string =>
+  `${chainId}:${height}:${index}`;
+
+function formatUetr(uetr: Uint8Array): string {
+  const hex = Buffer.from(uetr).toString("hex");
+  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
+}
+
+const formatDate = (yyyymmdd: number) => new Date(startOf(yyyymmdd)).toISOString().slice(0, 10);
+
+/** Takes the cursor after the bookings. */
+export function recordsOf(bookings: readonly Booking[], { chainId, accounts }: Cursor): BookingRecord[] {
+  const sideOf = (account: Booking["debit"]) =>
+    account === "outside"
+      ? null
+      : { account, institution: accounts[account]!.institution, name: accounts[account]!.name };
+  let isoTime = "";
+  return bookings.map(({ height, index, time, kind, amount, record, debit: from, credit: to }, i) => {
+    if (time !== bookings[i - 1]?.time) isoTime = new Date(time).toISOString();
+    const [debit, credit] = [sideOf(from), sideOf(to)];
+    return {
+      version: 1,
+      id: keyOf({ chainId, height, index }),
+      chainId,
+      height,
+      index,
+      time: isoTime,
+      // Records of the other types move no money.
+      kind: (record ? (record.type ?? "customer-transfer") : kind) as BookingRecord["kind"],
+      reversal: false,
+      debit,
+      credit,
+      amount: String(amount),
+      currency: accounts[(debit ?? credit)!.account]!.currency,
+      uetr: record && formatUetr(record.uetr),
+      valueDate: record && formatDate(record.valueDate),
+    };
+  });
+}
+
+/** `time`: of the restore, ms since the Unix epoch. */
+export const reversalOf = (record: BookingRecord, time: number): BookingRecord => ({
+  ...record,
+  id: `${record.id}:reversal`,
+  time: new Date(time).toISOString(),
+  reversal: true,
+  debit: record.credit,
+  credit: record.debit,
+});
+
+export const movementOf = ({ debit, credit, amount }: BookingRecord): Movement => ({
+  debit: debit?.account ?? "outside",
+  credit: credit?.account ?? "outside",
+  amount: Number(amount),
+});

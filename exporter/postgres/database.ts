@@ -1,0 +1,7 @@
+/** One connection to PostgreSQL or PGlite. They convert values differently, so parameters are always text. */
+export interface Database {
+  query<Row>(sql: string, parameters?: string[]): Promise<{ readonly rows: Row[] }>;
+  /** Runs several statements. */
+  exec(sql: string): Promise<unknown>;
+  close(): Promise<void>;
+}

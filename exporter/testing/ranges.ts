@@ -1,0 +1,18 @@
+/** True and forged answers of a source. */
+
+import { encodeRange } from "../../protocol/ledger/block-range-codec.ts";
+import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import type { SignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
+import { type ExportedChain, exportedChainOf } from "../chain.ts";
+import type { RangeResponse } from "../cursor.ts";
+
+export const exportedChain = (chain: Pick<SignedChain, "genesis">, ...earlier: SignedChain[]): ExportedChain =>
+  exportedChainOf({
+    genesis: canonicalJson(chain.genesis),
+    earlierGeneses: earlier.map(({ genesis }) => canonicalJson(genesis)),
+  });
+
+export const responseOf = (chain: SignedChain, first: number, last?: number): RangeResponse => ({
+  range: encodeRange(chain.range(first, last)),
+  handovers: [],
+});

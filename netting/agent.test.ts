@@ -1,0 +1,193 @@
+/** The agent with its volume, TLS and the real ledger. `e2e/netting` adds processes and the prover. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pino } from "pino";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { connectAgent, memberTokens } from "../gateway/netting/agent-client.ts";
+import { hpkeOpen, hpkePublicKey } from "../lib/keys/hpke.ts";
+import { findFreePort } from "../lib/testing/free-port.ts";
+import { digest } from "../protocol/consensus/types.ts";
+import {
+  agent,
+  banks,
+  base64,
+  entry,
+  keyNamed,
+  type NettingChain,
+  nettingChain,
+} from "../protocol/ledger/testing/netting.ts";
+import { auditorTokenInfo } from "../protocol/netting/agent-access.ts";
+import { fieldFromBytes } from "../protocol/netting/poseidon2.ts";
+import { startAgent } from "./agent.ts";
+import { type AuditRecord, openAuditRecord, sealAuditRecord } from "./audit-record.ts";
+import { agentSchema } from "./config.ts";
+import { openJournals } from "./journals.ts";
+import { maxCallsPerCaller } from "./server.ts";
+import { openStore } from "./store.ts";
+import { syncUntil, testMember } from "./testing/member.ts";
+
+const keys = banks.map((bic) => keyNamed(bic));
+const patience = { timeout: 30_000, interval: 5 };
+const viewOf = ({ chainId, group }: NettingChain) => ({
+  chainId,
+  group: group(),
+  banks: keys.map(({ key }) => ({ key, suspended: false })),
+});
+const run = (ledger: NettingChain, bytes: Uint8Array) => ledger.run({ bytes, closesEpoch: false });
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "agent-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+async function start(
+  ledger: NettingChain,
+  dataDir = newFolder(),
+  submit: (bytes: Uint8Array) => unknown = (bytes) => run(ledger, bytes),
+) {
+  const listen = { host: "127.0.0.1", port: await findFreePort() };
+  const [store, abort] = [openStore(dataDir), new AbortController()];
+  const running = await startAgent(
+    {
+      config: agentSchema.parse({ group: "retail", key: "-", dataDir, listen, validators: [], cycleSeconds: 999 }),
+      chain: { read: async () => viewOf(ledger), submit: async (bytes) => void submit(bytes) },
+      signer: {
+        publicKey: Buffer.from(agent.key, "hex"),
+        sign: async (bytes) => ({ kind: "signed", signature: agent.sign(bytes) }),
+      },
+      ...{ store, prover: undefined, log: pino({ enabled: false }), signal: abort.signal },
+    },
+    10,
+  );
+  const stopped = running.stopped.then(store.close);
+  function stop() {
+    abort.abort();
+    return stopped;
+  }
+  onTestFinished(stop);
+  function connect(tokens: Parameters<typeof connectAgent>[1], key = agent.key) {
+    const { client, close } = connectAgent({ key, address: `https://127.0.0.1:${listen.port}` }, tokens);
+    onTestFinished(close);
+    return client;
+  }
+  const tokensOf = (member: number, signer = member) =>
+    memberTokens(ledger.chainId, ledger.group(), member, async (bytes) => keys[signer]!.sign(bytes));
+  const clients = keys.map((_, member) => connect(tokensOf(member)));
+  const members = keys.map(({ sign }, member) => testMember(ledger.chainId, ledger.group(), member, sign));
+  async function coSign() {
+    running.cutOff();
+    await Promise.all(members.map((member, i) => member.coSignNext(clients[i]!)));
+  }
+  const pay = (debtor: number, creditor: number, ...amounts: number[]) =>
+    clients[debtor]!.append({ segments: [members[debtor]!.pay(creditor, ...amounts)] });
+  const settle = (cycle: bigint) =>
+    coSign().then(() => syncUntil(clients[0]!, ({ settledCycle }) => settledCycle === cycle));
+  return { ...running, store, stop, connect, tokensOf, clients, members, pay, coSign, settle };
+}
+
+test("a cycle settles; a member sees only its own credits, and the auditor all", async () => {
+  const [ledger, seed] = [nettingChain(), new Uint8Array(32).fill(1)];
+  const auditorKey = base64(await hpkePublicKey(seed));
+  expect(ledger.govern({ kind: "change-netting-group", group: "retail", currency: "EUR", auditorKey })).toBe("");
+  const { pay, settle, clients, connect, monitor } = await start(ledger);
+  await pay(1, 2, 30);
+  await pay(0, 1, 100, 200);
+  expect((await pay(0, 1, 1_000, 701)).refusal).toBe("not-covered");
+  await settle(1n);
+  expect(ledger.balances()).toEqual([9_700, 10_270, 10_030]);
+  const { segments } = await clients[2]!.getCycle({ cycle: 1n });
+  expect(segments).toMatchObject([
+    { shares: [{ creditor: 2, credits: [] }] },
+    { shares: [{ credits: [{ amount: 30n }] }] },
+  ]);
+  expect(await monitor.metrics()).toContain('swarm_netting_cycles_total{evidence="signatures",group="retail"} 1');
+
+  const auditor = connect(async ({ auditorToken }) =>
+    new TextDecoder().decode(await hpkeOpen(seed, auditorTokenInfo, auditorToken)),
+  );
+  const record = (await openAuditRecord(seed, (await auditor.getAuditRecord({ cycle: 1n })).record)) as AuditRecord;
+  expect(record.entries).toEqual([entry(0, 1, 100), entry(0, 1, 200), entry(1, 2, 30)]);
+  const forged = await sealAuditRecord(auditorKey, { ...record, entries: [entry(0, 1, 300), entry(1, 2, 30)] });
+  expect(await openAuditRecord(seed, forged)).toBe("the entries do not give the cycle's root");
+  await expect(auditor.sync({})).rejects.toThrow("only members");
+});
+
+test("impostors, excess calls and a full volume are refused", async () => {
+  const { connect, tokensOf, clients, store, pay } = await start(nettingChain());
+  await expect(connect(tokensOf(0, 1)).sync({})).rejects.toThrow("the token is invalid");
+  await expect(connect(tokensOf(0), keys[0]!.key).sync({})).rejects.toThrow("does not hold the agent's key");
+  await expect(clients[0]!.getAuditRecord({ cycle: 1n })).rejects.toThrow("only the auditor");
+  const { version } = await clients[0]!.sync({});
+  const calls = Array.from({ length: maxCallsPerCaller + 1 }, () => clients[0]!.sync({ knownVersion: version }));
+  await expect(Promise.all(calls)).rejects.toThrow("too many concurrent calls");
+  vi.spyOn(store, "freeBytes").mockReturnValue(1 << 20);
+  expect((await pay(1, 0, 5)).refusal).toBe("backlog-full");
+});
+
+test("a cycle from before a restart overtakes the next proposal, and each payment settles once", async () => {
+  const [ledger, folder, delayed] = [nettingChain(), newFolder(), Promise.withResolvers<Uint8Array>()];
+  const first = await start(ledger, folder, delayed.resolve);
+  await first.pay(0, 1, 100);
+  await first.coSign();
+  const transaction = await delayed.promise;
+  await first.pay(0, 1, 20);
+  await first.stop();
+  const { pay, cutOff, clients, settle, store } = await start(ledger, folder);
+  expect((await pay(0, 1, 100)).refusal).toBe("");
+  cutOff();
+  await syncUntil(clients[0]!, ({ proposal }) => proposal !== "");
+  expect(run(ledger, transaction)).toBe("");
+  await syncUntil(clients[0]!, ({ settledCycle }) => settledCycle === 1n);
+  await settle(2n);
+  expect(ledger.balances()).toEqual([9_880, 10_120, 10_000]);
+  expect([1, 2, null].map(store.segments)).toMatchObject([[{ total: 100 }], [{ total: 20 }], []]);
+});
+
+test("a matured notice voids the member's journal", async () => {
+  const ledger = nettingChain();
+  const { pay, clients } = await start(ledger);
+  await pay(0, 1, 100);
+  ledger.notice(0, { withdraw: 2_000 });
+  ledger.wait(11);
+  expect(fieldFromBytes((await syncUntil(clients[0]!, ({ generation }) => generation > 0)).acceptedHead)).toBe(0n);
+  expect((await pay(0, 1, 1)).refusal).toBe("other-generation");
+});
+
+test("a new agent continues another's cycles, prunes what all have stored, and follows a restore", async () => {
+  const ledger = nettingChain();
+  ledger.settle(ledger.cosign(entry(0, 1, 5)));
+  const checkpoint = viewOf(ledger);
+  const { pay, settle, clients, store } = await start(ledger);
+  await pay(0, 1, 7);
+  await settle(2n);
+  expect((await clients[1]!.getCycle({ cycle: 1n })).segments).toEqual([]);
+  for (const client of clients) await client.sync({ storedCycle: 2n });
+  await expect.poll(() => store.cycle(1), patience).toBeUndefined();
+  expect(store.segments(2)).toHaveLength(1);
+
+  await pay(1, 0, 9);
+  const { follow } = openJournals(store);
+  follow({ ...checkpoint, chainId: digest("ab".repeat(32)) });
+  expect([store.lastCycle(), store.segments(2), store.segments(null)]).toEqual([1, [], []]);
+  expect(() => follow({ ...checkpoint, group: { ...checkpoint.group, openedAt: 77 } })).toThrow("an earlier group");
+});
+
+test("a member that fetches nothing delays pruning only while there is room", async () => {
+  const { pay, settle, store } = await start(nettingChain());
+  const free = vi.spyOn(store, "freeBytes").mockReturnValue(2 ** 32);
+  for (const cycle of [1n, 2n]) await pay(0, 1, 7).then(() => settle(cycle));
+  expect(store.segments(1)).toHaveLength(1);
+  free.mockReturnValue(2 ** 29);
+  await expect.poll(() => store.cycle(1), patience).toBeUndefined();
+  expect(store.segments(2)).toHaveLength(1);
+});
+
+test("without the prover that its group requires, the agent takes no segment that might not fit the circuit", async () => {
+  const { pay, clients } = await start(
+    nettingChain({ requireProof: true, verifyingKey: base64(new Uint8Array(4_272)) }),
+  );
+  expect((await clients[0]!.sync({})).maxSegmentEntries).toBe(0);
+  expect((await pay(0, 1, 7)).refusal).toBe("too-large");
+});

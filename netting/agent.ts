@@ -1,0 +1,79 @@
+/** Starts the agent of one netting group: its servers, the chain follower and the cycles. */
+import { once } from "node:events";
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { sleep } from "../lib/async/sleep.ts";
+import { listenHost } from "../lib/net/listen-host.ts";
+import { lastCycle } from "../protocol/netting/group.ts";
+import type { GroupView } from "./chain.ts";
+import { runCycles } from "./cycles.ts";
+import { createMonitor, type Monitor } from "./monitor.ts";
+import { createAgentServer } from "./server.ts";
+import { createService } from "./service.ts";
+import { type AgentParts, type AgentState, createState } from "./state.ts";
+
+/** Below the ledger's least interval between cycles, so that pruning one at each poll keeps up, ms. */
+const pollMs = 500;
+
+/** Between the thresholds at which the alert fires and at which appends are refused. */
+const scarceBytes = 1 << 30;
+
+/**
+ * Keeps the newest cycle, at whose heads the next one starts. Keeps what a member has yet to fetch only while there is
+ * room, because one that never fetches would otherwise stop the group.
+ */
+function prune({ store, storedCycles, config, log }: AgentState, { group }: GroupView): void {
+  const stored = group.members.flatMap(({ retired }, member) => (retired ? [] : (storedCycles.get(member) ?? 0)));
+  const [last, before] = [lastCycle(group) - 1, Date.now() - 86_400_000 * config.retentionDays];
+  if (store.pruneOne(Math.min(last, ...stored), before) || store.freeBytes() >= scarceBytes) return;
+  const cycle = store.pruneOne(last, before);
+  if (cycle) log.warn({ cycle }, "unfetched-cycle-pruned");
+}
+
+async function poll(state: AgentState, monitor: Monitor): Promise<void> {
+  const view = await state.chain.read();
+  if (view !== state.view) {
+    if (view.chainId !== state.view?.chainId) state.storedCycles.clear();
+    for (const settled of state.journals.follow(view)) {
+      state.log.info(settled, "cycle-settled");
+      monitor.count("swarm_netting_cycles_total", { evidence: settled.proven ? "proof" : "signatures" });
+    }
+    state.view = view;
+  }
+  const own = bytesToHex(state.signer.publicKey);
+  if (view.group.agent.key !== own) throw new Error(`the group's agent is ${view.group.agent.key}, and this is ${own}`);
+  prune(state, view);
+}
+
+async function followChain(state: AgentState, monitor: Monitor, intervalMs: number): Promise<void> {
+  for (let reported: string | undefined; !state.signal.aborted; await sleep(intervalMs, state.signal)) {
+    const error = await poll(state, monitor).then(() => "", String);
+    state.isFollowing = error === "";
+    state.notify();
+    if (error === reported) continue;
+    reported = error;
+    if (state.isFollowing) state.log.info("following");
+    else state.log.warn({ error }, "not-following");
+  }
+}
+
+/** Resolves once the agent listens. `stopped` resolves after the signal has aborted. */
+export async function startAgent(parts: AgentParts, pollIntervalMs = pollMs) {
+  const { listen, metricsPort } = parts.config;
+  const state = createState(parts);
+  const monitor = createMonitor(state);
+  const service = createService(state, (reason) => monitor.count("swarm_netting_refused_segments_total", { reason }));
+  const server = await createAgentServer(state, service);
+  const bound = { host: listenHost(listen.host), signal: parts.signal };
+  await once(server.listen({ ...bound, port: listen.port }), "listening");
+  await once(monitor.server.listen({ ...bound, port: metricsPort }), "listening");
+  parts.log.info({ port: listen.port, slots: parts.prover?.slots }, "listening");
+  return {
+    monitor,
+    stopped: Promise.all([followChain(state, monitor, pollIntervalMs), runCycles(state)]),
+    /** Starts the next cycle without waiting for `cycleSeconds`. */
+    cutOff(): void {
+      state.isCutOffRequested = true;
+      state.notify();
+    },
+  };
+}

@@ -131,7 +131,7 @@ spec:
                   type: integer
                   format: int32
                   minimum: 1
-                  maximum: 100
+                  maximum: 256
                 regions:
                   description: Regions of the seats. Seats are assigned to them round robin, in this order.
                   type: array
@@ -268,6 +268,13 @@ spec:
                             description: Display name of the institution.
                             type: string
                             maxLength: 140
+                          lei:
+                            description: Legal Entity Identifier (ISO 17442), by which the other banks screen the institution. Governance changes it with `set-lei`.
+                            type: string
+                            maxLength: 20
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[A-Z0-9]{18}[0-9]{2}$')
+                                message: Must be an LEI of 20 characters.
                           zone:
                             description: "Residency zone of the institution's private data, such as EU. Default: none."
                             type: string
@@ -276,7 +283,7 @@ spec:
                               - rule: self.matches('^[A-Z][A-Z0-9-]{0,31}$')
                                 message: Must be upper-case, such as EU.
                           key:
-                            description: Ed25519 public key of the institution, hexadecimal. If unset, the swarm starts with a development key.
+                            description: Ed25519 or hybrid public key of the institution, hexadecimal. If unset, the swarm starts with a development key.
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
@@ -325,6 +332,26 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches('^(AED|AFN|ALL|AMD|AOA|ARS|AUD|AWG|AZN|BAM|BBD|BDT|BHD|BIF|BMD|BND|BOB|BOV|BRL|BSD|BTN|BWP|BYN|BZD|CAD|CDF|CHE|CHF|CHW|CLF|CLP|CNY|COP|COU|CRC|CUP|CVE|CZK|DJF|DKK|DOP|DZD|EGP|ERN|ETB|EUR|FJD|FKP|GBP|GEL|GHS|GIP|GMD|GNF|GTQ|GYD|HKD|HNL|HTG|HUF|IDR|ILS|INR|IQD|IRR|ISK|JMD|JOD|JPY|KES|KGS|KHR|KMF|KPW|KRW|KWD|KYD|KZT|LAK|LBP|LKR|LRD|LSL|LYD|MAD|MDL|MGA|MKD|MMK|MNT|MOP|MRU|MUR|MVR|MWK|MXN|MXV|MYR|MZN|NAD|NGN|NIO|NOK|NPR|NZD|OMR|PAB|PEN|PGK|PHP|PKR|PLN|PYG|QAR|RON|RSD|RUB|RWF|SAR|SBD|SCR|SDG|SEK|SGD|SHP|SLE|SOS|SRD|SSP|STN|SVC|SYP|SZL|THB|TJS|TMT|TND|TOP|TRY|TTD|TWD|TZS|UAH|UGX|USD|USN|UYI|UYU|UYW|UZS|VED|VES|VND|VUV|WST|XAD|XAF|XCD|XCG|XOF|XPF|YER|ZAR|ZMW|ZWG)$')
                                 message: Must be a currency of ISO 4217 such as EUR.
+                          name:
+                            description: "Name of a further account in the currency, for liquidity transfers. Default: the main account."
+                            type: string
+                            maxLength: 34
+                            x-kubernetes-validations:
+                              - rule: self.matches('^([A-Za-z0-9][A-Za-z0-9-]*)?$')
+                                message: Must be letters, digits and hyphens.
+                          iban:
+                            description: IBAN of the account in statements and liquidity transfers.
+                            type: string
+                            maxLength: 34
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[A-Z]{2}[0-9]{2}[A-Z0-9]{1,30}$')
+                                message: Must be an IBAN without spaces.
+                          confirmInstant:
+                            description: "Hold instant customer transfers to this account until its institution accepts or rejects them. Default: false."
+                            type: boolean
+                          queue:
+                            description: "Let payments from this account wait for funds until the business day closes. Instant payments never wait. Default: false."
+                            type: boolean
                           balance:
                             description: "Opening balance, in the currency's major unit. Default: 0."
                             type: string
@@ -347,7 +374,7 @@ spec:
                               - rule: self.matches('^[0-9]{1,15}(\\.[0-9]{1,3})?$')
                                 message: Must be a quoted amount in the currency's major unit, such as "25000000.00".
                           dayLimit:
-                            description: "Maximum amount that may leave the account in one day of block time, in the currency's major unit. Default: no limit."
+                            description: "Maximum amount that may leave the account in one business day, in the currency's major unit. Default: no limit."
                             type: string
                             maxLength: 19
                             x-kubernetes-validations:
@@ -366,10 +393,7 @@ spec:
                           - rule: "!has(self.dayLimit) || !self.dayLimit.matches('^[0-9]{1,15}(\\\\.[0-9]{1,3})?$') || (self.currency in ['BIF', 'CLP', 'DJF', 'GNF', 'ISK', 'JPY', 'KMF', 'KRW', 'PYG', 'RWF', 'UGX', 'UYI', 'VND', 'VUV', 'XAF', 'XOF', 'XPF'] ? self.dayLimit.matches('^[0-9]{1,15}(\\\\.0{1,3})?$') : self.currency in ['BHD', 'IQD', 'JOD', 'KWD', 'LYD', 'OMR', 'TND'] ? self.dayLimit.matches('^[0-8]?[0-9]{1,12}(\\\\.[0-9]{1,3})?$') : self.currency in ['CLF', 'UYW'] ? self.dayLimit.matches('^[0-8]?[0-9]{1,11}(\\\\.[0-9]{1,3})?$') : self.dayLimit.matches('^[0-8]?[0-9]{1,13}(\\\\.[0-9]{1,2}0?)?$'))"
                             message: The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.
                             fieldPath: .dayLimit
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys:
-                        - institution
-                        - currency
+                      x-kubernetes-list-type: atomic
                     delegate:
                       description: The gateways' own key (`delegate.hex` in the Secret of the institutions' keys). One signature of it covers single payments of several institutions, up to these limits. It starts as the delegate of every institution, and each may revoke it at any time. If unset, institutions can name it later with the governance transaction `delegate-institution`.
                       type: object
@@ -377,7 +401,7 @@ spec:
                         - limits
                       properties:
                         key:
-                          description: Ed25519 public key of the delegate, hexadecimal. If unset, the swarm starts with a development key.
+                          description: Ed25519 or hybrid public key of the delegate, hexadecimal. If unset, the swarm starts with a development key.
                           type: string
                           maxLength: 64
                           x-kubernetes-validations:
@@ -409,7 +433,7 @@ spec:
                                   - rule: self.matches('^[0-9]{1,15}(\\.[0-9]{1,3})?$')
                                     message: Must be a quoted amount in the currency's major unit, such as "25000000.00".
                               day:
-                                description: "Maximum amount that the delegate may sign for one bank in one day of block time, in the currency's major unit. Default: no limit besides the account's."
+                                description: "Maximum amount that the delegate may sign for one bank in one business day, in the currency's major unit. Default: no limit besides the account's."
                                 type: string
                                 maxLength: 19
                                 x-kubernetes-validations:
@@ -418,6 +442,10 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - currency
+                        decides:
+                          description: Let the delegate also sign decisions that accept, reject or cancel pending payments.
+                          type: boolean
+                          default: false
                     governance:
                       description: Who may change money, institutions and governance later.
                       type: object
@@ -431,7 +459,7 @@ spec:
                           minimum: 1
                           maximum: 32
                         keys:
-                          description: Ed25519 public keys that govern money, institutions and these keys themselves. If empty, none of these can ever change. Validators are also governed by the operator's key (`authority.keySecretName`).
+                          description: Ed25519 or hybrid public keys that govern money, institutions and these keys themselves. If empty, none of these can ever change. Validators are also governed by the operator's key (`authority.keySecretName`).
                           type: array
                           default: []
                           maxItems: 32
@@ -483,7 +511,7 @@ spec:
                         - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
                           message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                     owner:
-                      description: Ed25519 public key that signs the site's card, hexadecimal. Keep its private key outside the cluster.
+                      description: Ed25519 or hybrid public key that signs the site's card, hexadecimal. Keep its private key outside the cluster.
                       type: string
                       maxLength: 64
                       x-kubernetes-validations:
@@ -565,6 +593,13 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 10000
+                    aggregators:
+                      description: Number of members that collect each view's votes in a swarm of more than 16. With 0, every vote goes to every member. On a running chain, values outside 2 to 8 need the governance keys.
+                      type: integer
+                      default: 4
+                      format: int32
+                      minimum: 0
+                      maximum: 8
                     suspectBlocks:
                       description: A region is suspected to be down when it is missing from this many finalizations, over at least `suspectAfter`, since one had every region. On a running chain, values outside 4 to 16 need the governance keys.
                       type: integer
@@ -579,6 +614,13 @@ spec:
                       format: int32
                       minimum: 0
                       maximum: 3600000
+                    reputationMargin:
+                      description: With 0, leader reputation is off. Otherwise a leader loses points when its view exceeds the usual duration by half, and by more than this, ms. On a running chain, values outside 0 to 1000 need the governance keys.
+                      type: integer
+                      default: 100
+                      format: int32
+                      minimum: 0
+                      maximum: 60000
                     epochBlocks:
                       description: Maximum number of blocks in one epoch. On a running chain, values outside 1000 to 1000000 need the governance keys.
                       type: integer
@@ -733,7 +775,7 @@ spec:
                       type: integer
                       format: int32
                       minimum: 1
-                      maximum: 33
+                      maximum: 85
                     overrides:
                       description: Settings that differ on these seats.
                       type: object
@@ -1432,6 +1474,429 @@ spec:
                             minimum: 0
                             maximum: 86400
                       x-kubernetes-list-type: atomic
+                exports:
+                  description: Systems that receive every booking exactly once (docs/integration/exports.md). Removing an entry leaves its data.
+                  type: array
+                  default: []
+                  maxItems: 4
+                  items:
+                    type: object
+                    required:
+                      - name
+                    properties:
+                      name:
+                        description: Name of the export in the status and in metrics.
+                        type: string
+                        maxLength: 15
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z][a-z0-9]*$')
+                            message: Must be lower-case letters and digits.
+                      postgres:
+                        description: Writes to the PostgreSQL database of the Secret's `uri`.
+                        type: object
+                        properties:
+                          schema:
+                            description: "Schema for the tables and views. It is created if it does not exist. Default: swarm."
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z_][a-z0-9_]*$')
+                                message: Must be lower-case letters, digits and underscores.
+                          tls:
+                            description: "Whether to use TLS, with a verified certificate and host name. Default: true."
+                            type: boolean
+                      kafka:
+                        description: Writes to a Kafka topic.
+                        type: object
+                        required:
+                          - brokers
+                          - topic
+                        properties:
+                          brokers:
+                            description: Bootstrap brokers, `HOST:PORT`.
+                            type: array
+                            minItems: 1
+                            maxItems: 8
+                            items:
+                              type: string
+                              maxLength: 259
+                              x-kubernetes-validations:
+                                - rule: self.matches('^([A-Za-z0-9.-]+|\\[[0-9a-f:]+\\]):[0-9]{1,5}$')
+                                  message: Must be HOST:PORT.
+                            x-kubernetes-list-type: set
+                          topic:
+                            description: Topic of the bookings. It is also the transactional id, and the prefix of the exporter's own topics.
+                            type: string
+                            maxLength: 200
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[A-Za-z0-9._-]+$')
+                                message: Must be letters, digits, dots, dashes and underscores.
+                          sasl:
+                            description: "SASL mechanism. Default: none."
+                            type: string
+                            enum:
+                              - PLAIN
+                              - SCRAM-SHA-256
+                              - SCRAM-SHA-512
+                          tls:
+                            description: "Whether to use TLS, with a verified certificate and host name. Default: true."
+                            type: boolean
+                      fabric:
+                        description: Submits block ranges to chaincode on a Hyperledger Fabric channel.
+                        type: object
+                        required:
+                          - peer
+                          - channel
+                          - mspId
+                        properties:
+                          peer:
+                            description: Peer that serves Fabric's gateway service, `HOST:PORT`.
+                            type: string
+                            maxLength: 259
+                            x-kubernetes-validations:
+                              - rule: self.matches('^([A-Za-z0-9.-]+|\\[[0-9a-f:]+\\]):[0-9]{1,5}$')
+                                message: Must be HOST:PORT.
+                          channel:
+                            description: The channel.
+                            type: string
+                            maxLength: 249
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z][a-z0-9.-]*$')
+                                message: Must be the name of a channel.
+                          chaincode:
+                            description: "Name under which the channel's members approved the chaincode. Default: validator-swarm."
+                            type: string
+                            maxLength: 128
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[A-Za-z0-9][A-Za-z0-9_-]*$')
+                                message: Must be the name of a chaincode.
+                          mspId:
+                            description: Membership service provider of the exporter's identity.
+                            type: string
+                            maxLength: 128
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[A-Za-z0-9.-]+$')
+                                message: Must be the id of an MSP.
+                          serverName:
+                            description: "Host name in the peer's certificate. Default: its host."
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                          tls:
+                            description: "Whether to use TLS, with a verified certificate and host name. Default: true."
+                            type: boolean
+                      credentialsSecret:
+                        description: "Secret with the sink's credentials. PostgreSQL: `uri`. Kafka with SASL: `username` and `password`. Fabric: `identity.crt` and `identity.key`. Mutual TLS: `tls.crt` and `tls.key`. Secrets of CloudNativePG and Strimzi fit."
+                        type: string
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                            message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                      caSecret:
+                        description: "Secret with the authority of the sink's certificate under `ca.crt`. Default: that key of `credentialsSecret`, otherwise the public authorities."
+                        type: string
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                            message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                      startFromBalances:
+                        description: If true, an empty sink begins with the present balances instead of block 1, and never gets the earlier bookings. It has no effect on other sinks.
+                        type: boolean
+                      restoredChainId:
+                        description: A restored swarm exports only if this is its chain id. Bookings above the restored height are then reversed, and the sink refuses the earlier chain. Never set it in a rehearsal that names a live sink.
+                        type: string
+                        maxLength: 64
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[0-9a-f]{64}$')
+                            message: Must be a chain id.
+                      resources:
+                        description: Resource requests and limits of the exporter.
+                        type: object
+                        properties:
+                          requests:
+                            description: Resources that the scheduler reserves.
+                            type: object
+                            properties:
+                              cpu:
+                                description: CPU cores, such as 500m or 2.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                minimum: 0
+                                maximum: 999999999999999
+                              memory:
+                                description: Memory in bytes, such as 2Gi.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                minimum: 0
+                                maximum: 999999999999999
+                          limits:
+                            description: "Resources that the container may not exceed. Default: no limit."
+                            type: object
+                            properties:
+                              cpu:
+                                description: CPU cores, such as 500m or 2.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                minimum: 0
+                                maximum: 999999999999999
+                              memory:
+                                description: Memory in bytes, such as 2Gi.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                minimum: 0
+                                maximum: 999999999999999
+                      nodeSelector:
+                        description: Labels of the nodes on which these pods may run. If empty, any node.
+                        type: object
+                        maxProperties: 16
+                        additionalProperties:
+                          type: string
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                              message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                      affinity:
+                        description: Kubernetes Affinity of these pods.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      tolerations:
+                        description: Taints that these pods tolerate.
+                        type: array
+                        maxItems: 16
+                        items:
+                          type: object
+                          properties:
+                            key:
+                              description: "Taint key. Default: every key."
+                              type: string
+                              maxLength: 317
+                              x-kubernetes-validations:
+                                - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                  message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                            operator:
+                              description: "How `value` is compared. Default: Equal."
+                              type: string
+                              enum:
+                                - Exists
+                                - Equal
+                            value:
+                              description: Taint value, for Equal.
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                  message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                            effect:
+                              description: "Taint effect. Default: every effect."
+                              type: string
+                              enum:
+                                - NoSchedule
+                                - PreferNoSchedule
+                                - NoExecute
+                            tolerationSeconds:
+                              description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
+                              type: integer
+                              format: int32
+                              minimum: 0
+                              maximum: 86400
+                        x-kubernetes-list-type: atomic
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                nettingAgents:
+                  description: Agents of netting groups that run here (docs/operations/netting.md). Removing an entry leaves its volume.
+                  type: array
+                  default: []
+                  maxItems: 8
+                  items:
+                    type: object
+                    required:
+                      - group
+                      - keySecret
+                    properties:
+                      group:
+                        description: Name of the group on the chain.
+                        type: string
+                        pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                        maxLength: 32
+                      keySecret:
+                        description: Secret with the agent's key under `agent.key`.
+                        type: string
+                        pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                        maxLength: 253
+                      provingKeysClaim:
+                        description: "PersistentVolumeClaim with the keys of the group's ceremony. The operator's image must contain the prover. Default: every member must co-sign each cycle."
+                        type: string
+                        pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                        maxLength: 253
+                      cycleSeconds:
+                        description: "Time from one cycle's settlement to the next cut-off, seconds. Default: 10."
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 86400
+                      coSignSeconds:
+                        description: "Wait for a member's signature before the agent proves the cycle instead, seconds. Default: 10."
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 3600
+                      retentionDays:
+                        description: "How long settled cycles are kept for the auditor and for writers that lost their volume. It should exceed the duplicate window. Default: 35."
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 3660
+                      port:
+                        description: "Port of the agent and its Service. Metrics use 7102. Default: 7103."
+                        type: integer
+                        format: int32
+                        minimum: 1024
+                        maximum: 65535
+                      serviceType:
+                        description: "Type of the Service. A proxy must pass TLS through. Default: ClusterIP."
+                        type: string
+                        enum:
+                          - ClusterIP
+                          - NodePort
+                          - LoadBalancer
+                      serviceAnnotations:
+                        description: Annotations of the Service.
+                        type: object
+                        maxProperties: 32
+                        additionalProperties:
+                          type: string
+                          maxLength: 16384
+                      size:
+                        description: "Size of the agent's volume. It can only grow. Default: 50Gi."
+                        type: string
+                        pattern: ^[1-9][0-9]*[GT]i$
+                        maxLength: 8
+                      storageClassName:
+                        description: "StorageClass of that volume. Default: the cluster's default class."
+                        type: string
+                        pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                        maxLength: 253
+                      resources:
+                        description: Resource requests and limits of the agent and its prover.
+                        type: object
+                        properties:
+                          requests:
+                            description: Resources that the scheduler reserves.
+                            type: object
+                            properties:
+                              cpu:
+                                description: CPU cores, such as 500m or 2.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                minimum: 0
+                                maximum: 999999999999999
+                              memory:
+                                description: Memory in bytes, such as 2Gi.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                minimum: 0
+                                maximum: 999999999999999
+                          limits:
+                            description: "Resources that the container may not exceed. Default: no limit."
+                            type: object
+                            properties:
+                              cpu:
+                                description: CPU cores, such as 500m or 2.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                minimum: 0
+                                maximum: 999999999999999
+                              memory:
+                                description: Memory in bytes, such as 2Gi.
+                                x-kubernetes-int-or-string: true
+                                anyOf:
+                                  - type: integer
+                                  - type: string
+                                pattern: ^([0-9]{1,15}|[0-9]{1,6}(\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$
+                                minimum: 0
+                                maximum: 999999999999999
+                      nodeSelector:
+                        description: Labels of the nodes on which these pods may run. If empty, any node.
+                        type: object
+                        maxProperties: 16
+                        additionalProperties:
+                          type: string
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                              message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                      affinity:
+                        description: Kubernetes Affinity of these pods.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      tolerations:
+                        description: Taints that these pods tolerate.
+                        type: array
+                        maxItems: 16
+                        items:
+                          type: object
+                          properties:
+                            key:
+                              description: "Taint key. Default: every key."
+                              type: string
+                              maxLength: 317
+                              x-kubernetes-validations:
+                                - rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                  message: Must be the key of a label, such as topology.kubernetes.io/zone.
+                            operator:
+                              description: "How `value` is compared. Default: Equal."
+                              type: string
+                              enum:
+                                - Exists
+                                - Equal
+                            value:
+                              description: Taint value, for Equal.
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches('^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$')
+                                  message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores."
+                            effect:
+                              description: "Taint effect. Default: every effect."
+                              type: string
+                              enum:
+                                - NoSchedule
+                                - PreferNoSchedule
+                                - NoExecute
+                            tolerationSeconds:
+                              description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
+                              type: integer
+                              format: int32
+                              minimum: 0
+                              maximum: 86400
+                        x-kubernetes-list-type: atomic
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - group
                 restoreFrom:
                   description: "Checkpoint from which the chain starts; the operator then waits for `swarm join` (docs/operations/checkpoints.md). Default: a new chain."
                   type: object
@@ -1998,7 +2463,7 @@ spec:
                       description: "Addresses that are published on the chain. Default: those of the seats' load balancers."
                       type: array
                       default: []
-                      maxItems: 100
+                      maxItems: 256
                       items:
                         type: object
                         required:
@@ -2058,6 +2523,15 @@ spec:
                       format: int32
                       minimum: 1024
                       maximum: 65535
+                    netting:
+                      description: Makes the first gateway the netting writer of the institutions that are in a netting group. Their payments then depend on that pod.
+                      type: object
+                      properties:
+                        reconciledUntil:
+                          description: "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild, and then detects no duplicates of their payments."
+                          type: string
+                          pattern: ^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$
+                          maxLength: 20
                     service:
                       description: How clients reach the gateways.
                       type: object
@@ -2099,7 +2573,7 @@ spec:
                             - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                               message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
                     institutions:
-                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference or a webhook."
+                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference, screening or a webhook."
                       type: array
                       default: []
                       maxItems: 500
@@ -2129,14 +2603,95 @@ spec:
                               - TxId
                               - EndToEndId
                               - none
-                          webhook:
-                            description: Pushes the institution's feeds, signed with `<BIC>.webhook` from the Secret `<swarm>-institutions`. Needs the objects in manifests/webhooks.yaml.
+                          profile:
+                            description: "Scheme whose forms the institution's reports and deliveries have. Default: plain ISO 20022."
+                            type: string
+                            enum:
+                              - SCTInst
+                              - FedNow
+                              - Fedwire
+                              - T2
+                          signedHeaders:
+                            description: Refuses every document of the institution without a valid signature in its header.
+                            type: object
+                            required:
+                              - form
+                              - certificates
+                            properties:
+                              form:
+                                description: The one form of XML signature that is accepted.
+                                type: string
+                                enum:
+                                  - ExclusiveRSA
+                                  - InclusiveRSA
+                                  - C14N11RSA
+                                  - ExclusiveECDSA
+                                  - ThreeReferencesRSA
+                              certificates:
+                                description: The signers' own certificates, PEM. List the old and the new one during a rotation.
+                                type: array
+                                minItems: 1
+                                maxItems: 4
+                                items:
+                                  type: string
+                                  pattern: ^-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*$
+                                  maxLength: 4096
+                                x-kubernetes-list-type: atomic
+                          screening:
+                            description: Asks the institution's sanctions screening about each payment before it is signed.
                             type: object
                             required:
                               - url
                             properties:
                               url:
-                                description: URL to which each payment and report is posted. The operator's administrator must allow it.
+                                description: URL of the service; plain HTTP only to 127.0.0.1. The operator's administrator must allow it.
+                                type: string
+                                maxLength: 256
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^(https:\\/\\/|http:\\/\\/127\\.0\\.0\\.1:)[^\\s#@]+$')
+                                    message: Must be an https URL without credentials.
+                              secretName:
+                                description: Secret with the gateways' client certificate (`tls.crt`, `tls.key`) and, unless it is public, the service's authority (`ca.crt`). While it is missing, the service counts as out.
+                                type: string
+                                pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                                maxLength: 253
+                              deadlineMs:
+                                description: "How long one request about up to 500 payments may take. Default: 5000."
+                                type: integer
+                                format: int32
+                                minimum: 10
+                                maximum: 30000
+                              onOutage:
+                                description: "Without a valid answer in time, `Refuse` answers the document with 503, and `Hold` keeps its payments for the desk. Default: `Refuse`."
+                                type: string
+                                enum:
+                                  - Refuse
+                                  - Hold
+                              instant:
+                                description: "Screens SCT Inst payments too. Regulation (EU) 2024/886 forbids that for the EU's own sanctions. Default: false."
+                                type: boolean
+                              desk:
+                                description: Subjects (RFC 4514) of the client certificates that may release and reject held payments, one for each officer.
+                                type: array
+                                maxItems: 32
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                x-kubernetes-list-type: atomic
+                          webhook:
+                            description: Pushes the institution's feeds, signed with `<BIC>.webhook` from the Secret `<swarm>-institutions`. Needs the objects in manifests/webhooks.yaml.
+                            type: object
+                            properties:
+                              url:
+                                description: URL to which each settled payment and each report is posted. The operator's administrator must allow it.
+                                type: string
+                                maxLength: 256
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^https?:\\/\\/[^\\s#@]+$')
+                                    message: Must be an http or https URL without credentials.
+                              requestsUrl:
+                                description: URL to which each held instant payment is posted, and which responds with a pacs.002. The operator's administrator must allow it.
                                 type: string
                                 maxLength: 256
                                 x-kubernetes-validations:
@@ -2327,13 +2882,13 @@ spec:
                       type: integer
                       format: int32
                       minimum: 1
-                      maximum: 100
+                      maximum: 256
                     maxSeats:
                       description: Maximum that `replicas` may be set to.
                       type: integer
                       format: int32
                       minimum: 1
-                      maximum: 100
+                      maximum: 256
                 disruption:
                   description: How far the operator may disrupt the validators, and when it replaces a lost identity.
                   type: object
@@ -2443,12 +2998,12 @@ spec:
                   type: object
                   properties:
                     auditorKey:
-                      description: The auditor's public RSA key. The seals of audit trails can only be checked with its private half. Changing the key starts new trails. If unset, the seals prove nothing.
+                      description: The auditor's public HPKE key. The seals of audit trails can only be checked with its private half. Changing the key starts new trails. If unset, the seals prove nothing.
                       type: string
-                      maxLength: 1024
+                      maxLength: 1625
                       x-kubernetes-validations:
-                        - rule: self.matches('^-----BEGIN PUBLIC KEY-----\\nMII[A-Za-z0-9+/]{4}NBgkqhkiG9w0BAQEFAAOC[A-Za-z0-9+/=\\n]+-----END PUBLIC KEY-----\\n?$')
-                          message: "Must be a public RSA key in PEM: swarm audit keys makes one, trail.pub."
+                        - rule: self.matches('^[A-Za-z0-9+/]{811}[A-Za-z0-9+/]{811}==\\n?$')
+                          message: "Must be a public HPKE key in base64: swarm audit keys makes one, trail.pub."
                     gigabytes:
                       description: "Maximum size of the audit trail on each volume, GB. The oldest records are deleted first. 0: no trail is kept."
                       type: integer
@@ -2461,6 +3016,12 @@ spec:
                   type: object
                   default: {}
                   properties:
+                    keyExchange:
+                      description: "Whether banks, webhooks, screening services, sinks and object stores must use a post-quantum hybrid key exchange. Default: PreferHybrid. Validators always require one of each other."
+                      type: string
+                      enum:
+                        - PreferHybrid
+                        - RequireHybrid
                     issuerRef:
                       description: Issuer of cert-manager that issues the certificates.
                       type: object
@@ -2622,6 +3183,9 @@ spec:
                 - rule: "!has(self.checkpoints) || !has(self.checkpoints.destination.s3) || has(self.checkpoints.destination.s3.endpoint) || self.checkpoints.destination.s3.region != ''"
                   message: The store has no address. Set region for AWS, or endpoint for another store.
                   fieldPath: .checkpoints.destination.s3
+                - rule: self.exports.all(e, [has(e.postgres), has(e.kafka), has(e.fabric)].exists_one(set, set) && (has(e.credentialsSecret) || (has(e.kafka) && !has(e.kafka.sasl))))
+                  message: Set exactly one of postgres, kafka and fabric. All but Kafka without SASL need a credentialsSecret.
+                  fieldPath: .exports
                 - rule: "!has(self.archive) || ((has(self.archive.destination.pvc) ? !has(self.archive.destination.s3) : has(self.archive.destination.s3) && has(self.archive.keys)) && (!has(self.archive.destination.s3) || has(self.archive.destination.s3.endpoint) || self.archive.destination.s3.region != '') && (!has(self.archive.keys) || has(self.archive.keys.endpoint) || self.archive.keys.region != '') && self.archive.zones.all(z, (has(z.destination.pvc) ? !has(z.destination.s3) : has(z.destination.s3) && has(z.keys)) && (!has(z.destination.s3) || has(z.destination.s3.endpoint) || z.destination.s3.region != '') && (!has(z.keys) || has(z.keys.endpoint) || z.keys.region != '')))"
                   message: Set either pvc, or s3 together with keys. Each bucket needs a region or an endpoint.
                   fieldPath: .archive
@@ -2843,7 +3407,7 @@ spec:
                   description: All seats that the spec or the chain names.
                   type: array
                   default: []
-                  maxItems: 1224
+                  maxItems: 1024
                   items:
                     type: object
                     required:
@@ -2897,6 +3461,29 @@ spec:
                         format: int64
                         minimum: 0
                         maximum: 9007199254740991
+                      reputation:
+                        description: "The seat's reputation as leader when the epoch began. Unset: a score of 100."
+                        type: object
+                        required:
+                          - score
+                          - reason
+                          - demoted
+                        properties:
+                          score:
+                            description: From 0 to 100. A seat is demoted at 0, and reinstated at 50.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          reason:
+                            description: "Why it last lost points: a late block, or none."
+                            type: string
+                            enum:
+                              - slow
+                              - missed
+                          demoted:
+                            description: Whether it leads fewer views. Its voting power is unchanged.
+                            type: boolean
                       replacedAt:
                         description: When the operator replaces the identity, unless it comes back.
                         type: string
@@ -3005,7 +3592,7 @@ spec:
                     seats:
                       description: Seats whose voting power is at stake.
                       type: array
-                      maxItems: 100
+                      maxItems: 256
                       items:
                         type: string
                         maxLength: 63
@@ -3013,7 +3600,7 @@ spec:
                     identities:
                       description: Identities that are not deleted during the disruption.
                       type: array
-                      maxItems: 200
+                      maxItems: 768
                       items:
                         type: string
                         maxLength: 80
@@ -3065,7 +3652,7 @@ spec:
                     seats:
                       description: Seats that change.
                       type: array
-                      maxItems: 100
+                      maxItems: 256
                       items:
                         type: string
                         maxLength: 63
@@ -3138,7 +3725,7 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     keys:
-                      description: "Ed25519 public keys that govern everything, hexadecimal. Empty: no key can change money or institutions."
+                      description: "Ed25519 or hybrid public keys that govern everything, hexadecimal. Empty: no key can change money or institutions."
                       type: array
                       maxItems: 32
                       items:
@@ -3154,7 +3741,7 @@ spec:
                     holders:
                       description: Holders of voting power, with their keys.
                       type: array
-                      maxItems: 65
+                      maxItems: 257
                       items:
                         type: object
                         required:
@@ -3183,6 +3770,41 @@ spec:
                             maximum: 9007199254740991
                           weight:
                             description: Voting power that it is granted.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          zones:
+                            description: Residency zones whose private data it may hold.
+                            type: array
+                            maxItems: 32
+                            items:
+                              type: string
+                              maxLength: 64
+                            x-kubernetes-list-type: atomic
+                      x-kubernetes-list-type: atomic
+                    seats:
+                      description: The seats to which proposed changes apply.
+                      type: array
+                      maxItems: 256
+                      items:
+                        type: object
+                        required:
+                          - id
+                          - site
+                          - power
+                          - zones
+                        properties:
+                          id:
+                            description: Name of the seat.
+                            type: string
+                            maxLength: 63
+                          site:
+                            description: Name of its holder.
+                            type: string
+                            maxLength: 63
+                          power:
+                            description: Voting power.
                             type: integer
                             format: int64
                             minimum: 0
@@ -3320,7 +3942,7 @@ spec:
                       description: Both identities of every seat, while a green fleet runs.
                       type: array
                       default: []
-                      maxItems: 200
+                      maxItems: 768
                       items:
                         type: object
                         required:
@@ -3499,7 +4121,7 @@ spec:
                     seats:
                       description: Seats that have, or had, the overrides.
                       type: array
-                      maxItems: 33
+                      maxItems: 85
                       items:
                         type: string
                         maxLength: 63
@@ -3621,6 +4243,45 @@ spec:
                       description: The state in a sentence.
                       type: string
                       maxLength: 1024
+                exports:
+                  description: "The exports, as their exporters report them. Unset: the spec has none."
+                  type: array
+                  maxItems: 4
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - state
+                      - message
+                    properties:
+                      name:
+                        description: Name of the export.
+                        type: string
+                        maxLength: 15
+                      state:
+                        description: "Behind: by more than 15 minutes. Stopped: the exporter cannot go on, and retries."
+                        type: string
+                        enum:
+                          - Current
+                          - Behind
+                          - Stopped
+                          - Hibernating
+                          - Unknown
+                      reason:
+                        description: Why it has stopped, such as RangeMissing.
+                        type: string
+                        maxLength: 64
+                      height:
+                        description: Last block in the sink of a stopped export, if known.
+                        type: integer
+                        format: int64
+                        minimum: 1
+                        maximum: 9007199254740991
+                      message:
+                        description: The state in a sentence.
+                        type: string
+                        maxLength: 1024
+                  x-kubernetes-list-type: atomic
                 unreachablePeers:
                   description: "Members that this swarm's validators cannot connect to, by address. Unset: none is reported."
                   type: array
@@ -3707,7 +4368,7 @@ spec:
                       description: Newest identity of every seat.
                       type: array
                       default: []
-                      maxItems: 200
+                      maxItems: 768
                       items:
                         type: object
                         required:
@@ -3741,7 +4402,7 @@ spec:
                       description: Identities that are missing.
                       type: array
                       default: []
-                      maxItems: 200
+                      maxItems: 768
                       items:
                         type: object
                         required:
@@ -3802,7 +4463,7 @@ spec:
                         identities:
                           description: Identities that the transaction named.
                           type: array
-                          maxItems: 200
+                          maxItems: 768
                           items:
                             type: string
                             maxLength: 80
@@ -3842,7 +4503,7 @@ spec:
                         seats:
                           description: Seats that were chosen.
                           type: array
-                          maxItems: 33
+                          maxItems: 85
                           items:
                             type: string
                             maxLength: 63
@@ -4025,7 +4686,7 @@ spec:
                           description: Both identities of every seat.
                           type: array
                           default: []
-                          maxItems: 200
+                          maxItems: 768
                           items:
                             type: object
                             required:
@@ -4058,7 +4719,7 @@ spec:
                         caughtUp:
                           description: Green identities that have caught up with the chain once.
                           type: array
-                          maxItems: 200
+                          maxItems: 768
                           items:
                             type: string
                             maxLength: 80
@@ -4067,7 +4728,7 @@ spec:
                           description: Green identities that are not healthy.
                           type: array
                           default: []
-                          maxItems: 200
+                          maxItems: 768
                           items:
                             type: object
                             required:
@@ -4136,7 +4797,7 @@ spec:
                             moved:
                               description: Seats that green identities hold.
                               type: array
-                              maxItems: 200
+                              maxItems: 768
                               items:
                                 type: string
                                 maxLength: 63
@@ -4311,7 +4972,7 @@ spec:
               message: "This cannot change: the quorum of every signed block depends on it. Set it back, or start a new swarm."
               reason: FieldValueForbidden
               fieldPath: .spec.faultModel
-            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : ''])))"
+            - rule: "!(has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))) || (self.spec.genesis == oldSelf.spec.genesis || (self.spec.genesis.governance == oldSelf.spec.genesis.governance && self.spec.genesis.expiryWindowSeconds == oldSelf.spec.genesis.expiryWindowSeconds && self.spec.genesis.duplicateWindowDays == oldSelf.spec.genesis.duplicateWindowDays && has(self.spec.genesis.delegate) == has(oldSelf.spec.genesis.delegate) && (!has(self.spec.genesis.delegate) || self.spec.genesis.delegate == oldSelf.spec.genesis.delegate) && self.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) == oldSelf.spec.genesis.institutions.map(i, [i.bic, has(i.name) ? i.name : '', has(i.zone) ? i.zone : '', has(i.key) ? i.key : '', has(i.lei) ? i.lei : '', has(i.certificateSubject) ? i.certificateSubject : '', has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : '']) && self.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : '']) == oldSelf.spec.genesis.accounts.map(a, [a.institution, a.currency, has(a.balance) ? a.balance : '0', has(a.debitCap) ? a.debitCap : '0', has(a.paymentLimit) ? a.paymentLimit : '', has(a.dayLimit) ? a.dayLimit : '', has(a.name) ? a.name : '', has(a.iban) ? a.iban : '', has(a.confirmInstant) && a.confirmInstant ? 'on' : '', has(a.queue) && a.queue ? 'on' : ''])))"
               message: "This cannot change: the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction."
               reason: FieldValueForbidden
               fieldPath: .spec.genesis

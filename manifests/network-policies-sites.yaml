@@ -22,6 +22,8 @@ spec:
   policyTypes: [Egress]
   egress:
     - ports: [{ port: 7101, protocol: TCP }]
+    # Netting agents.
+    - ports: [{ port: 7103, protocol: TCP }]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

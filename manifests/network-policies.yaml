@@ -74,6 +74,12 @@ spec:
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } } }]
     - ports: [{ port: 7101, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: archiver } } }]
+    # Port of `nettingAgents[].port`.
+    - ports: [{ port: 7103, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: netting-agent } } }]
+    # Port and namespace of `screening.url`.
+    - ports: [{ port: 8443, protocol: TCP }]
+      to: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: screening } } }]
     - ports: [{ port: 4318, protocol: TCP }]
       to: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]
 ---
@@ -92,6 +98,36 @@ spec:
     # The object store.
     - ports: [{ port: 443, protocol: TCP }]
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: swarm-exporters
+spec:
+  podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: exporter } }
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Status for the operator, and metrics.
+    - ports: [{ port: 7102, protocol: TCP }]
+  egress:
+    - ports: [{ port: 7101, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm } } }]
+    # PostgreSQL, Kafka with TLS, and a Fabric peer. Narrow this to your sinks.
+    - ports: [{ port: 5432, protocol: TCP }, { port: 9093, protocol: TCP }, { port: 7051, protocol: TCP }]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: swarm-netting-agents
+spec:
+  podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: netting-agent } }
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Metrics; members and the auditor.
+    - ports: [{ port: 7102, protocol: TCP }, { port: 7103, protocol: TCP }]
+  egress:
+    - ports: [{ port: 7101, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } } }]
+---
 # For an operator that runs in this namespace as well.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -103,6 +139,8 @@ spec:
   egress:
     - ports: [{ port: 7101, protocol: TCP }, { port: 7102, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: validator } } }]
+    - ports: [{ port: 7102, protocol: TCP }]
+      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: exporter } } }]
     # The API server, at its real port, because policies see the addresses behind Services.
     - ports: [{ port: 443, protocol: TCP }, { port: 6443, protocol: TCP }]
     # Port and namespace of `monitoring.prometheus.url`.

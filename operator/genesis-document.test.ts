@@ -76,7 +76,8 @@ test("matches the spec, with the keys generated on the volumes", () => {
   const limits = ["EUR", "USD"].map((currency) => {
     return { currency, perPaymentLimit: 10_000_000, perDayLimit: 1_000_000_000 };
   });
-  for (const { delegate } of genesis.institutions) expect(delegate).toEqual({ key: ed25519(0xdd), limits });
+  for (const { delegate } of genesis.institutions)
+    expect(delegate).toEqual({ key: ed25519(0xdd), limits, decides: true });
 });
 
 test("a single cluster is a chain with one site", () => {

@@ -1,10 +1,12 @@
 /** Converts a spec's accounts and delegate for a genesis document, and compares the two. */
+
 import { isDeepStrictEqual } from "node:util";
 import { currencyOf } from "../protocol/ledger/currencies.ts";
 import { dayMs } from "../protocol/ledger/duplicate-window.ts";
 import { accountSchema, delegateSchema, type GenesisDocument } from "../protocol/ledger/genesis.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
+import { accountKey } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
 import { delegateKey } from "./objects/names.ts";
 
@@ -32,18 +34,13 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
     original.institutions,
     ({ bic }) => bic,
     (wanted, was) =>
-      (["key", "certificateSubject"] as const).every((field) => (wanted[field] ?? was[field]) === was[field]) &&
+      (["key", "certificateSubject", "lei"] as const).every((field) => (wanted[field] ?? was[field]) === was[field]) &&
       isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
   );
-  const accounts = diffEntries(
-    genesis.accounts,
-    original.accounts,
-    ({ institution, currency }) => `${institution} ${currency}`,
-    (wanted, was) => {
-      const made = convertAccount(wanted);
-      return made.kind === "ok" && isDeepStrictEqual(accountSchema.safeParse(made.account).data, was);
-    },
-  );
+  const accounts = diffEntries(genesis.accounts, original.accounts, accountKey, (wanted, was) => {
+    const made = convertAccount(wanted);
+    return made.kind === "ok" && isDeepStrictEqual(accountSchema.safeParse(made.account).data, was);
+  });
   return [
     ...(faultModel === original.faultModel ? [] : ["faultModel"]),
     ...(restoreFrom === undefined ? [] : ["restoreFrom"]),
@@ -87,7 +84,10 @@ export function delegateOf(
       return invalid(`spec.genesis.delegate has a limit with more digits than ${currency} has.`);
     limits.push({ currency, perPaymentLimit: maxPerPayment, ...(maxPerDay && { perDayLimit: maxPerDay }) });
   }
-  return { kind: "ok", delegate: { key: delegate.key ?? keys.get(delegateKey) ?? "", limits } };
+  return {
+    kind: "ok",
+    delegate: { key: delegate.key ?? keys.get(delegateKey) ?? "", limits, ...(delegate.decides && { decides: true }) },
+  };
 }
 
 /** Whether a chain began with this delegate. A key that the spec leaves out is the one that was made for the swarm. */
@@ -104,7 +104,7 @@ type GenesisAccount = NonNullable<GenesisDocument["accounts"]>[number];
 type ConvertedAccount = { readonly kind: "ok"; readonly account: GenesisAccount } | Invalid;
 
 export function convertAccount(account: Account): ConvertedAccount {
-  const { institution, currency } = account;
+  const { institution, currency, name, iban, confirmInstant, queue } = account;
   const digits = currencyOf(currency)?.digits;
   if (digits === undefined)
     return invalid(`${institution} has an account in ${currency}, which is no ISO 4217 currency.`);
@@ -120,6 +120,10 @@ export function convertAccount(account: Account): ConvertedAccount {
     account: {
       institution,
       currency,
+      ...(name && { name }),
+      ...(iban && { iban }),
+      ...(confirmInstant && { confirmInstant }),
+      ...(queue && { queue }),
       openingBalance: minor(account.balance) ?? "0",
       debitCap: minor(account.debitCap) ?? "0",
       ...(perPaymentLimit === undefined ? {} : { perPaymentLimit }),

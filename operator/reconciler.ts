@@ -10,6 +10,7 @@ import type { Run } from "./kube/controller-runtime.ts";
 import { validatorSwarms } from "./kube/kinds.ts";
 import type { ObjectKey } from "./kube/object-types-and-accessors.ts";
 import type { RunResult } from "./kube/work-queue.ts";
+import { createExportMonitor } from "./observe/export-status.ts";
 import { type ReconcileOptions, reportBlocked } from "./reconcile/context.ts";
 import { executePlan } from "./reconcile/execute.ts";
 import { observeAndPlan } from "./reconcile/observe-and-plan.ts";
@@ -29,6 +30,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
   /** Writer of the current leadership term. */
   let writer: Run["writer"] | undefined;
   const refusals = createRefusals();
+  const monitorExports = createExportMonitor();
   const keys = createOperatorKeys(options.keys);
   const watchTurn = createTurnWatchdog(clock);
 
@@ -42,7 +44,7 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     if (!writes.areSatisfied(key, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
     const now = clock.wall();
     const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
-    const context = { options, run, object, now, writes, refusals, statusWriter, onProblem };
+    const context = { options, run, object, now, writes, refusals, monitorExports, statusWriter, onProblem };
 
     const giveUp = (result: RunResult) => closeTurn(run, object).then(() => result);
     const observed = observeAndPlan(context);

@@ -11,10 +11,12 @@ import {
   verifyProof,
 } from "../protocol/ledger/settlement-proof.ts";
 import { parseAnchor } from "../protocol/ledger/trust-anchor.ts";
+import { verifySealedProof, withoutSeal } from "../protocol/seals/sealed-proof.ts";
 
 /** What a reader of proofs takes from a genesis document or an anchor file. */
 export interface TrustedChain {
-  readonly anchor: TrustAnchor;
+  /** `sealed`: only seals may move it on. */
+  readonly anchor: TrustAnchor & { readonly sealed?: true };
   readonly chainId: string;
   readonly chainName: string;
 }
@@ -46,9 +48,18 @@ export function trustAnchorFile(text: string): TrustedChain | undefined {
   return { anchor: { ...parsed, ...signatureChecks }, chainId: parsed.config.chainId, chainName: parsed.chainName };
 }
 
-/** Checks every link of the proof from its receipt to the anchor, by this machine's clock. `trustingPeriod`: ms. */
-export function verifyOffline(proof: Uint8Array, { anchor }: TrustedChain, trustingPeriod?: number): ProofVerdict {
-  return verifyProof(proof, anchor, { now: Date.now(), trustingPeriod });
+/**
+ * Checks every link of the proof from its receipt to the anchor, by this machine's clock. `trustingPeriod`: ms. Seals
+ * are checked only with `sealed`, and then required.
+ */
+export function verifyOffline(
+  proof: Uint8Array,
+  { anchor }: TrustedChain,
+  trustingPeriod?: number,
+  sealed = false,
+): ProofVerdict {
+  const clock = { now: Date.now(), trustingPeriod };
+  return sealed ? verifySealedProof(proof, anchor, clock) : verifyProof(withoutSeal(proof), anchor, clock);
 }
 
 const bytes = (hex: string) => Buffer.from(hex, "hex");

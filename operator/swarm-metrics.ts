@@ -4,7 +4,7 @@ import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
 import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import type { Metrics } from "./kube/metrics.ts";
-import { isRecord, keyOf, type ObjectKey, type StoredObject } from "./kube/object-types-and-accessors.ts";
+import { isRecord, keyOf, type ObjectKey, type StoredObject, textAt } from "./kube/object-types-and-accessors.ts";
 import type { Validators } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
@@ -14,6 +14,8 @@ const swarmMetricNames = [
   "operator_seat_power",
   "operator_site_power",
   "operator_site_protocol_version",
+  "operator_export_state",
+  "operator_netting_agent",
   "operator_open_proposals",
   "operator_proposal_expiry_timestamp_seconds",
   "operator_swarm_spare_seats",
@@ -46,6 +48,8 @@ export function updateSwarmMetrics(
         isInactive(object) || read.status.conditions.some(({ reason }) => reason === "AwaitingAdmission");
       updateStatusMetrics(metrics, swarm, read.status, inactive);
       if (!inactive) updateSiteMetrics(metrics, swarm, read.status);
+      if (!inactive)
+        for (const group of agentGroupsOf(object)) metrics.set("operator_netting_agent", { swarm, group }, 1);
       if (!inactive) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
     }
     const forked = forkedAt(swarm);
@@ -53,6 +57,11 @@ export function updateSwarmMetrics(
     const written = (objects?.childrenOf(swarmCheckpoints, swarm) ?? []).flatMap(verifiedAt);
     if (written.length > 0) metrics.set("operator_checkpoint_timestamp_seconds", { swarm }, Math.max(...written));
   }
+}
+
+function agentGroupsOf({ spec }: StoredObject): string[] {
+  const agents = isRecord(spec) && spec["nettingAgents"];
+  return Array.isArray(agents) ? agents.map((agent) => textAt(agent, "group")) : [];
 }
 
 /** Whether no member is expected to vote, and no checkpoint to be made. */
@@ -81,6 +90,8 @@ function updateStatusMetrics(
     metrics.set("operator_rollout_stage", { swarm, stage: rollout.stage }, 1);
     metrics.set("operator_rollout_updated_power", { swarm }, rollout.updatedPower);
   }
+  for (const { name, state } of status.exports ?? [])
+    metrics.set("operator_export_state", { swarm, export: name, state }, 1);
   if (canary) metrics.set("operator_canary_stage", { swarm, stage: canary.stage }, 1);
   if (lock)
     metrics.set(

@@ -48,7 +48,7 @@ imagePolicy:
   repositories: []
 # Restricts what else people who may edit a swarm can choose; `*` allows everything. Swarms keep what they already have.
 editorPolicy:
-  # Origins that a URL outside `spec.monitoring` may name, such as `https://s3.bank.example`: webhooks, object stores other than AWS, and receivers of traces that need a Secret. They receive personal data and balances.
+  # Origins that a URL outside `spec.monitoring` may name, such as `https://s3.bank.example`: webhooks, object stores other than AWS, and receivers of traces that need a Secret. Also `HOST:PORT` of Kafka brokers and Fabric peers. They receive personal data and balances.
   endpoints: []
   # Origins that `spec.monitoring` may name: Prometheus, and receivers of traces.
   monitoringEndpoints:

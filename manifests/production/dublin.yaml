@@ -128,6 +128,8 @@ spec:
     # Each bank can change or revoke its limits later (docs/operations/governance.md#bundle-single-payments).
     delegate:
       key: "fbc391998ee6cf6b1bdbc890f2d11be8c12ff06945b1297112401a7d8365f219"
+      # It also signs the banks' answers to instant payments, and their cancellations.
+      decides: true
       limits:
         - { currency: EUR, payment: "100000.00", day: "1000000000.00" }
         - { currency: USD, payment: "100000.00", day: "1000000000.00" }

@@ -1,5 +1,6 @@
 /** `status.governance`, and the annotation by which users hand signed transactions to the operator. */
 import { z } from "zod";
+import { maxMembers } from "../../protocol/ledger/seat-limits.ts";
 
 const count = (description: string) => z.int().min(0).meta({ description });
 const text = (length: number, description: string) => z.string().max(length).meta({ description });
@@ -16,6 +17,13 @@ const holder = z.strictObject({
   operator: text(64, "Public key of its operator.").optional(),
   power: count("Voting power that it holds."),
   weight: count("Voting power that it is granted."),
+  zones: keys("Residency zones whose private data it may hold."),
+});
+
+const seat = z.strictObject({
+  id: text(63, "Name of the seat."),
+  site: text(63, "Name of its holder."),
+  power: count("Voting power."),
   zones: keys("Residency zones whose private data it may hold."),
 });
 
@@ -39,10 +47,15 @@ const transaction = z.strictObject({
 export const governance = z.strictObject({
   threshold: count("Number of approvals that a proposal needs."),
   keys: keys(
-    "Ed25519 public keys that govern everything, hexadecimal. Empty: no key can change money or institutions.",
+    "Ed25519 or hybrid public keys that govern everything, hexadecimal. Empty: no key can change money or institutions.",
   ),
   faultModel: z.enum(["Byzantine", "Crash"]).optional().meta({ description: "The chain's fault model." }),
-  holders: z.array(holder).max(65).optional().meta({ description: "Holders of voting power, with their keys." }),
+  holders: z
+    .array(holder)
+    .max(maxMembers + 1)
+    .optional()
+    .meta({ description: "Holders of voting power, with their keys." }),
+  seats: z.array(seat).max(maxMembers).optional().meta({ description: "The seats to which proposed changes apply." }),
   proposals: z.array(proposal).max(maxListedProposals).optional().meta({ description: "Open proposals." }),
   transactions: z
     .array(transaction)

@@ -2,10 +2,12 @@
  * `status` of a ValidatorSwarm. Nothing in it changes every second; tools ask the validators themselves for heights.
  */
 import { z } from "zod";
+import { maxIdentities, maxMembers } from "../../protocol/ledger/seat-limits.ts";
 import { parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
 import { governance } from "./governance-status.ts";
-import { metric } from "./spec/rollout.ts";
+import { maxExports } from "./spec/exports.ts";
+import { maxCanarySeats, metric } from "./spec/rollout.ts";
 import { anyText, listMap } from "./spec/schema-field-builders.ts";
 
 const count = () => z.int().min(0);
@@ -20,6 +22,22 @@ const entries = <Entry extends z.ZodObject>(entry: Entry, keys: readonly string[
   listMap(entry, keys, maxItems).default([]);
 
 export const maxUnreachablePeers = 32;
+
+export const exportStatuses = z
+  .array(
+    z.strictObject({
+      name: anyText(15).meta({ description: "Name of the export." }),
+      state: z.enum(["Current", "Behind", "Stopped", "Hibernating", "Unknown"]).meta({
+        description: "Behind: by more than 15 minutes. Stopped: the exporter cannot go on, and retries.",
+      }),
+      reason: anyText(64).optional().meta({ description: "Why it has stopped, such as RangeMissing." }),
+      height: z.int().min(1).optional().meta({ description: "Last block in the sink of a stopped export, if known." }),
+      message: anyText(1_024).meta({ description: "The state in a sentence." }),
+    }),
+  )
+  .max(maxExports)
+  .optional()
+  .meta({ description: "The exports, as their exporters report them. Unset: the spec has none." });
 
 export const unreachablePeers = z
   .array(
@@ -59,6 +77,14 @@ const seat = z.strictObject({
     .meta({ description: "Whether a quorum of validators reports that the seat votes." }),
   identity: anyText(80).meta({ description: "Name of the seat's pod and volume; empty when there is none." }),
   generation: count().meta({ description: "Number of key pairs that the seat has had; 0 when there was none." }),
+  reputation: z
+    .strictObject({
+      score: count().meta({ description: "From 0 to 100. A seat is demoted at 0, and reinstated at 50." }),
+      reason: z.enum(["slow", "missed"]).meta({ description: "Why it last lost points: a late block, or none." }),
+      demoted: z.boolean().meta({ description: "Whether it leads fewer views. Its voting power is unchanged." }),
+    })
+    .optional()
+    .meta({ description: "The seat's reputation as leader when the epoch began. Unset: a score of 100." }),
   replacedAt: time().optional().meta({ description: "When the operator replaces the identity, unless it comes back." }),
 });
 
@@ -82,10 +108,10 @@ const disruptionLock = z.strictObject({
   purpose: z.enum(["restart", "membership", "parameters"]).meta({
     description: "Why the disruption lock is held.",
   }),
-  seats: z.array(name()).max(100).meta({ description: "Seats whose voting power is at stake." }),
+  seats: z.array(name()).max(maxMembers).meta({ description: "Seats whose voting power is at stake." }),
   identities: z
     .array(anyText(80))
-    .max(200)
+    .max(maxIdentities)
     .meta({ description: "Identities that are not deleted during the disruption." }),
   power: count().meta({ description: "Voting power that is taken down in addition to what is unavailable already." }),
   podUid: anyText(63).optional().meta({ description: "Pod that is replaced, for `restart`." }),
@@ -96,7 +122,7 @@ const membershipChange = z.strictObject({
   id: anyText(253).meta({ description: "Identifies the transaction." }),
   kind: transactionKind().meta({ description: "Kind of the governance transaction." }),
   epoch: count().meta({ description: "Epoch in which the transaction is valid." }),
-  seats: z.array(name()).max(100).meta({ description: "Seats that change." }),
+  seats: z.array(name()).max(maxMembers).meta({ description: "Seats that change." }),
   powerMoved: count().meta({ description: "Voting power that changes hands, at most F: max(added, removed)." }),
   submittedAt: time().optional().meta({ description: "When the transaction was last sent to a validator." }),
 });
@@ -150,7 +176,7 @@ const rollout = z.strictObject({
       holder: z.enum(["blue", "green"]).meta({ description: "Which of the two holds the seat." }),
     }),
     ["seat"],
-    200,
+    maxIdentities,
   ).meta({ description: "Both identities of every seat, while a green fleet runs." }),
   updatedSeats: count().meta({ description: "Number of seats that run the new revision." }),
   updatedPower: count().meta({ description: "Voting power of these seats." }),
@@ -178,7 +204,7 @@ const canary = z.strictObject({
   stage: z
     .enum(["Waiting", "Starting", "Watching", "Promoted", "Aborted", "Inconclusive"])
     .meta({ description: "Stage of the trial. Inconclusive ends it in the same way as Aborted." }),
-  seats: z.array(name()).max(33).meta({ description: "Seats that have, or had, the overrides." }),
+  seats: z.array(name()).max(maxCanarySeats).meta({ description: "Seats that have, or had, the overrides." }),
   revision: anyText(80).meta({ description: "Revision of these seats' pods." }),
   since: time().optional().meta({ description: "When all of these seats voted with the overrides." }),
   until: time().optional().meta({ description: "When the verdict is due." }),
@@ -213,7 +239,7 @@ const tallies = () =>
 const trial = z.strictObject({
   trial: anyText(64).meta({ description: "Identifies the trial." }),
   terms: anyText(64).meta({ description: "Identifies the criteria by which the trial is evaluated." }),
-  seats: z.array(name()).max(33).meta({ description: "Seats that were chosen." }),
+  seats: z.array(name()).max(maxCanarySeats).meta({ description: "Seats that were chosen." }),
   chosenAt: time().meta({ description: "When the seats were chosen, or could start again." }),
   since: time().optional().meta({ description: "When all of these seats voted with the overrides." }),
   idleSince: time().optional().meta({ description: "When the trial was interrupted." }),
@@ -258,11 +284,11 @@ const greenRollout = z.strictObject({
       }),
     }),
     ["seat"],
-    200,
+    maxIdentities,
   ).meta({ description: "Both identities of every seat." }),
   caughtUp: z
     .array(anyText(80))
-    .max(200)
+    .max(maxIdentities)
     .meta({ description: "Green identities that have caught up with the chain once." }),
   unhealthy: entries(
     z.strictObject({
@@ -272,7 +298,7 @@ const greenRollout = z.strictObject({
       height: count().optional().meta({ description: "Height at which the identity has stood since then, blocks." }),
     }),
     ["identity"],
-    200,
+    maxIdentities,
   ).meta({ description: "Green identities that are not healthy." }),
   approved: z.boolean().meta({ description: "Whether the promotion may begin." }),
   before: anyText(80).meta({ description: "Last rollout command issued with `swarm` before the rollout began." }),
@@ -285,7 +311,7 @@ const greenRollout = z.strictObject({
     .meta({ description: "What every green identity had proven before promotion." }),
   step: z
     .strictObject({
-      moved: z.array(name()).max(200).meta({ description: "Seats that green identities hold." }),
+      moved: z.array(name()).max(maxIdentities).meta({ description: "Seats that green identities hold." }),
       since: time().meta({ description: "When all of these seats voted." }),
       countedUntil: count().meta({ description: "End of the newest window that is counted, ms since the Unix epoch." }),
       tallies: tallies(),
@@ -336,7 +362,7 @@ const operatorState = z.strictObject({
       }),
     }),
     ["seat"],
-    200,
+    maxIdentities,
   ).meta({ description: "Newest identity of every seat." }),
   lost: entries(
     z.strictObject({
@@ -345,14 +371,17 @@ const operatorState = z.strictObject({
       reason: lossReason().meta({ description: "What is wrong with the identity." }),
     }),
     ["identity"],
-    200,
+    maxIdentities,
   ).meta({ description: "Identities that are missing." }),
   epoch: count().meta({ description: "Newest epoch that was proven by a certificate." }),
   refused: z
     .strictObject({
       id: anyText(253).meta({ description: "Identifies the transaction." }),
       epoch: count().meta({ description: "Epoch in which the transaction was valid." }),
-      identities: z.array(anyText(80)).max(200).meta({ description: "Identities that the transaction named." }),
+      identities: z
+        .array(anyText(80))
+        .max(maxIdentities)
+        .meta({ description: "Identities that the transaction named." }),
       reason: anyText(1_024).meta({ description: "Reason that the chain gave." }),
       at: time().meta({ description: "When the chain refused the transaction." }),
       generation: count().meta({ description: "Generation of the spec at that time." }),
@@ -388,8 +417,10 @@ export const status = z.strictObject({
   chainId: digest().default("").meta({ description: "ID of the swarm's chain, hexadecimal; empty before genesis." }),
   epoch: count().default(0).meta({ description: "Epoch of the current validator set." }),
   power: power.optional().meta({ description: "Voting power. Unset before genesis." }),
-  seats: entries(seat, ["name"], 1_224).meta({ description: "All seats that the spec or the chain names." }),
-  sites: z.array(site).max(256).optional().meta({ description: "Sites of the chain. Unset before genesis." }),
+  seats: entries(seat, ["name"], maxMembers + maxIdentities).meta({
+    description: "All seats that the spec or the chain names.",
+  }),
+  sites: z.array(site).max(maxMembers).optional().meta({ description: "Sites of the chain. Unset before genesis." }),
   requiredRegions: z
     .array(
       z.strictObject({
@@ -408,7 +439,7 @@ export const status = z.strictObject({
   governance: governance.optional().meta({ description: "Who governs the chain. Unset until a quorum has proven it." }),
   turn: z
     .strictObject({
-      sites: z.array(name()).max(256).meta({ description: "Sites whose turn it is." }),
+      sites: z.array(name()).max(maxMembers).meta({ description: "Sites whose turn it is." }),
       nextAt: time().meta({ description: "When this site's open or next turn begins." }),
     })
     .optional()
@@ -424,6 +455,7 @@ export const status = z.strictObject({
     })
     .optional()
     .meta({ description: "The archive, as validators see it. Unset: the spec has none." }),
+  exports: exportStatuses,
   unreachablePeers,
   lastCheckpoint: checkpoint
     .optional()

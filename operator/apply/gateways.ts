@@ -3,7 +3,7 @@
  * reconcile.
  */
 
-import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
+import { configMaps, deployments, pods, services, statefulSets } from "../kube/kinds.ts";
 import {
   arrayAt,
   isRecord,
@@ -17,6 +17,7 @@ import {
 import type { WriteResult } from "../kube/writer.ts";
 import { type GatewayInput, gatewayObjects, gatewayPods, ungranted } from "../objects/gateway.ts";
 import { greenGatewayName } from "../objects/names.ts";
+import { writerServiceName } from "../objects/netting-writer.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
@@ -47,6 +48,15 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     if (result.kind === "failed") return result;
     // A conflicting edit of one object does not block updates to the others.
     if (result.kind === "refused") refused = result;
+  }
+  const writerService = objects.get(
+    services,
+    objectKey(swarm.metadata.namespace, writerServiceName(swarm.metadata.name)),
+  );
+  const isOwn = writerService?.metadata.ownerReferences?.some(({ uid }) => uid === swarm.metadata.uid);
+  if (!spec.gateway.netting && writerService && isOwn && writerService.metadata.deletionTimestamp === undefined) {
+    const removed = await removeObject(context, services, writerService);
+    if (removed.kind !== "ensured") return removed;
   }
   // The green gateway goes when its rollout is over: the result is in the status.
   const found = objects.get(deployments, objectKey(swarm.metadata.namespace, greenGatewayName(swarm.metadata.name)));

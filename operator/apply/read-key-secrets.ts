@@ -1,6 +1,7 @@
 /** Reads keys: the operator's own, and institutions' public keys that a spec leaves out. */
 
-import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { hybridSigner } from "../../lib/keys/hybrid.ts";
+import { parseReference } from "../../lib/keys/key-reference-parser.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { secrets } from "../kube/kinds.ts";
@@ -29,12 +30,12 @@ export interface Keys {
 
 const deadlineMs = 10_000;
 
-/** Parses an ed25519 seed of 64 hexadecimal digits, as Secrets hold it; undefined when the text is not one. */
+/** Parses a key file with one or two seeds, as Secrets hold it; undefined when the text is not one. */
 export function readSeed(text: string): OperatorKey | undefined {
-  const trimmed = text.trim();
-  if (!/^[0-9a-f]{64}$/.test(trimmed)) return undefined;
-  const seed = Buffer.from(trimmed, "hex");
-  return { seed, publicKey: Buffer.from(ed25519Signer(seed).publicKey).toString("hex") };
+  const read = parseReference(text);
+  if (read.kind !== "ok" || read.reference.kind !== "seed") return undefined;
+  const { seed, secondSeed } = read.reference;
+  return { seed, secondSeed, publicKey: Buffer.from(hybridSigner(seed, secondSeed).publicKey).toString("hex") };
 }
 
 /**

@@ -68,6 +68,7 @@ test("requests all certificates, including the operator's, from the spec's issue
   expect(requested.map((each) => [each.secretName, each.commonName, each.subject?.organizations, each.usages])).toEqual(
     [
       ["quickstart-archive-tls", "quickstart-archive", [namespace], usages],
+      ["quickstart-checkpoint-tls", "quickstart-checkpoint", [namespace], ["digital signature", "client auth"]],
       [own, "validator-swarm-operator", undefined, ["digital signature", "client auth"]],
       ["quickstart-tls", "quickstart", [namespace], usages],
     ],
@@ -81,7 +82,7 @@ test("requests all certificates, including the operator's, from the spec's issue
   expect(certificates.credentials(keyOf(swarm))).toEqual(files);
   expect(certificates.credentials("bank/another")).toEqual({});
   // Existing Certificates are not written again, and the operator creates no authority of its own.
-  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(["get", "get", "get", "get"]);
+  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(5).fill("get"));
   expect(fixture.server.objects.list("/v1/secrets", namespace).map((each) => textAt(each["metadata"], "name"))).toEqual(
     [own],
   );

@@ -120,18 +120,16 @@ test("the certificate authenticates a swarm's pods to the operator, and has no o
   expect(certificate.ca).toBe(false);
 });
 
-test("a swarm with checkpoints has a certificate for reading them, whose name validators compare with", async () => {
+test("every swarm has a certificate for reading checkpoints, whose name validators compare with", async () => {
   const certificates = operator();
-  const checkpoints = { destination: {}, retention: 1, maxAgeSeconds: 300, verifyByRestore: true };
-  const asking = { ...spec, checkpoints: { ...checkpoints, nodeSelector: {}, tolerations: [] } };
-  expect(await certificates.ensure(swarm, asking, writer())).toEqual({ kind: "ensured" });
+  expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
   const { "tls.crt": text = "" } = await secret(checkpointTlsSecret(swarm.metadata.name));
   // `validator/rpc/authorization.ts` reads subjects in this order, the most specific part first.
   const subject = new X509Certificate(text).subject.split("\n").reverse().join(",");
   expect(subject).toBe(checkpointSubject(swarm.metadata.name, namespace));
   // It has no DNS names, which must not make the next check reissue it.
   now += 11 * 60_000;
-  expect(await certificates.ensure(swarm, asking, writer())).toEqual({ kind: "ensured" });
+  expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
   expect((await secret(checkpointTlsSecret(swarm.metadata.name)))["tls.crt"]).toBe(text);
 });
 

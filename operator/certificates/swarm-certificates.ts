@@ -27,6 +27,8 @@ import { archiverCertificates } from "../objects/archiver.ts";
 import {
   checkpointSubject,
   checkpointTlsSecret,
+  exportSubject,
+  exportTlsSecret,
   gatewayName,
   operatorApp,
   operatorSubject,
@@ -143,10 +145,12 @@ function desiredCertificates(name: string, namespace: string, spec: ValidatorSwa
   const names = [`*.${peersService(name)}.${namespace}.svc`, gatewayName(name), gateway, `${gateway}.svc`];
   return [
     { secret: tlsSecret(name), subject: swarmSubject(name, namespace), names },
-    ...(spec.checkpoints || spec.restoreFrom
-      ? [{ secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] }]
-      : []),
+    // A SwarmCheckpoint can be created at any time, also without `spec.checkpoints`.
+    { secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] },
     ...archiverCertificates(name, namespace, spec),
+    ...(spec.exports.length + spec.nettingAgents.length > 0
+      ? [{ secret: exportTlsSecret(name), subject: exportSubject(name, namespace), names: [] }]
+      : []),
   ];
 }
 

@@ -52,7 +52,7 @@ test("a validator accepts its configuration: TLS for callers, and peers dialled 
     gateways: ["CN=quickstart,O=bank"],
     backups: ["CN=quickstart-checkpoint,O=bank"],
     archivers: ["CN=quickstart-archive,O=bank"],
-    readers: [],
+    readers: ["CN=quickstart-export,O=bank"],
   });
 });
 
@@ -157,6 +157,24 @@ test("a gateway is configured with the seats' powers where they differ", () => {
   expect(powers([4, 4, 4, 4])).toEqual([undefined, undefined, undefined, undefined]);
   // The chain has taken the power of a seat that was proven faulty.
   expect(powers([4, 4, 4, 0])).toEqual([4, 4, 4]);
+});
+
+test("gateways get a screening hook with its Secret, and start without that Secret", () => {
+  const screening = {
+    url: "https://screening.example",
+    secretName: "client",
+    onOutage: "Hold" as const,
+    desk: ["CN=a"],
+  };
+  const { config, template } = gatewaysOf({
+    ...spec,
+    gateway: { ...spec.gateway, institutions: [{ bic: "QSWADEFFXXX", screening }] },
+  });
+  const parsed = parseGatewayConfig(config);
+  const hook = parsed.kind === "ok" ? parsed.config.institutions[0]?.screening : undefined;
+  expect(hook).toMatchObject({ onOutage: "Hold", instant: false, desk: ["CN=a"] });
+  expect(JSON.stringify(template)).toContain(`"mountPath":"/${hook?.secretFolder}"`);
+  expect(JSON.stringify(template)).toContain('"secretName":"client","optional":true');
 });
 
 test("only gateways with webhooks get a token, and never that of an account that the spec names", () => {

@@ -20,6 +20,10 @@ export function clusterPlatform(image: string, operatorNamespace: string): Platf
     tlsSecret,
     trustsCallers: false,
     portsOf: (_, p2p) => ({ p2p, ...ports }),
+    writerAddress: (service, namespace) => ({
+      port: ports.rpc,
+      url: `https://${service}.${namespace}.svc:${ports.rpc}`,
+    }),
     gatewayPorts: (_, { port = gatewayPort, grpcPort = gatewayGrpcPort }) => ({
       clients: port,
       grpc: grpcPort,
@@ -31,6 +35,7 @@ export function clusterPlatform(image: string, operatorNamespace: string): Platf
       healthPort: ports.metrics,
       url: `https://${identity}.${archiveName(swarm)}.${namespace}.svc:${ports.rpc}`,
     }),
+    metricsPort: () => ports.metrics,
     rpcUrl: (target) => `https://${hostOf(target)}:${ports.rpc}`,
   };
 }

@@ -74,7 +74,11 @@ export const swarmPermissions: readonly Permission[] = [
     why: "To store configurations, the genesis document, the disruption lock and previous revisions of the spec.",
   },
   { kind: services, verbs: applied, why: "To let members and clients find validators." },
-  { kind: deployments, verbs: applied, why: "To run archivers, and a gateway of a release that is being proven." },
+  {
+    kind: deployments,
+    verbs: applied,
+    why: "To run archivers, exporters, netting agents, and a gateway of a release that is being proven.",
+  },
   { kind: statefulSets, verbs: applied, why: "To run gateways, each with a volume of its own." },
   { kind: networkPolicies, verbs: applied, why: "To limit who can connect to validators." },
   {

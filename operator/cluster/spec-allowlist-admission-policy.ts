@@ -84,6 +84,12 @@ const allowlistRules: readonly AllowlistRule[] = [
       "[spec.?monitoring.?tracing.?headersSecretName.hasValue() ? spec.monitoring.tracing.?endpoint.orValue('') : '']",
     why: "it would receive the headers in a Secret",
   },
+  { ...urlRule(".exports[].fabric.peer"), allows: "it == one" },
+  {
+    ...urlRule(".exports[].kafka.brokers"),
+    chosen: "spec.?exports.orValue([]).map(it, it.?kafka.?brokers.orValue([]).join(',')).join(',').split(',')",
+    allows: "it == one",
+  },
   {
     list: "clusterIssuers",
     value: "editorPolicy.clusterIssuers",

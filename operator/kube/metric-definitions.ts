@@ -120,6 +120,18 @@ export const metricTable = {
     unit: "",
     help: "Newest protocol version that each site has published as known.",
   },
+  operator_export_state: {
+    type: "gauge",
+    labels: { swarm: "open", export: "open", state: ["Current", "Behind", "Stopped", "Hibernating", "Unknown"] },
+    unit: "",
+    help: "1 for the state of each export in `status.exports`.",
+  },
+  operator_netting_agent: {
+    type: "gauge",
+    labels: { swarm: "open", group: "open" },
+    unit: "",
+    help: "1 for each netting agent that should be running.",
+  },
   operator_open_proposals: {
     type: "gauge",
     labels: { swarm: "open" },

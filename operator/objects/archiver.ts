@@ -7,20 +7,21 @@ import type { Kind, KubeObject, StoredObject } from "../kube/object-types-and-ac
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { buildStoreVolume, destinationConfig } from "./checkpoint-job-pod.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { mountPath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import { configMount, mountPath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import {
   archiveName,
   archiverLabel,
   archiveSubject,
   archiveTlsSecret,
   configAnnotation,
+  exportSubject,
   operatorSubject,
   swarmLabels,
   swarmSubject,
 } from "./names.ts";
 import { archiverNetworkPolicy } from "./network-policy.ts";
 import type { Platform } from "./platform-interface.ts";
-import { allocatorEnv, nodeSelectorOf } from "./pod.ts";
+import { allocatorEnv, keyExchangeEnv, nodeSelectorOf } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
 import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
 
@@ -29,15 +30,19 @@ type ArchiveSpec = NonNullable<ValidatorSwarmSpec["archive"]>;
 /** An archiver with its stores. `name`: its residency zone; "" for the main one. */
 type Instance = ArchiveSpec["zones"][number];
 
-export interface ArchiverInput {
+/** What archivers and exporters need to follow the chain. */
+export interface FollowerInput {
   readonly swarm: StoredObject;
   readonly spec: ValidatorSwarmSpec;
-  readonly archive: ArchiveSpec;
   /** Texts of the genesis document and of the published anchor. */
   readonly genesis: string;
   readonly anchor: string;
   /** Names of all identities. Former members are included, because their audit trails are filed before they go. */
   readonly identities: readonly string[];
+}
+
+interface ArchiverInput extends FollowerInput {
+  readonly archive: ArchiveSpec;
   readonly directory?: SiteDirectory | undefined;
 }
 
@@ -135,7 +140,7 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
   const roles = {
     operators: [operatorSubject],
     gateways: [swarmSubject(name, namespace)],
-    readers: spec.security.readers,
+    readers: [exportSubject(name, namespace), ...spec.security.readers],
   };
   return {
     zone: instance.name,
@@ -209,10 +214,7 @@ function buildDeployment(input: ArchiverInput, instance: Instance, platform: Pla
   const labels = { ...swarmLabels(name, "archiver"), [archiverLabel]: hostnameOf(instance) };
   const startup = startupConfig(input, instance, platform);
   const mounts = [
-    {
-      volumes: [{ name: "config", configMap: { name: own } }],
-      volumeMounts: [{ name: "config", mountPath: mountPath("config"), readOnly: true }],
-    },
+    configMount(own),
     ...(instance.destination.pvc
       ? [
           {
@@ -238,7 +240,7 @@ function buildDeployment(input: ArchiverInput, instance: Instance, platform: Pla
       { name: "rpc", containerPort: startup.listen.port },
       { name: "health", containerPort: startup.healthPort },
     ],
-    env: allocatorEnv,
+    env: [...allocatorEnv, ...keyExchangeEnv(spec)],
     readinessProbe: {
       httpGet: { path: "/readyz", port: "health" },
       periodSeconds: 5,

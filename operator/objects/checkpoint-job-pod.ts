@@ -22,7 +22,7 @@ import { ownedMetadata, unownedMetadata } from "./metadata.ts";
 import { type Mount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import { type Component, checkpointTlsSecret, swarmLabels } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
-import { isOnLostNode, mainContainerStatus } from "./pod.ts";
+import { isOnLostNode, keyExchangeEnv, mainContainerStatus } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
 
 /** Exactly one of the two. */
@@ -158,6 +158,7 @@ function buildPod(input: RunInput, platform: Platform): KubeObject {
           command: ["node", "/app/checkpoint.mjs"],
           args: [command, "--config", `${mountPath("config")}/config.json`],
           workingDir,
+          env: keyExchangeEnv(spec),
           resources: podResources(spec).validator,
           terminationMessagePath: `${mountPath("data")}/result`,
           terminationMessagePolicy: "FallbackToLogsOnError",

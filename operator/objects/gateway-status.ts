@@ -71,7 +71,7 @@ function whyStuck(set: StoredObject | undefined, scaled = 1): string {
 }
 
 /** The kubelet's or scheduler's message about the first pod that is not ready. */
-function whyNotReady(pods: readonly StoredObject[]): string {
+export function whyNotReady(pods: readonly StoredObject[]): string {
   const pod = pods.find((each) => !isReady(each));
   const container = pod && mainContainerStatus(pod);
   const state = isRecord(container) && isRecord(container["state"]) ? container["state"]["waiting"] : undefined;

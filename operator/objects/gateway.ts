@@ -13,7 +13,16 @@ import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { archiveEndpoints, archiverHosts } from "./archiver.ts";
 import { gatewayZones, servedInstitutions, zoneAffinity } from "./gateway-placement.ts";
 import { ownedMetadata } from "./metadata.ts";
-import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import {
+  mountPath,
+  relativePath,
+  type SecretMount,
+  screeningMount,
+  screeningMountOf,
+  secretMount,
+  tlsFilesOf,
+  workingDir,
+} from "./mounts.ts";
 import {
   configAnnotation,
   delegateKey,
@@ -26,8 +35,9 @@ import {
   webhooksName,
   withAnnotationNames,
 } from "./names.ts";
+import { podNameEnv, writerConfig, writerService } from "./netting-writer.ts";
 import type { Platform } from "./platform-interface.ts";
-import { mallocEnv, tracingEnv } from "./pod.ts";
+import { keyExchangeEnv, mallocEnv, tracingEnv } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
 import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
 
@@ -81,6 +91,9 @@ export function gatewayObjects(input: GatewayInput, platform: Platform): readonl
   return [
     { kind: configMaps, object: buildConfigMap(input, platform) },
     { kind: services, object: buildService(input, platform) },
+    ...(input.spec.gateway.netting
+      ? [{ kind: services, object: writerService(input.swarm, input.spec, platform) }]
+      : []),
     { kind: podDisruptionBudgets, object: buildDisruptionBudget(input) },
     { kind: statefulSets, object: buildStatefulSet(input, platform) },
     ...(green ? [{ kind: deployments, object: buildGreenDeployment(input, green, platform) }] : []),
@@ -144,16 +157,26 @@ function configOf(input: GatewayInput, { ports, component }: Role, platform: Pla
     ...validatorsOf(input, platform),
     archives: archiveEndpoints(swarm, spec, platform),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
-    institutions: institutions.map(({ bic, zone, secondReference, webhook }) => ({
+    institutions: institutions.map(({ bic, zone, secondReference, profile, signedHeaders, webhook, screening }) => ({
       bic,
       keyFile: `${relativePath("keys")}/${bic}.hex`,
       ...(zone === undefined ? {} : { zone }),
       ...(secondReference && { secondReference }),
-      ...(sends && webhook && { webhook: { url: webhook.url, secretFile: `${relativePath("keys")}/${bic}.webhook` } }),
+      ...(profile && { profile }),
+      ...(signedHeaders && { signedHeaders }),
+      ...(screening && {
+        screening: {
+          ...screening,
+          secretName: undefined,
+          secretFolder: screening.secretName && relativePath(screeningMountOf(bic)),
+        },
+      }),
+      ...(sends && webhook && { webhook: { ...webhook, secretFile: `${relativePath("keys")}/${bic}.webhook` } }),
     })),
     // The file may appear later. Its key signs only for institutions that have named it on the chain.
     delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex`,
     dataDir: relativePath("data"),
+    ...(spec.gateway.netting && { netting: writerConfig(swarm, spec, platform) }),
     metrics: { host: platform.bindAddress, port: ports.metrics },
     allowInsecureInstitutionHeader: platform.trustsCallers,
     zones: gatewayZones(input.serving.spec),
@@ -305,6 +328,19 @@ const workloadMetadata = ({ swarm }: GatewayInput, { revision }: GatewayRelease,
 
 const sampler = { name: "OTEL_TRACES_SAMPLER", value: "parentbased_traceidratio" };
 
+/** `secret`: that of the swarm's own certificate, if it has one. */
+function certificateMounts({ gateway }: ValidatorSwarmSpec, secret: string | undefined): readonly SecretMount[] {
+  const own = secret === undefined ? undefined : gateway.tls;
+  return [
+    secretMount("tls", secret),
+    secretMount("server-tls", own?.secretName),
+    secretMount("client-ca", own?.clientCaSecretName),
+    ...gateway.institutions.flatMap(({ bic, screening }) =>
+      screening?.secretName ? screeningMount(bic, screening.secretName) : [],
+    ),
+  ];
+}
+
 /** The template of gateways' pods, without the volume `data`. */
 function podTemplate(
   { swarm, directory }: GatewayInput,
@@ -314,14 +350,8 @@ function podTemplate(
 ) {
   const { name } = swarm.metadata;
   const labels = swarmLabels(name, component);
-  const secret = platform.tlsSecret(name);
-  const own = secret === undefined ? undefined : spec.gateway.tls;
   const traced = tracingEnv(spec);
-  const tls = [
-    secretMount("tls", secret),
-    secretMount("server-tls", own?.secretName),
-    secretMount("client-ca", own?.clientCaSecretName),
-  ];
+  const tls = certificateMounts(spec, platform.tlsSecret(name));
   return {
     metadata: { labels, ...restartAnnotations(spec, ungranted({ swarm, spec, directory })) },
     spec: {
@@ -346,7 +376,12 @@ function podTemplate(
           args: ["--config", `${mountPath("config")}/${file}`],
           workingDir,
           // Gateways decide which traces are sampled; validators follow.
-          env: [...mallocEnv, ...(traced.length === 0 ? [] : [...traced, sampler])],
+          env: [
+            ...mallocEnv,
+            ...(spec.gateway.netting ? [podNameEnv] : []),
+            ...keyExchangeEnv(spec),
+            ...(traced.length === 0 ? [] : [...traced, sampler]),
+          ],
           ports: [
             { name: "clients", containerPort: ports.clients },
             { name: "metrics", containerPort: ports.metrics },
@@ -376,9 +411,8 @@ function podTemplate(
 
 /** Gateways read these settings only at their start, so a change has to change the pod template. */
 function restartAnnotations(spec: ValidatorSwarmSpec, leftOut: readonly string[]) {
-  const settings = spec.gateway.institutions.map(({ bic, zone, secondReference, webhook }) =>
-    [bic, zone, secondReference, webhook?.url].join(" "),
-  );
+  const settings = spec.gateway.institutions.map((each) => JSON.stringify(each));
   settings.push(...archiverHosts(spec), ...leftOut);
+  if (spec.gateway.netting) settings.push(JSON.stringify(spec.gateway.netting));
   return settings.length === 0 ? {} : { annotations: { [institutionsAnnotation]: digestOf(settings.sort()) } };
 }

@@ -2,7 +2,7 @@
 
 /**
  * Volumes by purpose: data, configuration file, private keys, the pod's certificate, a gateway's certificate for
- * clients and their authority, checkpoints, and a store's credentials.
+ * clients and their authority, checkpoints, and the credentials of a sink or a store.
  */
 export type Mount =
   | "data"
@@ -11,7 +11,11 @@ export type Mount =
   | "tls"
   | "server-tls"
   | "client-ca"
+  | `screening-${string}`
   | "checkpoints"
+  | "sink"
+  | "agent-key"
+  | "proving-keys"
   | "store-keys"
   | "key-store-keys"
   | "trail-store-keys";
@@ -40,10 +44,33 @@ const filesOf = {
   tls: ["ca.crt", "tls.crt", "tls.key"],
   "server-tls": ["tls.crt", "tls.key"],
   "client-ca": ["ca.crt"],
+  "agent-key": ["agent.key"],
   "store-keys": ["accessKeyId", "secretAccessKey"],
   "key-store-keys": ["accessKeyId", "secretAccessKey"],
   "trail-store-keys": ["accessKeyId", "secretAccessKey"],
 } as const satisfies Partial<Record<Mount, readonly string[]>>;
+
+/** Volume and mount of the ConfigMap with a pod's configuration. */
+export const configMount = (name: string) => ({
+  volumes: [{ name: "config", configMap: { name } }],
+  volumeMounts: [{ name: "config", mountPath: mountPath("config"), readOnly: true }],
+});
+
+export interface SecretMount {
+  readonly volumes: readonly { name: Mount; secret: { secretName: string } }[];
+  readonly volumeMounts: readonly { name: Mount; mountPath: string }[];
+}
+
+export const screeningMountOf = (bic: string): Mount => `screening-${bic}`.toLowerCase() as Mount;
+
+/** The Secret is optional, so that one bank's mistake does not keep the others' gateways from starting. */
+export function screeningMount(bic: string, secretName: string) {
+  const name = screeningMountOf(bic);
+  return {
+    volumes: [{ name, secret: { secretName, optional: true, items: filesOf.tls.map((key) => ({ key, path: key })) } }],
+    volumeMounts: [{ name, mountPath: mountPath(name), readOnly: true }],
+  };
+}
 
 /** Volume and mount of a Secret in a pod's spec; both empty without a Secret. */
 export function secretMount(mount: keyof typeof filesOf, secretName: string | undefined) {

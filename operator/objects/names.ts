@@ -121,7 +121,14 @@ export const gatewaysLabel = qualified("gateways");
 export const managedSelector = `${managedByLabel}=${operatorName}`;
 
 /** Component of a swarm. A `green-gateway` belongs to a release that is being proven, and no Service selects it. */
-export type Component = "validator" | "gateway" | "green-gateway" | "checkpoint" | "archiver";
+export type Component =
+  | "validator"
+  | "gateway"
+  | "green-gateway"
+  | "checkpoint"
+  | "archiver"
+  | "exporter"
+  | "netting-agent";
 
 /** Labels of every object of a swarm. */
 export const swarmLabels = (swarm: string, component: Component): Readonly<Record<string, string>> => ({
@@ -159,7 +166,7 @@ export function identityOf({ metadata }: StoredObject): IdentityLabels | undefin
 }
 
 /** Suffixes that turn a swarm's name into that of one of its Services or certificates. */
-const suffixes = ["-peers", "-gateway", "-checkpoint", "-archive", "-operator"];
+const suffixes = ["-peers", "-gateway", "-checkpoint", "-archive", "-export", "-operator"];
 /** Names of other swarms whose objects would have the same names as those of this one. */
 export const collidingNames = (swarm: string): readonly string[] =>
   suffixes.flatMap((end) => [`${swarm}${end}`, ...(swarm.endsWith(end) ? [swarm.slice(0, -end.length)] : [])]);
@@ -207,3 +214,13 @@ export const archiveTlsSecret = (swarm: string, zone = "") =>
   `${swarm}-archive${zone && `-${zone.toLowerCase()}-zone`}-tls`;
 export const archiveSubject = (swarm: string, namespace: string, zone = "") =>
   `CN=${swarm}-archive${zone && `,OU=zone-${zone}`},O=${namespace}`;
+
+/** An export's Deployment and ConfigMap. */
+export const exporterName = (swarm: string, name: string) => `${swarm}-export-${name}`;
+/** On exporters' pods: the export's name. */
+export const exportLabel = qualified("export");
+/** On netting agents' objects: the group's name. */
+export const nettingGroupLabel = qualified("netting-group");
+/** Secret with the certificate of exporters and netting agents, which may read block ranges but no personal data. */
+export const exportTlsSecret = (swarm: string) => `${swarm}-export-tls`;
+export const exportSubject = (swarm: string, namespace: string) => `CN=${swarm}-export,O=${namespace}`;

@@ -30,6 +30,8 @@ export function networkPolicyObject(
   const callers = [
     ...gatewaysOf(name),
     podsOf(swarmLabels(name, "archiver")),
+    podsOf(swarmLabels(name, "exporter")),
+    podsOf(swarmLabels(name, "netting-agent")),
     podsOf(swarmLabels(name, "checkpoint")),
     {
       ...namespaceWith({ "kubernetes.io/metadata.name": operatorNamespace }),
@@ -63,12 +65,17 @@ function gatewaysOf(swarm: string) {
   ];
 }
 
-/** Builds the NetworkPolicy of a swarm's archivers, which admits gateways. */
+/** Builds the NetworkPolicy of a swarm's archivers, which admits gateways and exporters. */
 export function archiverNetworkPolicy(swarm: StoredObject, { security }: ValidatorSwarmSpec): KubeObject {
   const { name } = swarm.metadata;
   const archivers = swarmLabels(name, "archiver");
   const ingress = security.networkPolicy
-    ? [{ ports: [{ port: "rpc", protocol: "TCP" }], from: gatewaysOf(name) }]
+    ? [
+        {
+          ports: [{ port: "rpc", protocol: "TCP" }],
+          from: [...gatewaysOf(name), podsOf(swarmLabels(name, "exporter"))],
+        },
+      ]
     : [{}];
   return buildManifest("NetworkPolicy", {
     metadata: ownedMetadata(swarm, archiveName(name), archivers),

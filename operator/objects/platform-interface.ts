@@ -33,6 +33,10 @@ export interface Platform {
     readonly healthPort: number;
     readonly url: string;
   };
+  /** Metrics port of an exporter or a netting agent, by the name of its Deployment. */
+  readonly metricsPort: (deployment: string) => number;
+  /** Port and URL of the gateways' netting writer, by the name of its Service. */
+  readonly writerAddress: (service: string, namespace: string) => { readonly port: number; readonly url: string };
   /** Ports of a gateway by the name of its Deployment; `asked` has the ports in the spec, if any. */
   readonly gatewayPorts: (
     gateway: string,
@@ -45,7 +49,7 @@ export interface Platform {
   readonly tlsSecret: (swarm: string) => string | undefined;
   /** Namespace by which NetworkPolicies recognise the operator's pods; absent on the devnet. */
   readonly operatorNamespace?: string;
-  /** Default auditor key for swarms that name none: a public RSA key in PEM. Devnet only. */
+  /** Default auditor key for swarms that name none: a public HPKE key in base64. Devnet only. */
   readonly auditorKey?: string | undefined;
   /** Path of the kubeconfig that pods use instead of a ServiceAccount. Devnet only. */
   readonly kubeconfig?: string | undefined;

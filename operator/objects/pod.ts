@@ -1,6 +1,7 @@
 /** Builds the pod of an identity, and reads it for the planner. */
 
 import type { V1PodSpec, V1PreferredSchedulingTerm } from "@kubernetes/client-node";
+import { keyExchangeVariable } from "../../lib/net/key-exchange.ts";
 import { podResources } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import {
@@ -42,6 +43,8 @@ export const mallocEnv = [
   { name: "MALLOC_TRIM_THRESHOLD_", value: "16777216" },
 ];
 export const allocatorEnv = [...mallocEnv, { name: "NODE_OPTIONS", value: "--max-semi-space-size=8" }];
+export const keyExchangeEnv = ({ tls }: ValidatorSwarmSpec) =>
+  tls.keyExchange === undefined ? [] : [{ name: keyExchangeVariable, value: tls.keyExchange }];
 /** Label that identifies a region's nodes when the spec names no other. */
 const nodeRegionLabel = "topology.kubernetes.io/region";
 
@@ -117,7 +120,7 @@ export function podObject(
           command: ["node", "/app/validator.mjs"],
           args: ["--config", `${mountPath("config")}/config.json`],
           workingDir,
-          env: dedupeEnv([...allocatorEnv, ...tracingEnv(spec), ...podTemplate.env]),
+          env: dedupeEnv([...allocatorEnv, ...keyExchangeEnv(spec), ...tracingEnv(spec), ...podTemplate.env]),
           ports: [
             { name: "p2p", containerPort: ports.p2p },
             { name: "rpc", containerPort: ports.rpc },
@@ -246,7 +249,14 @@ export const isReady = ({ status }: StoredObject): boolean =>
  * Names of the operator's own containers. A service mesh or another admission webhook may add containers, even before
  * them.
  */
-const ownContainers: ReadonlySet<string> = new Set(["validator", "gateway", "checkpoint", "archiver"]);
+const ownContainers: ReadonlySet<string> = new Set([
+  "validator",
+  "gateway",
+  "checkpoint",
+  "archiver",
+  "exporter",
+  "netting",
+]);
 const ownOf = (containers: readonly unknown[]) => containers.find((each) => ownContainers.has(textAt(each, "name")));
 
 /** Status of the pod's own container. */

@@ -17,7 +17,9 @@ import { specOfRevision } from "../plan/revision.ts";
 import { foundAlone } from "../sites/found.ts";
 import { archiverObjects } from "./archiver.ts";
 import { runObjects } from "./checkpoint-job-pod.ts";
+import { exporterObjects } from "./exporter.ts";
 import { gatewayObjects } from "./gateway.ts";
+import { nettingAgentObjects } from "./netting-agent.ts";
 import { networkPolicyObject } from "./network-policy.ts";
 import { podObject } from "./pod.ts";
 import { seatEndpoints } from "./seat-endpoints.ts";
@@ -97,6 +99,8 @@ function effects(of: ValidatorSwarmSpec): string {
     volumeObject(swarm, of, identity),
     of.archive &&
       archiverObjects({ swarm, spec: of, archive: of.archive, genesis: "", anchor: "", identities: [] }, platform),
+    exporterObjects({ swarm, spec: of, genesis: "", anchor: "", identities: [] }, platform),
+    nettingAgentObjects({ swarm, spec: of, identities: [] }, platform),
     [policyOf(of), of.checkpoints?.retention, runObjects(run, platform)],
   ]);
 }

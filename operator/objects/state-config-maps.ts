@@ -7,6 +7,7 @@ import { z } from "zod";
 import { tryParseJson } from "../../lib/json.ts";
 import { initialChainState } from "../../protocol/ledger/chain-state.ts";
 import { parseGenesis } from "../../protocol/ledger/genesis.ts";
+import { maxIdentities, maxMembers } from "../../protocol/ledger/seat-limits.ts";
 import { siteProfileSchema } from "../../protocol/ledger/site.ts";
 import { parseStored } from "../api/common.ts";
 import { type Explanation, explanationData, explanationName } from "../api/plan-explanation-config-map.ts";
@@ -22,10 +23,10 @@ import { unownedMetadata } from "./metadata.ts";
 import { anchorName, auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
 
 const text = () => z.string().max(1_024);
-const names = () => z.array(text()).max(1_100).readonly();
+const names = () => z.array(text()).max(maxIdentities).readonly();
 const count = () => z.int().min(0);
 const keys = { blsKey: z.string().length(96), peerKey: z.string().length(64) };
-const allKeys = z.strictObject({ ...keys, proofOfPossession: z.string().length(192) });
+const allKeys = z.strictObject({ ...keys, proofOfPossession: z.string().min(192).max(258) });
 const values = () => z.record(text(), z.union([z.number(), z.string()]));
 
 const body = z.discriminatedUnion("kind", [
@@ -42,7 +43,7 @@ const body = z.discriminatedUnion("kind", [
           proofOfPossession: allKeys.shape.proofOfPossession.optional(),
         }),
       )
-      .max(1_024),
+      .max(maxMembers),
     requiredRegions: z.record(text(), count()),
   }),
   z.strictObject({
@@ -54,7 +55,7 @@ const body = z.discriminatedUnion("kind", [
   }),
   z.strictObject({
     kind: z.literal("change-learners"),
-    admit: z.array(z.strictObject({ seat: text(), learner: text(), peerKey: keys.peerKey })).max(1_024),
+    admit: z.array(z.strictObject({ seat: text(), learner: text(), peerKey: keys.peerKey })).max(maxMembers),
     dismiss: names(),
   }),
   z.strictObject({ kind: z.literal("set-parameters"), parameters: values() }),

@@ -1,4 +1,3 @@
-import { generateKeyPairSync } from "node:crypto";
 import { expect, test } from "vitest";
 import { parseConfig } from "../../validator/config.ts";
 import { gateway } from "../api/spec/exposure-gateway-monitoring.ts";
@@ -15,8 +14,10 @@ const platform: Platform = {
   bindAddress: "127.0.0.1",
   portsOf: () => ({ p2p: 1, rpc: 2, metrics: 3 }),
   peerAddress: () => "/ip4/127.0.0.1/tcp/1",
+  metricsPort: () => 0,
   archiverAddress: () => ({ port: 0, healthPort: 0, url: "" }),
   rpcUrl: () => "",
+  writerAddress: () => ({ port: 7, url: "" }),
   gatewayPorts: () => ({ clients: 4, grpc: 6, metrics: 5 }),
   tlsSecret: () => undefined,
   trustsCallers: true,
@@ -42,11 +43,7 @@ test("as many gateways as a spec can ask for may watch a validator, though all h
 });
 
 test("audit trails use the swarm's auditor key, or the devnet's if it names none", () => {
-  const keyOf = () => {
-    const { publicKey } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
-    return publicKey.export({ type: "spki", format: "pem" }).toString();
-  };
-  const [own, devnetKey] = [keyOf(), keyOf()];
+  const [own, devnetKey] = [1, 2].map((fill) => Buffer.alloc(1_216, fill).toString("base64"));
   const devnet = { ...platform, auditorKey: devnetKey };
   expect(configOf({}).audit.auditorKey).toBeUndefined();
   expect(configOf({}, devnet).audit.auditorKey).toBe(devnetKey);

@@ -18,6 +18,7 @@ import {
   archiveSubject,
   checkpointSubject,
   configAnnotation,
+  exportSubject,
   identityLabels,
   operatorSubject,
   regionAnnotation,
@@ -138,6 +139,6 @@ function rpcTls(swarm: string, namespace: string, { security }: ValidatorSwarmSp
     gateways: [swarmSubject(swarm, namespace)],
     backups: [checkpointSubject(swarm, namespace)],
     archivers: [archiveSubject(swarm, namespace)],
-    readers: security.readers,
+    readers: [exportSubject(swarm, namespace), ...security.readers],
   };
 }

@@ -1,4 +1,6 @@
 /** The volume of an identity. Its keys are created on it, and their public halves recorded in its annotations. */
+
+import { memberSchema } from "../../protocol/ledger/genesis.ts";
 import { volumeSizes } from "../api/capacity.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -55,6 +57,8 @@ function recordedKeys(annotations: Readonly<Record<string, string>>): PublicKeys
   };
   const blsKey = read(keyAnnotations.blsKey, 48);
   const peerKey = read(keyAnnotations.peerKey, 32);
-  const proofOfPossession = read(keyAnnotations.proofOfPossession, 96);
+  const proofOfPossession = memberSchema.shape.proofOfPossession.safeParse(
+    annotations[keyAnnotations.proofOfPossession],
+  ).data;
   return blsKey && peerKey && proofOfPossession ? { blsKey, peerKey, proofOfPossession } : undefined;
 }

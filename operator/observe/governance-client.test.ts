@@ -2,6 +2,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { hybridSigner } from "../../lib/keys/hybrid.ts";
 import type { SeatIndex } from "../../protocol/consensus/types.ts";
 import { epoch, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { Genesis, GenesisDocument } from "../../protocol/ledger/genesis.ts";
@@ -154,7 +155,7 @@ describe("transaction contents", () => {
     expect(dismiss("free")).toMatchObject({ kind: "not-possible" });
   });
 
-  test("remaining members keep their proof of possession, and a new member supplies its own", () => {
+  test("unchanged members are not named, and a new member supplies its proof of possession", () => {
     const known = chain();
     const stays = known.newest.set.members.map(({ id, power, region, blsKey, peerKey }) => {
       return { id, power, region, zones: [], keys: { blsKey, peerKey }, proofOfPossession: undefined };
@@ -167,7 +168,7 @@ describe("transaction contents", () => {
     });
     const { action } = read(known, sign(known, transactionOf(body(keys.proofOfPossession))));
     if (action.kind !== "set-seats") throw new Error(action.kind);
-    expect(action.members.map((member) => member.proofOfPossession)).toEqual([1, 2, 3, 4, 55].map((i) => hexOf(i, 96)));
+    expect(action.members.map((member) => member.proofOfPossession)).toEqual([hexOf(55, 96)]);
     expect(action.requiredRegions).toEqual({ "region-0": 1 });
     expect(sign(known, transactionOf(body(undefined)))).toMatchObject({ kind: "not-possible" });
   });
@@ -201,7 +202,10 @@ function createClient(lightClient: () => LightClient | undefined, failures = 0, 
     },
   };
   const seed = new Uint8Array(32).fill(operator);
-  const governor = createGovernanceClient("seat", seed, collector, { ...systemClock, monotonic: () => now });
+  const governor = createGovernanceClient("seat", hybridSigner(seed), collector, {
+    ...systemClock,
+    monotonic: () => now,
+  });
   const advance = (ms: number) => {
     now += ms;
   };

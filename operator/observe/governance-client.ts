@@ -2,14 +2,16 @@
  * Turns the planner's request into a signed governance transaction and submits it to validators. The set and the
  * sites come only from certified state.
  */
-import { sha256 } from "@noble/hashes/sha2.js";
-import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+
+import type { Ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { isStaleTransaction } from "../../protocol/ledger/governance-authorization.ts";
 import {
   type ActionDocument,
   buildSiteTransaction,
   type Signer,
+  transactionHash,
 } from "../../protocol/ledger/governance-transaction.ts";
+import { diffSeats, seatDocuments } from "../../protocol/ledger/seat-changes.ts";
 import { type Site, siteOfSeat, soleSite } from "../../protocol/ledger/site.ts";
 import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
@@ -63,14 +65,12 @@ export interface GovernanceClient {
 
 const refuse = <Kind extends SigningFailure["kind"]>(kind: Kind, message: string) => ({ kind, message }) as const;
 
-/** `seed` is the 32-byte seed of the operator's ed25519 key. */
 export function createGovernanceClient(
   site: string,
-  seed: Uint8Array,
+  signer: Ed25519Signer,
   collector: Pick<ReportCollector, "lightClient" | "refresh" | "submitGovernance" | "follow">,
   clock: Clock = systemClock,
 ): GovernanceClient {
-  const signer = ed25519Signer(seed);
   const publicKey = Buffer.from(signer.publicKey).toString("hex");
   const operator = { site, key: publicKey, sign: signer.sign };
   /** All submitted or possible encodings of one transaction, newest last. */
@@ -192,10 +192,10 @@ function signUnder(
   const action = actionOf(body, set, sites, site);
   if (action.kind === "not-possible") return action;
   const { bytes } = buildSiteTransaction(known.chainId, epoch, action, { ...operator, role: "operator" });
-  return { kind: "signed", id, bytes, hash: sha256(bytes) };
+  return { kind: "signed", id, bytes, hash: transactionHash(bytes) };
 }
 
-/** Builds the chain's action. The planner describes the whole next set, of which the site signs its own seats. */
+/** Builds the chain's action. The planner describes the whole next set, of which the site signs the changes to its own seats. */
 function actionOf(
   body: TransactionBody,
   set: TrustedSet["set"],
@@ -210,7 +210,8 @@ function actionOf(
       const unproven = members.find(({ proofOfPossession }) => proofOfPossession === "");
       if (unproven) return refuse("not-possible", `${unproven.id} brings a new key without a proof of possession.`);
       const requiredRegions = soleSite(sites, set) && { ...body.requiredRegions };
-      return { kind: "set-seats", site: site.name, members, requiredRegions };
+      const held = seatDocuments(set).filter((seat) => seat.site === site.name);
+      return { kind: "set-seats", site: site.name, ...diffSeats(held, members), requiredRegions };
     }
     case "rotate-seat": {
       const { seat, currentKey, keys, keepAs } = body;

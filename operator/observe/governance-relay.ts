@@ -2,12 +2,12 @@
  * Relays user-signed governance transactions from the swarm's annotation to validators, repeatedly until each has an
  * outcome. The operator adds nothing to them, so write access to the annotation is useless without the keys.
  */
-import { sha256 } from "@noble/hashes/sha2.js";
+
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { checkAuthorization, isStaleTransaction } from "../../protocol/ledger/governance-authorization.ts";
 import { findDecision, findOpen, isDue, newApprovals } from "../../protocol/ledger/governance-proposals.ts";
-import { isProposal, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { isProposal, parseTransaction, transactionHash } from "../../protocol/ledger/governance-transaction.ts";
 import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { Clock } from "../kube/clock.ts";
@@ -109,7 +109,7 @@ function proposalOf(transaction: Uint8Array) {
 /** Returns the hash whose receipt answers the transaction. A proposal may be decided by one with other signatures. */
 function receiptOf(transaction: Uint8Array, known: LightClient | undefined): string {
   const decision = findDecision(known?.governance()?.governance ?? {}, proposalOf(transaction)?.id ?? "");
-  return decision?.transaction ?? bytesToHex(sha256(transaction));
+  return decision?.transaction ?? bytesToHex(transactionHash(transaction));
 }
 
 /** Evaluates the transaction from certified state only. */
@@ -133,6 +133,6 @@ function evaluateTransaction(transaction: Uint8Array, known: LightClient | undef
       return statusOf("Recorded", `${findOpen(governance, id)?.approvals.length} of ${governance.threshold} approvals`);
   } else if (receipt) return statusOf(receipt.outcome === "granted" ? "Granted" : "Refused", receipt.reason);
   else if (isStaleTransaction(transaction, now)) return statusOf("Superseded", supersededMessage);
-  const fault = checkAuthorization(now, known.chainId, parsed.value, verifyEd25519);
+  const fault = checkAuthorization(now, known.chainId, parsed.value, verifySignature);
   return fault === "" ? statusOf("Pending") : statusOf("Refused", `The chain refuses the transaction: ${fault}.`);
 }

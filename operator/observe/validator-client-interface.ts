@@ -21,6 +21,8 @@ export interface ValidatorTarget extends SampleTarget {
 export interface OperatorKey {
   /** 32 bytes. */
   readonly seed: Uint8Array;
+  /** Seed of its ML-DSA-65 key, if it has one. */
+  readonly secondSeed?: Uint8Array | undefined;
   /** Hexadecimal. */
   readonly publicKey: string;
 }

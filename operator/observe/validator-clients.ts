@@ -3,6 +3,7 @@
  * swarm when it is first seen.
  */
 
+import { hybridSigner } from "../../lib/keys/hybrid.ts";
 import type { Submission } from "../api/governance-status.ts";
 import { createForkWatch, type ForkWatch } from "../fork/periodic-fork-check.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
@@ -77,7 +78,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
       site: nameOf(swarm),
       onChange: () => onChange(swarm),
     });
-    const governor = createGovernanceClient(nameOf(swarm), key.seed, collector, clock);
+    const governor = createGovernanceClient(nameOf(swarm), hybridSigner(key.seed, key.secondSeed), collector, clock);
     const sampler = createSampler(clock, () => onChange(swarm));
     const forks = createForkWatch(clock);
     const followed = { key: key.publicKey, collector, governor, sampler, forks, provided: new Map<string, number>() };

@@ -165,14 +165,9 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
     chainId: "",
     epoch: status.epoch,
     ...(snapshot.genesis ? { power: { total, available, fault, faultBudgetLeft: power.budgetLeft } } : {}),
-    seats: seats.map(({ seat, region, power: held, role, voting, identity, generation, replacedAt, runBy }) => ({
+    seats: seats.map(({ seat, replacedAt, runBy, ...rest }) => ({
       name: seat,
-      region,
-      power: held,
-      role,
-      voting,
-      identity,
-      generation,
+      ...rest,
       ...(replacedAt === undefined ? {} : { replacedAt }),
       ...(runBy === undefined ? {} : { runBy }),
     })),

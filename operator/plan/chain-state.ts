@@ -83,7 +83,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   // When more than F power hears a member, at least one correct member does. In the crash model no member lies, and one
   // is enough.
   const threshold = faultModel === "Crash" ? 0 : fault;
-  const liveness = (member: SetMember) => livenessOf(member, reporters);
+  const liveness = tallyLiveness(reporters);
   // A member that is a quorum alone has too few others to hear it.
   const isHeard = (member: SetMember) =>
     liveness(member).by > threshold || (member.power >= quorum && reporting >= quorum);
@@ -161,6 +161,7 @@ function externalReporters(
   { pods, remote }: Snapshot,
   now: number,
 ): readonly Reporter[] {
+  if (members.every(({ managed }) => managed)) return [];
   const ready = new Set(pods.filter((pod) => pod.ready).map(({ uid }) => uid));
   const isLive = ({ blockTime = 0 }: Report) => now - blockTime <= maxBlockAgeMs;
   const following = fresh.filter((report) => report.epoch === epoch && isLive(report));
@@ -175,21 +176,30 @@ function externalReporters(
     const [liveMembers, perhaps] = [signers.map(({ id }) => id), members.map(({ id }) => id)];
     return signers.map((member) => ({ member, liveMembers, perhaps }));
   }
-  const perhaps = observers.flatMap(({ liveMembers }) => liveMembers);
-  const liveMembers = perhaps.filter((id) => observers.every((each) => each.liveMembers.includes(id)));
+  const heard = observers.map(({ liveMembers }) => new Set(liveMembers));
+  const perhaps = [...new Set(observers.flatMap(({ liveMembers }) => liveMembers))];
+  const liveMembers = perhaps.filter((id) => heard.every((each) => each.has(id)));
   return members
     .filter(({ managed, id }) => !managed && liveMembers.includes(id))
     .map((member) => ({ member, liveMembers, perhaps }));
 }
 
-/** Power of the other members that hear this member's votes, and of those that certainly do not. */
-function livenessOf(member: SetMember, all: readonly Reporter[]): { readonly by: number; readonly notBy: number } {
-  const others = all.filter((each) => each.member !== member);
-  const reportedBy = (some: readonly Reporter[]) => powerOf(some.map((each) => each.member));
-  return {
-    by: reportedBy(others.filter(({ liveMembers }) => liveMembers.includes(member.id))),
-    notBy: reportedBy(others.filter(({ perhaps }) => !perhaps.includes(member.id))),
+/** Returns a function of a member: the power of the others that hear its votes, and of those that certainly do not. */
+function tallyLiveness(all: readonly Reporter[]) {
+  const tally = (listOf: (reporter: Reporter) => readonly string[]) => {
+    const powers = new Map<string, number>();
+    for (const reporter of all)
+      for (const id of new Set(listOf(reporter)))
+        if (id !== reporter.member.id) powers.set(id, (powers.get(id) ?? 0) + reporter.member.power);
+    return powers;
   };
+  const [heard, perhaps] = [tally((each) => each.liveMembers), tally((each) => each.perhaps)];
+  const reporters = new Set(all.map(({ member }) => member));
+  const reporting = powerOf([...reporters]);
+  return (member: SetMember) => ({
+    by: heard.get(member.id) ?? 0,
+    notBy: reporting - (reporters.has(member) ? member.power : 0) - (perhaps.get(member.id) ?? 0),
+  });
 }
 
 /**
@@ -237,7 +247,7 @@ export function isNodeReachable(pod: Pod, { nodes }: Snapshot): boolean {
  */
 function isForked(views: readonly { readonly current: ValidatorSet }[]): boolean {
   const seen = new Map<number, string>();
-  return views.some(({ current }) => {
+  return [...new Set(views.map(({ current }) => current))].some((current) => {
     const shape = current.members.map((member) => `${member.id} ${member.power} ${member.blsKey}`).join();
     const other = seen.get(current.epoch);
     seen.set(current.epoch, other ?? shape);

@@ -35,8 +35,8 @@ export function planConvictions(facts: Facts): readonly Decision[] {
 }
 
 /**
- * The convicted members of the next change. Those without power go together, because the chain accepts no set that
- * names one. The others go one at a time, because their power counts as moved.
+ * The convicted members of the next change. Those without power go together, because their power does not count as
+ * moved. The others go one at a time.
  */
 function nextToReplace({ seats }: Facts, chain: Chain): readonly SetMember[] {
   const convicted = convictedIn(chain).filter(({ managed }) => managed);

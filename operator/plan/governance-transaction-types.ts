@@ -4,7 +4,7 @@
  */
 import type { SiteProfile } from "../../protocol/ledger/site.ts";
 
-/** The public half of an identity, in lower-case hexadecimal: 48, 32 and 96 bytes. */
+/** The public half of an identity, in lower-case hexadecimal: 48, 32 and, with the seal key, 129 bytes. */
 export interface PublicKeys {
   readonly blsKey: string;
   readonly peerKey: string;

@@ -2,6 +2,8 @@
  * Requests to the chain to admit and dismiss learners and to change parameters; each is one transaction under the
  * disruption lock.
  */
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { blueName } from "./blue-green/rollout-state.ts";
 import type { Chain } from "./chain-state.ts";
 import { type Facts, type Identity, isConvicted, isKept } from "./derived-facts.ts";
@@ -16,6 +18,17 @@ export const maxLearnerLag = 64;
 const refusalBackoffMs = 600_000;
 /** The same among several sites, where another site's change or absence is the usual cause. */
 const sharedRefusalBackoffMs = 30_000;
+
+/** Learners that one transaction admits or dismisses. With the longest names they take two thirds of its 48 KiB. */
+const maxLearnersAtOnce = 64;
+/** Longest id that the status holds. */
+const maxIdLength = 253;
+
+/** Replaces the end of a long id by a digest, so that different requests keep different ids. */
+const shorten = (id: string): string =>
+  id.length <= maxIdLength
+    ? id
+    : `${id.slice(0, maxIdLength - 20)}... ${bytesToHex(sha256(utf8ToBytes(id))).slice(0, 16)}`;
 
 interface MembershipRequest {
   readonly topic: Topic;
@@ -38,7 +51,7 @@ interface MembershipRequest {
 export function membershipClaim(request: MembershipRequest): Decision {
   const { topic, epoch, what, body, reason, message } = request;
   const { purpose = "membership", seats = [], identities = [], power = 0 } = request;
-  const id = `${epoch} ${body.kind} ${what}`;
+  const id = shorten(`${epoch} ${body.kind} ${what}`);
   const claim = { id, purpose, seats, identities, power, podUid: "", transaction: { id, epoch, body } };
   return { kind: "claim", topic, reason, message, claim, steps: () => [] };
 }
@@ -93,8 +106,8 @@ export function ensureAdmitted(facts: Facts, chain: Chain, identity: Identity): 
 }
 
 /**
- * Claims one transaction that admits all identities with known keys that are not admitted yet; undefined when there are
- * none.
+ * Claims one transaction that admits identities with known keys that are not admitted yet, as many as fit; undefined
+ * when there are none.
  */
 export function claimAdmission(
   facts: Facts,
@@ -102,9 +115,11 @@ export function claimAdmission(
   identities: readonly Identity[],
   topic: Topic,
 ): Decision | undefined {
-  const open = identities.flatMap(({ name, seat, keys }) =>
-    keys && !isAdmitted(chain, keys.peerKey) ? [{ seat, learner: name, peerKey: keys.peerKey }] : [],
-  );
+  const open = identities
+    .flatMap(({ name, seat, keys }) =>
+      keys && !isAdmitted(chain, keys.peerKey) ? [{ seat, learner: name, peerKey: keys.peerKey }] : [],
+    )
+    .slice(0, maxLearnersAtOnce);
   if (open.length === 0) return undefined;
   const names = open.map(({ learner }) => learner);
   // These would stand in the way: a seat has two learners at most, and no two have one name.
@@ -155,7 +170,7 @@ export function waitForCatchUp(chain: Chain, { name, pod, report, keys }: Identi
 export function planDismissals(facts: Facts): readonly Decision[] {
   const { chain } = facts;
   if (!chain || waitIfChainBusy(facts, chain)) return [];
-  const dismiss = findObsoleteLearners(facts, chain);
+  const dismiss = findObsoleteLearners(facts, chain).slice(0, maxLearnersAtOnce);
   if (dismiss.length === 0) return [];
   return [
     membershipClaim({

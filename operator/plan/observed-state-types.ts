@@ -117,6 +117,8 @@ export interface SetMember {
   readonly site?: string | undefined;
   /** True if it equivocated and keeps its power, because the others could not lose a seat without it. */
   readonly offender?: boolean;
+  /** Its reputation as leader when the epoch began; absent with the full score. */
+  readonly reputation?: { readonly score: number; readonly reason: "slow" | "missed"; readonly demoted: boolean };
 }
 
 export interface SetLearner {

@@ -10,3 +10,11 @@ test("a scale-down can be reverted at every step, although the chain refuses key
   });
   expect([...new Set(holders)]).toEqual(["key s-r0-1-g1", "key s-r0-1-g2"]);
 });
+
+test("many seats join in several transactions, whose ids fit into the status", () => {
+  const spec = { ...specOf([1_000], 4), surviveRegionLoss: false };
+  const trace = traceOf(scenarioOf(spec, { ...spec, replicas: 32 }));
+  const ids = trace.map(({ lock }) => lock?.id.length ?? 0);
+  expect(trace.at(-1)?.chain?.current.members).toHaveLength(32);
+  expect(Math.max(...ids)).toBe(253);
+});

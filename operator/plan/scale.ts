@@ -14,6 +14,9 @@ import { regionPower } from "./placement.ts";
 import { isGoverned, ownSite } from "./sites.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
+/** New seats in one transaction. Their keys leave half of its 48 KiB for the new powers of all other seats. */
+const maxJoiningAtOnce = 24;
+
 /** The next set on the way to the layout, or the reason why it waits. */
 export function planScale(facts: Facts): readonly Decision[] {
   const { chain, desired, seats, layout } = facts;
@@ -27,7 +30,8 @@ export function planScale(facts: Facts): readonly Decision[] {
     identity,
     blocker: ensureAdmitted(facts, chain, identity) ?? waitForCatchUp(chain, identity),
   }));
-  const ready = new Map(blockers.filter(({ blocker }) => !blocker).map(({ identity }) => [identity.seat, identity]));
+  const caughtUp = blockers.filter(({ blocker }) => !blocker).slice(0, maxJoiningAtOnce);
+  const ready = new Map(caughtUp.map(({ identity }) => [identity.seat, identity]));
   const goal = goalOf(facts, chain, ready);
   const changes = diffPowers(chain.current.members, goal);
   const regions = requiredNow(desired, chain, goal);

@@ -1,5 +1,5 @@
 /** Keeps the site's profile on chain current, and reports what the site cannot change alone. */
-import type { SiteProfile } from "../../protocol/ledger/site.ts";
+import { isProfileTooLarge, type SiteProfile } from "../../protocol/ledger/site.ts";
 import type { Facts } from "./derived-facts.ts";
 import { membershipClaim, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
 import { versionToPublish } from "./protocol-upgrade.ts";
@@ -15,6 +15,10 @@ export function planProfile(facts: Facts): readonly Decision[] {
   const [before, after] = [partsOf(published), partsOf(profile)];
   const changed = [...after].flatMap(([part, text]) => (before.get(part) === text ? [] : part)).join(", ");
   if (changed === "") return [];
+  if (isProfileTooLarge(profile)) {
+    const message = `The addresses of ${profile.endpoints.length} seats do not fit into the site's profile on chain. Use shorter host names, or move seats to another site.`;
+    return [wait("Membership", "ChainRefused", message)];
+  }
   return [
     waitIfChainBusy(facts, chain) ??
       membershipClaim({

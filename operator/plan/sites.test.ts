@@ -149,6 +149,15 @@ describe("the profile", () => {
     expect(requests(withOwnSite(up, { profile }))).toEqual([]);
   });
 
+  test("that is too large for the chain is reported instead of requested", () => {
+    const rpc = `https://${"a".repeat(128)}:7101`;
+    const endpoints = Array.from({ length: 256 }, (_, n) => ({ seat: `s-r0-${n}`, p2p: [], rpc }));
+    const connectivity = { endpoints, authorities: [], subjects: [] };
+    const planned = plan(spec, { ...observe(up, scenario), connectivity }, now);
+    expect(requestsOf(planned)).toEqual([]);
+    expect(JSON.stringify(planned.decisions)).toContain("The addresses of 256 seats do not fit");
+  });
+
   test("names a protocol version only after the rollback window, and withdraws one that a seat does not know", () => {
     const blue = { ...spec, rollout: { ...spec.rollout, strategy: "BlueGreen" as const } };
     const profile = { endpoints: [], authorities: [], subjects: [], protocolVersion: 1 };

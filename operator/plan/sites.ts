@@ -1,5 +1,5 @@
 /** One site among several: whether the chain has admitted it, what it grants, and what only governance can change. */
-import { defaultMaxSeats, type Site, weightOf } from "../../protocol/ledger/site.ts";
+import { type Site, seatAllowance, weightOf } from "../../protocol/ledger/site.ts";
 import { type Chain, freshReports, provesKey } from "./chain-state.ts";
 import type { Desired, DesiredRegion } from "./desired-state.ts";
 import type { Snapshot } from "./observed-state-types.ts";
@@ -24,8 +24,8 @@ export function grantedState(spec: Desired, chain: Chain | undefined): Desired {
   const { parameters, requiredRegions, faultModel = spec.faultModel } = chain.current;
   const site = ownSite(spec, chain);
   const grants = site?.regions.filter(({ weight }) => weight > 0) ?? spec.regions;
-  const held = chain.current.members.filter(({ managed }) => managed).length;
-  const maxSeats = site ? Math.max(held, site.maxSeats ?? defaultMaxSeats) : spec.replicas;
+  const holders = chain.current.members.map((member) => (member.managed ? spec.name : member.site));
+  const maxSeats = site ? seatAllowance(chain.current.sites ?? [], holders, site) : spec.replicas;
   const regions = spec.regions.flatMap(({ name }) => grants.find((region) => region.name === name) ?? []);
   const replicas = Math.min(spec.replicas, maxSeats, ...regions.map(({ weight }, i) => weight * regions.length + i));
   return { ...spec, surviveRegionLoss: false, faultModel, parameters, requiredRegions, regions, replicas };

@@ -13,7 +13,7 @@ import { conditionOf } from "./checkpoint-status.ts";
 import { type Facts, isConvicted, type Seat, unknownZones } from "./derived-facts.ts";
 import { refusalOf } from "./disruption-lock.ts";
 import { describeConviction, seatConvicted } from "./equivocator-key-replacement.ts";
-import type { Condition, ConditionType, PlannerState, SeatMemory } from "./observed-state-types.ts";
+import type { Condition, ConditionType, PlannerState, SeatMemory, SetMember } from "./observed-state-types.ts";
 import { byZone, faultPower, powerOf, regionPowers } from "./placement.ts";
 import { evictionsOf } from "./pod-disruption-budgets.ts";
 import { waitForOtherSites } from "./repair.ts";
@@ -22,7 +22,7 @@ import type { Decision, Topic } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
 import { type Turn, turnOf } from "./turns.ts";
 
-export interface SeatStatus {
+export interface SeatStatus extends Pick<SetMember, "reputation"> {
   readonly seat: string;
   readonly region: string;
   /** For a seat that runs elsewhere: its site, or "" if it has none. */
@@ -111,6 +111,7 @@ function seatStatus({ chain, desired }: Facts, { id, plan, member, holder, candi
     generation: identity?.generation ?? 0,
     role: member ? "validator" : candidate ? "learner" : "none",
     voting: chain?.voting.get(id) ?? "no",
+    ...(member?.reputation && { reputation: member.reputation }),
     replacedAt:
       identity?.loss && !identity.loss.due ? formatTime(identity.loss.since + desired.identityTimeout) : undefined,
   };
@@ -120,8 +121,14 @@ function seatStatus({ chain, desired }: Facts, { id, plan, member, holder, candi
 const externalSeats = ({ current, voting }: Chain, here: readonly Seat[]): readonly SeatStatus[] =>
   current.members
     .filter(({ managed, id }) => !managed && here.every((seat) => seat.id !== id))
-    .map(({ id, region, power, site = "" }): SeatStatus => {
-      const held = { identity: "", generation: 0, replacedAt: undefined, runBy: site };
+    .map(({ id, region, power, reputation, site = "" }): SeatStatus => {
+      const held = {
+        identity: "",
+        generation: 0,
+        replacedAt: undefined,
+        runBy: site,
+        ...(reputation && { reputation }),
+      };
       return { ...held, seat: id, region, power, role: "validator", voting: voting.get(id) ?? "unknown" };
     });
 
@@ -369,7 +376,10 @@ function evictionCondition(facts: Facts): ConditionValue {
   if (!chain || desired.hibernate) return yes("NotRunning", "No seat is expected to vote.");
   const { now, held, obstacle, reason } = evictionsOf(facts, chain);
   if (now === 0) return no(reason, obstacle);
-  const stay = [...held.values()].join(" ");
+  // A sentence for each seat of a large swarm would exceed the length of a condition's message.
+  const reasons = [...held.values()].slice(0, 8);
+  const more = held.size > reasons.length ? [`In all, ${held.size} seats may not be evicted.`] : [];
+  const stay = [...reasons, ...more].join(" ");
   return yes("SufficientSeats", `${now} ${now === 1 ? "seat" : "seats"} may be evicted now. ${stay}`.trimEnd());
 }
 

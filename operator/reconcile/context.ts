@@ -12,6 +12,7 @@ import type { Run } from "../kube/controller-runtime.ts";
 import type { ObjectKey, StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import type { Platform } from "../objects/platform-interface.ts";
+import type { ExportMonitor } from "../observe/export-status.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 import type { Action } from "../plan/actions.ts";
 
@@ -37,6 +38,7 @@ export interface ReconcileContext {
   readonly now: number;
   readonly writes: Expectations;
   readonly refusals: Refusals;
+  readonly monitorExports: ExportMonitor;
   readonly statusWriter: StatusWriter;
   readonly onProblem: (swarm: ObjectKey, problem: Finding) => void;
 }

@@ -1,7 +1,7 @@
 /** Applies the parts of the spec that need no plan. A refusal becomes an Event and stops nothing else. */
 
-import { ensureArchivers } from "../apply/archivers.ts";
 import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
+import { ensureArchivers, ensureExporters, ensureNettingAgents } from "../apply/followers.ts";
 import { ensureGateways } from "../apply/gateways.ts";
 import { updateRunningPods } from "../apply/in-place-pod-updates.ts";
 import { ensureSeatServices } from "../apply/network-policy-and-services.ts";
@@ -40,11 +40,12 @@ export async function ensureResources(
   const checkpointed = await reconcileCheckpoints({ ...shared, ...runs });
   const restored = await reconcileRestore({ ...shared, ...observed.restoreInput });
   const identities = snapshot.volumes.map(({ name }) => name).sort();
-  const archivers = await ensureArchivers(shared, {
-    genesis: new TextDecoder().decode(genesis),
-    anchor: startingAnchor(context),
-    identities,
-  });
+  const chain = { genesis: new TextDecoder().decode(genesis), anchor: startingAnchor(context), identities };
+  const archivers = await ensureArchivers(shared, chain);
+  const exporters = await ensureExporters(shared, chain);
+  const agents = await ensureNettingAgents(shared, chain);
+  refused.addResult(agents, "NettingAgentsRefused", "EnsureNettingAgents");
+  refused.addResult(exporters, "ExportsRefused", "EnsureExporters");
   refused.addResult(archivers, "ArchiveRefused", "EnsureArchivers");
   refused.addResult(gateways, "GatewaysRefused", "EnsureGateways");
   refused.addResult(running, "PodsRefused", "UpdateRunningPods");
@@ -53,8 +54,9 @@ export async function ensureResources(
   refused.addResult(volumes, "VolumesRefused", "ExpandVolumes");
   const pruned = await pruneRevisions(shared, [observed.status, status]);
   return (
-    [gateways, archivers, exposed, running, checkpointed, restored, pruned].find(({ kind }) => kind === "failed") ??
-    volumes
+    [gateways, archivers, exporters, agents, exposed, running, checkpointed, restored, pruned].find(
+      ({ kind }) => kind === "failed",
+    ) ?? volumes
   );
 }
 

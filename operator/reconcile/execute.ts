@@ -7,6 +7,7 @@ import { type PerformContext, performAction } from "../apply/perform-action.ts";
 import { applyGatewayRetainPolicy } from "../apply/volume-expansion-and-retention.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { delegateKey } from "../objects/names.ts";
+import { exportPollMs } from "../observe/export-status.ts";
 import { resubmitIntervalMs } from "../observe/governance-relay.ts";
 import { describeAction } from "../plan/explain.ts";
 import { applyContextOf, type ReconcileContext, retryAfter } from "./context.ts";
@@ -115,5 +116,11 @@ function nextRequeueMs({ planned, checkpoints }: ObservedState, { status }: Stat
   const awaitsChain = status.governance?.transactions?.some(({ outcome }) => outcome === "Pending")
     ? resubmitIntervalMs
     : Number.POSITIVE_INFINITY;
-  return Math.min(planned.requeueAfterMs, checkpoints.plan.requeueAfterMs ?? Number.POSITIVE_INFINITY, awaitsChain);
+  const pollsExports = status.exports ? exportPollMs : Number.POSITIVE_INFINITY;
+  return Math.min(
+    planned.requeueAfterMs,
+    checkpoints.plan.requeueAfterMs ?? Number.POSITIVE_INFINITY,
+    awaitsChain,
+    pollsExports,
+  );
 }

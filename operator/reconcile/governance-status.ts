@@ -35,7 +35,20 @@ export function describeGovernance({ governance, set }: Pick<ChainState, "govern
   const byHand = set.members.filter(({ id }) => !Object.hasOwn(set.siteOf, id));
   const holders = sites.map((site) => describeHolder(site, powerIn(seatsOfSite(set, site.name))));
   if (byHand.length > 0) holders.push(describeHolder({ name: "", regions: regionsOf(byHand) }, powerIn(byHand)));
-  return { threshold, keys: [...keys], faultModel: set.faultModel, holders, proposals: listProposals(proposals) };
+  const seats = set.members.map(({ id, power, zones }) => ({
+    id,
+    site: set.siteOf[id] ?? "",
+    power,
+    zones: [...zones],
+  }));
+  return {
+    threshold,
+    keys: [...keys],
+    faultModel: set.faultModel,
+    holders,
+    seats,
+    proposals: listProposals(proposals),
+  };
 }
 
 function describeHolder(

@@ -50,10 +50,11 @@ export function buildCard(input: CardInput): { readonly kind: "ok"; readonly car
     },
     seats: members.map(({ keys, ...member }) => ({ ...member, ...keys, site: name })),
     institutions: (restoreFrom ? [] : genesis.institutions).map(
-      ({ bic, key = institutionKeys.get(bic), certificateSubject = swarmSubject, reachableParties }) => ({
+      ({ bic, key = institutionKeys.get(bic), certificateSubject = swarmSubject, lei, reachableParties }) => ({
         bic,
         key,
         certificateSubject,
+        ...(lei && { lei }),
         ...(reachableParties.length > 0 && { reachableParties }),
         ...(delegate && { delegate: delegate.delegate }),
       }),

@@ -1,7 +1,8 @@
 /** The chain's sites, members and governors at one epoch: what the operator must know before any validator answers. */
 import { z } from "zod";
 import type { ChainState } from "../../protocol/ledger/chain-state.ts";
-import { genesisSchema, maxMembers, memberSchema } from "../../protocol/ledger/genesis.ts";
+import { genesisSchema, memberSchema } from "../../protocol/ledger/genesis.ts";
+import { maxMembers } from "../../protocol/ledger/seat-limits.ts";
 import { maxSites, siteSchema } from "../../protocol/ledger/site.ts";
 
 const member = memberSchema.pick({ id: true, site: true, region: true, zones: true }).extend({ power: z.int().min(0) });

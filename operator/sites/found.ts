@@ -1,16 +1,19 @@
 /** Founds a chain: the same terms and cards give the same genesis, in whatever order the cards come. */
+
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { verifyPossession } from "../../protocol/crypto/bls.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
 import {
   canonicalJson,
   encodeGenesis,
   type Genesis,
+  maxGovernanceKeys,
   parseGenesis,
   type RestorePoint,
 } from "../../protocol/ledger/genesis.ts";
 import { type Card, checkCard } from "../../protocol/ledger/site-card.ts";
+import { sortAccounts } from "../api/spec/genesis.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
 import { faultPower, powerOf, regionPowers } from "../plan/placement.ts";
 import { buildCard, type CardInput, cardLifetimeMs, type UnsignedCard } from "./card.ts";
@@ -32,7 +35,7 @@ export function foundFromCards(
 ): GenesisResult {
   const startOf = ({ content }: Card) => content.expiresAt - cardLifetimeMs - maxClockLeadMs;
   for (const card of cards) {
-    const crypto = { verifyEd25519, provesPossession: verifyPossession };
+    const crypto = { verifySignature, provesPossession: verifyPossession };
     const fault = checkCard(card, { chainName: terms.chainName, time: now }, crypto);
     if (fault !== "") return invalid(`A card is not valid: ${fault}.`);
     if (startOf(card) > now) return invalid(`The card of ${card.content.site.name} is dated in the future.`);
@@ -61,13 +64,15 @@ export function found(
   const cards = given.toSorted((a, b) => (a.site.name < b.site.name ? -1 : 1));
   const fault = checkCards(cards) || checkPlacement(terms, cards);
   if (fault !== "") return invalid(fault);
-  const accounts = terms.accounts.map(convertAccount);
+  const accounts = sortAccounts(terms.accounts).map(convertAccount);
   const wrong = accounts.find((account) => account.kind === "invalid");
   if (wrong) return wrong;
   const sites = cards.map(({ site }) => site);
   const members = cards.flatMap(({ site, seats }) => seats.map((seat) => ({ ...seat, site: site.name })));
   const institutions = new Map(cards.flatMap((card) => card.institutions).map((each) => [each.bic, each]));
   const { keys = [...new Set(sites.flatMap(({ owner }) => owner ?? []))] } = terms.governance;
+  if (keys.length > maxGovernanceKeys)
+    return invalid(`At most ${maxGovernanceKeys} keys govern a chain. Name them in governance.keys of the terms.`);
   const { threshold = Math.ceil((2 * keys.length) / 3) } = terms.governance;
   const { coverage, gossip: _, ...parameters } = terms.consensus;
   const parsed = parseGenesis({

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
-import type { OperatorKey, Validators, ValidatorTarget } from "../observe/validator-client-interface.ts";
+import type { CallResult, OperatorKey, Validators, ValidatorTarget } from "../observe/validator-client-interface.ts";
 import type { PublicKeys, Transaction } from "../plan/governance-transaction-types.ts";
 import type { Report, SetMember, ValidatorSet } from "../plan/observed-state-types.ts";
 
@@ -17,11 +17,17 @@ export interface ModelValidators extends Validators {
   readonly silence: (swarm: ObjectKey, identity: string) => void;
 }
 
+/** Executes a swarm's transactions. */
+export interface ModelChain {
+  readonly set: () => ValidatorSet;
+  readonly execute: (transaction: Transaction) => CallResult;
+}
+
 interface ModelSwarm {
   targets: readonly ValidatorTarget[];
   started: Set<string>;
   silent: Set<string>;
-  set: ValidatorSet | undefined;
+  chain?: ModelChain;
   height: number;
 }
 
@@ -46,11 +52,11 @@ const stubs: Pick<Validators, "govern" | "recordCommand" | "lastError"> = {
 };
 
 /** `wake` is called when reports change, as with real validators. */
-export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelValidators {
+export function createModelValidators(wake: (swarm: ObjectKey) => void, startChain = grantAll): ModelValidators {
   const swarms = new Map<ObjectKey, ModelSwarm>();
   const keys = new Map<string, PublicKeys>();
   const swarmAt = (key: ObjectKey) => {
-    const known = swarms.get(key) ?? { targets: [], started: new Set(), silent: new Set(), set: undefined, height: 0 };
+    const known: ModelSwarm = swarms.get(key) ?? { targets: [], started: new Set(), silent: new Set(), height: 0 };
     swarms.set(key, known);
     return known;
   };
@@ -61,7 +67,7 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
   };
 
   return {
-    set: (key) => swarms.get(key)?.set,
+    set: (key) => swarms.get(key)?.chain?.set(),
     silence(key, identity) {
       swarmAt(key).silent.add(identity);
       queueMicrotask(() => wake(key));
@@ -79,13 +85,12 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
     },
     samples: () => ({ windows: [], problem: "" }),
     reports(key) {
-      const { targets, started, silent, set, height } = swarmAt(key);
+      const { targets, started, silent, chain, height } = swarmAt(key);
+      const set = chain?.set();
       const members = new Set(set?.members.map(({ blsKey }) => blsKey));
       const signs = (identity: string) => started.has(identity) && !silent.has(identity);
-      const running = targets.filter(({ identity }) => signs(identity) && members.has(keysAt(identity).blsKey));
-      const liveMembers = set?.members
-        .filter(({ blsKey }) => running.some(({ identity }) => keysAt(identity).blsKey === blsKey))
-        .map(({ id }) => id);
+      const signing = new Set(targets.flatMap(({ identity }) => (signs(identity) ? keysAt(identity).blsKey : [])));
+      const liveMembers = set?.members.filter(({ blsKey }) => signing.has(blsKey)).map(({ id }) => id);
       return targets.map(({ identity, podUid }): Report => {
         const follows = set !== undefined && started.has(identity);
         const votes = follows && members.has(keysAt(identity).blsKey);
@@ -112,16 +117,27 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
     async provideGenesis(key, identity, document) {
       const swarm = swarmAt(key);
       swarm.started.add(identity);
-      swarm.set ??= genesisSet(JSON.parse(Buffer.from(document).toString("utf8")));
+      swarm.chain ??= startChain(Buffer.from(document).toString("utf8"));
       queueMicrotask(() => wake(key));
       return { kind: "done" };
     },
     async submit(key, transaction) {
       const swarm = swarmAt(key);
-      if (!swarm.set || transaction.epoch !== swarm.set.epoch) return { kind: "refused", reason: "of another epoch" };
-      swarm.set = applyTransaction(swarm.set, transaction);
+      if (transaction.epoch !== swarm.chain?.set().epoch) return { kind: "refused", reason: "of another epoch" };
       swarm.height += 100;
       queueMicrotask(() => wake(key));
+      return swarm.chain.execute(transaction);
+    },
+  };
+}
+
+/** `genesis`: the document as JSON. */
+function grantAll(genesis: string): ModelChain {
+  let set = genesisSet(JSON.parse(genesis));
+  return {
+    set: () => set,
+    execute(transaction) {
+      set = applyTransaction(set, transaction);
       return { kind: "done" };
     },
   };

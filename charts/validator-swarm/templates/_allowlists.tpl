@@ -30,10 +30,18 @@
   expression: variables.specs.map(spec, [spec.?restoreFrom.?s3.?endpoint.orValue('')])
 - name: refused_restoreFrom_s3_endpoint
   expression: variables.chosen_restoreFrom_s3_endpoint[0].filter(it, it != '' && !(it in variables.chosen_restoreFrom_s3_endpoint[1]) && !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
+- name: chosen_gateway_institutions_screening_url
+  expression: variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?screening.?url.orValue('')))
+- name: refused_gateway_institutions_screening_url
+  expression: variables.chosen_gateway_institutions_screening_url[0].filter(it, it != '' && !(it in variables.chosen_gateway_institutions_screening_url[1]) && !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
 - name: chosen_gateway_institutions_webhook_url
   expression: variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?webhook.?url.orValue('')))
 - name: refused_gateway_institutions_webhook_url
   expression: variables.chosen_gateway_institutions_webhook_url[0].filter(it, it != '' && !(it in variables.chosen_gateway_institutions_webhook_url[1]) && !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
+- name: chosen_gateway_institutions_webhook_requestsUrl
+  expression: variables.specs.map(spec, spec.?gateway.?institutions.orValue([]).map(it, it.?webhook.?requestsUrl.orValue('')))
+- name: refused_gateway_institutions_webhook_requestsUrl
+  expression: variables.chosen_gateway_institutions_webhook_requestsUrl[0].filter(it, it != '' && !(it in variables.chosen_gateway_institutions_webhook_requestsUrl[1]) && !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
 - name: chosen_monitoring_prometheus_url
   expression: variables.specs.map(spec, [spec.?monitoring.?prometheus.?url.orValue('')])
 - name: refused_monitoring_prometheus_url
@@ -50,6 +58,14 @@
   expression: "variables.specs.map(spec, [spec.?monitoring.?tracing.?headersSecretName.hasValue() ? spec.monitoring.tracing.?endpoint.orValue('') : ''])"
 - name: refused_secretHeaders
   expression: variables.chosen_secretHeaders[0].filter(it, it != '' && !(it in variables.chosen_secretHeaders[1]) && !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
+- name: chosen_exports_fabric_peer
+  expression: variables.specs.map(spec, spec.?exports.orValue([]).map(it, it.?fabric.?peer.orValue('')))
+- name: refused_exports_fabric_peer
+  expression: variables.chosen_exports_fabric_peer[0].filter(it, it != '' && !(it in variables.chosen_exports_fabric_peer[1]) && !variables.endpoints.exists(one, one == '*' || it == one))
+- name: chosen_exports_kafka_brokers
+  expression: variables.specs.map(spec, spec.?exports.orValue([]).map(it, it.?kafka.?brokers.orValue([]).join(',')).join(',').split(','))
+- name: refused_exports_kafka_brokers
+  expression: variables.chosen_exports_kafka_brokers[0].filter(it, it != '' && !(it in variables.chosen_exports_kafka_brokers[1]) && !variables.endpoints.exists(one, one == '*' || it == one))
 - name: chosen_clusterIssuers
   expression: "variables.specs.map(spec, [spec.?tls.?issuerRef.?kind.orValue('') == 'ClusterIssuer' ? spec.tls.issuerRef.name : ''])"
 - name: refused_clusterIssuers
@@ -74,8 +90,12 @@
   messageExpression: "variables.refused_archive_zones_keys_endpoint[0].split('=')[0] + ' is not allowed: spec.archive.zones[].keys.endpoint makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
 - expression: size(variables.refused_restoreFrom_s3_endpoint) == 0
   messageExpression: "variables.refused_restoreFrom_s3_endpoint[0].split('=')[0] + ' is not allowed: spec.restoreFrom.s3.endpoint makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
+- expression: size(variables.refused_gateway_institutions_screening_url) == 0
+  messageExpression: "variables.refused_gateway_institutions_screening_url[0].split('=')[0] + ' is not allowed: spec.gateway.institutions[].screening.url makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
 - expression: size(variables.refused_gateway_institutions_webhook_url) == 0
   messageExpression: "variables.refused_gateway_institutions_webhook_url[0].split('=')[0] + ' is not allowed: spec.gateway.institutions[].webhook.url makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
+- expression: size(variables.refused_gateway_institutions_webhook_requestsUrl) == 0
+  messageExpression: "variables.refused_gateway_institutions_webhook_requestsUrl[0].split('=')[0] + ' is not allowed: spec.gateway.institutions[].webhook.requestsUrl makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
 - expression: size(variables.refused_monitoring_prometheus_url) == 0
   messageExpression: "variables.refused_monitoring_prometheus_url[0].split('=')[0] + ' is not allowed: spec.monitoring.prometheus.url makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.monitoringEndpoints.'"
 - expression: size(variables.refused_monitoring_tracing_endpoint) == 0
@@ -84,6 +104,10 @@
   messageExpression: "variables.refused_destination_s3_endpoint[0].split('=')[0] + ' is not allowed: spec.destination.s3.endpoint makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
 - expression: size(variables.refused_secretHeaders) == 0
   messageExpression: "variables.refused_secretHeaders[0].split('=')[0] + ' is not allowed: it would receive the headers in a Secret. The administrator of the operator can add it to editorPolicy.endpoints.'"
+- expression: size(variables.refused_exports_fabric_peer) == 0
+  messageExpression: "variables.refused_exports_fabric_peer[0].split('=')[0] + ' is not allowed: spec.exports[].fabric.peer makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
+- expression: size(variables.refused_exports_kafka_brokers) == 0
+  messageExpression: "variables.refused_exports_kafka_brokers[0].split('=')[0] + ' is not allowed: spec.exports[].kafka.brokers makes the swarm send data to that host. The administrator of the operator can add it to editorPolicy.endpoints.'"
 - expression: size(variables.refused_clusterIssuers) == 0
   messageExpression: "variables.refused_clusterIssuers[0].split('=')[0] + ' is not allowed: other tenants might get certificates in the name of a bank from this issuer. The administrator of the operator can add it to editorPolicy.clusterIssuers.'"
 - expression: size(variables.refused_podAnnotations) == 0

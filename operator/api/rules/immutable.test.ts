@@ -23,6 +23,7 @@ const full = withEdits(
       {
         bic: "QSWADEFFXXX",
         name: "A",
+        lei: "506700GE1G29325QX363",
         zone: "EU",
         key,
         certificateSubject: "CN=a",
@@ -30,6 +31,14 @@ const full = withEdits(
       },
       { bic: "QSWBUS33XXX" },
     ],
+    "spec.genesis.accounts.1": {
+      institution: "QSWADEFFXXX",
+      currency: "EUR",
+      name: "a",
+      confirmInstant: true,
+      queue: true,
+    },
+    "spec.genesis.delegate.decides": true,
     "spec.genesis.delegate.limits": [
       { currency: "EUR", payment: "1", day: "2" },
       { currency: "USD", payment: "1" },

@@ -1,6 +1,8 @@
 /** All rules about several fields of a ValidatorSwarm, grouped by where they are checked. */
+
 import { isDeepStrictEqual } from "node:util";
 import { isSumRepresentable } from "../spec/amounts.ts";
+import { accountKey } from "../spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Problem } from "../validation-errors.ts";
 import { placementRules } from "./placement-rules.ts";
@@ -88,9 +90,10 @@ const celSame = (now: string, before: string) =>
 function celEntries(genesis: string): readonly string[] {
   const entry = (of: string, ...optional: readonly (readonly [field: string, absent: string])[]) =>
     optional.map(([field, absent]) => `has(${of}.${field}) ? ${of}.${field} : '${absent}'`).join(", ");
+  const flag = (field: string) => `has(a.${field}) && a.${field} ? 'on' : ''`;
   return [
-    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
-    `${genesis}.accounts.map(a, [a.institution, a.currency, ${entry("a", ["balance", "0"], ["debitCap", "0"], ["paymentLimit", ""], ["dayLimit", ""])}])`,
+    `${genesis}.institutions.map(i, [i.bic, ${entry("i", ["name", ""], ["zone", ""], ["key", ""], ["lei", ""], ["certificateSubject", ""])}, has(i.certificateSubject) ? 'own' : '', has(i.reachableParties) ? i.reachableParties.join(' ') : ''])`,
+    `${genesis}.accounts.map(a, [a.institution, a.currency, ${entry("a", ["balance", "0"], ["debitCap", "0"], ["paymentLimit", ""], ["dayLimit", ""], ["name", ""], ["iban", ""])}, ${flag("confirmInstant")}, ${flag("queue")}])`,
   ];
 }
 
@@ -214,6 +217,15 @@ export const plannerRules: readonly PlannerRule[] = [
       field: `spec.genesis.accounts.${i}.institution`,
       message: unknownInstitutionMessage(genesis.accounts[i]?.institution),
     }));
+  },
+  function accountsAreDistinct({ spec: { genesis } }) {
+    const names = [...genesis.accounts.map(accountKey), ...genesis.accounts.flatMap(({ iban }) => iban ?? [])];
+    return [...Map.groupBy(names, (name) => name)]
+      .filter(([, same]) => same.length > 1)
+      .map(([twice]) => ({
+        field: "spec.genesis.accounts",
+        message: `"${twice}" is listed twice. Remove one of the two.`,
+      }));
   },
   function balancesAreRepresentable({ spec: { genesis } }) {
     return [...Map.groupBy(genesis.accounts, ({ currency }) => currency)].flatMap(([currency, accounts]) => {

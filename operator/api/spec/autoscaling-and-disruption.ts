@@ -1,12 +1,13 @@
 /** Limits on what the operator may do by itself, and when. */
 import { z } from "zod";
+import { maxMembers } from "../../../protocol/ledger/seat-limits.ts";
 import { integer, listMap } from "./schema-field-builders.ts";
 import { cronSchedule } from "./storage.ts";
 
 /** `spec.autoscaling`. */
 export const autoscaling = z.strictObject({
-  minSeats: integer(1, 100).meta({ description: "Minimum that `replicas` may be set to." }),
-  maxSeats: integer(1, 100).meta({ description: "Maximum that `replicas` may be set to." }),
+  minSeats: integer(1, maxMembers).meta({ description: "Minimum that `replicas` may be set to." }),
+  maxSeats: integer(1, maxMembers).meta({ description: "Maximum that `replicas` may be set to." }),
 });
 
 const maintenanceWindow = z.strictObject({

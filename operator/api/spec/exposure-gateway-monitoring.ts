@@ -1,5 +1,6 @@
 /** Access to the swarm: seats' addresses, gateways, monitoring, certificates. */
 import { z } from "zod";
+import { maxMembers } from "../../../protocol/ledger/seat-limits.ts";
 import { resources } from "./pods.ts";
 import { scheduling, topologySpreadConstraints } from "./scheduling.ts";
 import {
@@ -45,11 +46,47 @@ export const exposure = z
     }),
     port: integer(1_024, 65_535).default(7_100).meta({ description: "Port on which members connect to each other." }),
     annotations: serviceAnnotations(),
-    announce: listMap(announcement, ["seat"], 100)
+    announce: listMap(announcement, ["seat"], maxMembers)
       .default([])
       .meta({ description: "Addresses that are published on the chain. Default: those of the seats' load balancers." }),
   })
   .prefault({});
+
+const webhookUrl = (purpose: string) =>
+  text(/^https?:\/\/[^\s#@]+$/, 256, "must be an http or https URL without credentials")
+    .optional()
+    .meta({ description: `${purpose} The operator's administrator must allow it.` });
+
+const screening = z.strictObject({
+  url: text(/^(https:\/\/|http:\/\/127\.0\.0\.1:)[^\s#@]+$/, 256, "must be an https URL without credentials").meta({
+    description: "URL of the service; plain HTTP only to 127.0.0.1. The operator's administrator must allow it.",
+  }),
+  // A pattern, since a CEL rule for each institution would exceed the API server's cost budget.
+  secretName: z
+    .string()
+    .max(253)
+    .regex(/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/, "must be the name of a Secret")
+    .optional()
+    .meta({
+      description:
+        "Secret with the gateways' client certificate (`tls.crt`, `tls.key`) and, unless it is public, the service's authority (`ca.crt`). While it is missing, the service counts as out.",
+    }),
+  deadlineMs: integer(10, 30_000)
+    .optional()
+    .meta({ description: "How long one request about up to 500 payments may take. Default: 5000." }),
+  onOutage: z.enum(["Refuse", "Hold"]).optional().meta({
+    description:
+      "Without a valid answer in time, `Refuse` answers the document with 503, and `Hold` keeps its payments for the desk. Default: `Refuse`.",
+  }),
+  instant: z.boolean().optional().meta({
+    description:
+      "Screens SCT Inst payments too. Regulation (EU) 2024/886 forbids that for the EU's own sanctions. Default: false.",
+  }),
+  desk: z.array(z.string().min(1).max(256)).max(32).optional().meta({
+    description:
+      "Subjects (RFC 4514) of the client certificates that may release and reject held payments, one for each officer.",
+  }),
+});
 
 const gatewayInstitution = z.strictObject({
   bic: bic().meta({ description: "BIC, 11 characters." }),
@@ -61,11 +98,38 @@ const gatewayInstitution = z.strictObject({
     description:
       "Element that identifies the institution's payments beside their UETR: `EndToEndId` for Pix, `none` if it reuses both. After a change, earlier payments are recognised only by a UETR of their own. Default: `TxId`.",
   }),
+  profile: z.enum(["SCTInst", "FedNow", "Fedwire", "T2"]).optional().meta({
+    description: "Scheme whose forms the institution's reports and deliveries have. Default: plain ISO 20022.",
+  }),
+  signedHeaders: z
+    .strictObject({
+      form: z.enum(["ExclusiveRSA", "InclusiveRSA", "C14N11RSA", "ExclusiveECDSA", "ThreeReferencesRSA"]).meta({
+        description: "The one form of XML signature that is accepted.",
+      }),
+      certificates: z
+        .array(
+          // A pattern, since a CEL rule over this much text would exceed the API server's cost budget.
+          z
+            .string()
+            .max(4_096)
+            .regex(
+              /^-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*$/,
+              "must be one certificate in PEM",
+            ),
+        )
+        .min(1)
+        .max(4)
+        .meta({ description: "The signers' own certificates, PEM. List the old and the new one during a rotation." }),
+    })
+    .optional()
+    .meta({ description: "Refuses every document of the institution without a valid signature in its header." }),
+  screening: screening
+    .optional()
+    .meta({ description: "Asks the institution's sanctions screening about each payment before it is signed." }),
   webhook: z
     .strictObject({
-      url: text(/^https?:\/\/[^\s#@]+$/, 256, "must be an http or https URL without credentials").meta({
-        description: "URL to which each payment and report is posted. The operator's administrator must allow it.",
-      }),
+      url: webhookUrl("URL to which each settled payment and each report is posted."),
+      requestsUrl: webhookUrl("URL to which each held instant payment is posted, and which responds with a pacs.002."),
     })
     .optional()
     .meta({
@@ -88,6 +152,23 @@ export const gateway = z
       description:
         "Port of a gateway's gRPC service. Default: 8444; on the devnet, the third port of the swarm's range.",
     }),
+    netting: z
+      .strictObject({
+        reconciledUntil: z
+          .string()
+          .max(20)
+          .regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/)
+          .optional()
+          .meta({
+            description:
+              "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild, and then detects no duplicates of their payments.",
+          }),
+      })
+      .optional()
+      .meta({
+        description:
+          "Makes the first gateway the netting writer of the institutions that are in a netting group. Their payments then depend on that pod.",
+      }),
     service: z
       .strictObject({
         type: serviceType().default("ClusterIP").meta({ description: "Type of the gateways' Service." }),
@@ -113,7 +194,7 @@ export const gateway = z
       }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
-        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference or a webhook.",
+        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, a second reference, screening or a webhook.",
     }),
     resources: resources().meta({ description: "Resource requests and limits of each gateway." }),
     serviceAccountName: objectName().optional().meta({
@@ -175,17 +256,16 @@ export const monitoring = z
   })
   .prefault({});
 
-/** A public RSA key, as `swarm audit keys` writes it to `trail.pub`. */
-const rsaKey =
-  /^-----BEGIN PUBLIC KEY-----\nMII[A-Za-z0-9+/]{4}NBgkqhkiG9w0BAQEFAAOC[A-Za-z0-9+/=\n]+-----END PUBLIC KEY-----\n?$/;
+/** The content of `trail.pub`. Kubernetes accepts no repetition above 1,000. */
+const trailKeyPattern = /^[A-Za-z0-9+/]{811}[A-Za-z0-9+/]{811}==\n?$/;
 
 /** `spec.audit`. */
 export const audit = z.strictObject({
-  auditorKey: text(rsaKey, 1_024, "must be a public RSA key in PEM: swarm audit keys makes one, trail.pub")
+  auditorKey: text(trailKeyPattern, 1_625, "must be a public HPKE key in base64: swarm audit keys makes one, trail.pub")
     .optional()
     .meta({
       description:
-        "The auditor's public RSA key. The seals of audit trails can only be checked with its private half. Changing the key starts new trails. If unset, the seals prove nothing.",
+        "The auditor's public HPKE key. The seals of audit trails can only be checked with its private half. Changing the key starts new trails. If unset, the seals prove nothing.",
     }),
   gigabytes: integer(0, 100_000).default(2).meta({
     description:
@@ -196,6 +276,10 @@ export const audit = z.strictObject({
 /** `spec.tls`. */
 export const tls = z
   .strictObject({
+    keyExchange: z.enum(["PreferHybrid", "RequireHybrid"]).optional().meta({
+      description:
+        "Whether banks, webhooks, screening services, sinks and object stores must use a post-quantum hybrid key exchange. Default: PreferHybrid. Validators always require one of each other.",
+    }),
     issuerRef: z
       .strictObject({
         name: objectName().meta({ description: "Name of the issuer." }),

@@ -1,6 +1,7 @@
 /** The start of a chain: institutions, accounts and governance. */
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/currencies.ts";
+import { leiPattern } from "../../../protocol/ledger/lei.ts";
 import { amount, amountValidations, findInvalidAmounts } from "./amounts.ts";
 import {
   anyText,
@@ -36,12 +37,16 @@ const party = text(
 const institutionSchema = z.strictObject({
   bic: bic().meta({ description: "BIC, 11 characters." }),
   name: anyText(140).default("").meta({ description: "Display name of the institution." }),
+  lei: text(leiPattern, 20, "must be an LEI of 20 characters").optional().meta({
+    description:
+      "Legal Entity Identifier (ISO 17442), by which the other banks screen the institution. Governance changes it with `set-lei`.",
+  }),
   zone: residencyZone()
     .optional()
     .meta({ description: "Residency zone of the institution's private data, such as EU. Default: none." }),
   key: publicKey().optional().meta({
     description:
-      "Ed25519 public key of the institution, hexadecimal. If unset, the swarm starts with a development key.",
+      "Ed25519 or hybrid public key of the institution, hexadecimal. If unset, the swarm starts with a development key.",
   }),
   certificateSubject: anyText(256).optional().meta({
     description:
@@ -58,6 +63,21 @@ const accountFields = z.strictObject({
     description: "BIC of the institution that owns the account, one of `genesis.institutions`.",
   }),
   currency: currency(),
+  name: text(/^([A-Za-z0-9][A-Za-z0-9-]*)?$/, 34, "must be letters, digits and hyphens")
+    .default("")
+    .meta({
+      description: "Name of a further account in the currency, for liquidity transfers. Default: the main account.",
+    }),
+  iban: text(/^[A-Z]{2}[0-9]{2}[A-Z0-9]{1,30}$/, 34, "must be an IBAN without spaces")
+    .optional()
+    .meta({ description: "IBAN of the account in statements and liquidity transfers." }),
+  confirmInstant: z.boolean().default(false).meta({
+    description: "Hold instant customer transfers to this account until its institution accepts or rejects them.",
+  }),
+  queue: z.boolean().default(false).meta({
+    description:
+      "Let payments from this account wait for funds until the business day closes. Instant payments never wait.",
+  }),
   balance: amount().default("0").meta({ description: "Opening balance, in the currency's major unit." }),
   debitCap: amount()
     .default("0")
@@ -67,7 +87,7 @@ const accountFields = z.strictObject({
     .meta({ description: "Largest single payment, in the currency's major unit. Default: no limit." }),
   dayLimit: amount().optional().meta({
     description:
-      "Maximum amount that may leave the account in one day of block time, in the currency's major unit. Default: no limit.",
+      "Maximum amount that may leave the account in one business day, in the currency's major unit. Default: no limit.",
   }),
 });
 
@@ -86,7 +106,7 @@ const delegateLimit = z.strictObject({
   }),
   day: amount().optional().meta({
     description:
-      "Maximum amount that the delegate may sign for one bank in one day of block time, in the currency's major unit. Default: no limit besides the account's.",
+      "Maximum amount that the delegate may sign for one bank in one business day, in the currency's major unit. Default: no limit besides the account's.",
   }),
 });
 
@@ -94,12 +114,16 @@ const delegate = z
   .strictObject({
     key: publicKey().optional().meta({
       description:
-        "Ed25519 public key of the delegate, hexadecimal. If unset, the swarm starts with a development key.",
+        "Ed25519 or hybrid public key of the delegate, hexadecimal. If unset, the swarm starts with a development key.",
     }),
     limits: listMap(delegateLimit, ["currency"], 64)
       .min(1)
       .overwrite((all) => all.toSorted(by(({ currency }) => currency)))
       .meta({ description: "Limits by currency. The delegate cannot sign payments in any other currency." }),
+    decides: z
+      .boolean()
+      .default(false)
+      .meta({ description: "Let the delegate also sign decisions that accept, reject or cancel pending payments." }),
   })
   .optional()
   .meta({
@@ -114,7 +138,7 @@ const governance = z
       .meta({ description: "Number of signatures that a governance transaction needs." }),
     keys: setOf(publicKey(), 32).default([]).meta({
       description:
-        "Ed25519 public keys that govern money, institutions and these keys themselves. If empty, none of these can ever change. Validators are also governed by the operator's key (`authority.keySecretName`).",
+        "Ed25519 or hybrid public keys that govern money, institutions and these keys themselves. If empty, none of these can ever change. Validators are also governed by the operator's key (`authority.keySecretName`).",
     }),
   })
   .prefault({})
@@ -123,14 +147,27 @@ const governance = z
 /** A settlement account of one institution in one currency. */
 export type Account = z.infer<typeof accountSchema>;
 
+/** Returns the text that is unique among a chain's accounts. */
+export const accountKey = ({
+  institution,
+  currency,
+  name = "",
+}: Pick<Account, "institution" | "currency"> & { readonly name?: string | undefined }) =>
+  `${institution} ${currency} ${name}`.trimEnd();
+
+/** Returns the accounts in the order of a genesis document. */
+export const sortAccounts = (accounts: readonly Account[]) => accounts.toSorted(by(accountKey));
+
 /** `spec.genesis`. The lists are limited because an object on an API server holds about a megabyte. */
 export const genesis = z.strictObject({
   institutions: listMap(institutionSchema, ["bic"], 500)
     .min(1)
     .overwrite((all) => all.toSorted(by(({ bic }) => bic)))
     .meta({ description: "Institutions that can pay. Governance can add more later." }),
-  accounts: listMap(accountSchema, ["institution", "currency"], 2_000)
-    .overwrite((all) => all.toSorted(by(({ institution, currency }) => `${institution} ${currency}`)))
+  // No map: an optional name cannot be a key, because entries get no defaults from the API server.
+  accounts: z
+    .array(accountSchema)
+    .max(2_000)
     .default([])
     .meta({ description: "Settlement accounts with their opening balances. Governance can open more later." }),
   delegate,

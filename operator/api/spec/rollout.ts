@@ -1,5 +1,6 @@
 /** How a new image or configuration reaches the seats, and what stops it. */
 import { z } from "zod";
+import { maxMembers } from "../../../protocol/ledger/seat-limits.ts";
 import { timeoutPolicy } from "./consensus.ts";
 import { image } from "./pods.ts";
 import { anyText, integer, listMap } from "./schema-field-builders.ts";
@@ -67,9 +68,12 @@ export const rollout = z
   })
   .prefault({});
 
+/** F of the largest swarm with equal seats. */
+export const maxCanarySeats = Math.floor((maxMembers - 1) / 3);
+
 /** `spec.canary`. */
 export const canary = z.strictObject({
-  seats: integer(1, 33).meta({
+  seats: integer(1, maxCanarySeats).meta({
     description: "Number of seats that run with the overrides. Together they may hold at most F power.",
   }),
   overrides: z

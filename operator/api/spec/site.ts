@@ -7,6 +7,6 @@ export const site = z.strictObject({
   chainName: shortName().meta({ description: "Name of the chain, the same at all sites." }),
   owner: hex(32, "an ed25519 public key").meta({
     description:
-      "Ed25519 public key that signs the site's card, hexadecimal. Keep its private key outside the cluster.",
+      "Ed25519 or hybrid public key that signs the site's card, hexadecimal. Keep its private key outside the cluster.",
   }),
 });

@@ -1,11 +1,14 @@
 /** `spec` of a ValidatorSwarm, with its parts in reading order. */
 
 import { z } from "zod";
+import { maxMembers } from "../../../protocol/ledger/seat-limits.ts";
 import { archive } from "./archive.ts";
 import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
+import { exportList } from "./exports.ts";
 import { audit, exposure, gateway, monitoring, tls } from "./exposure-gateway-monitoring.ts";
 import { genesis } from "./genesis.ts";
+import { nettingAgents } from "./netting-agents.ts";
 import { authority } from "./operator-chain-authority.ts";
 import { podTemplate } from "./pod-template.ts";
 import { image, imagePullSecrets, resources, security } from "./pods.ts";
@@ -29,7 +32,9 @@ export const spec = z.strictObject({
     description:
       "How members may fail. Byzantine: in any way, even by sending false data; F = ⌊(W−1)/3⌋ of the total power W. Crash: only by stopping; F = ⌊(W−1)/2⌋.",
   }),
-  replicas: integer(1, 100).meta({ description: "Number of seats that the operator runs, spread over the regions." }),
+  replicas: integer(1, maxMembers).meta({
+    description: "Number of seats that the operator runs, spread over the regions.",
+  }),
   regions: regions.meta({
     description: "Regions of the seats. Seats are assigned to them round robin, in this order.",
   }),
@@ -52,6 +57,14 @@ export const spec = z.strictObject({
   archive: archive.optional().meta({
     description:
       "Archive of settled payments (docs/operations/archive.md). It cannot be removed again. Default: none; payments are known only while validators keep them.",
+  }),
+  exports: exportList.meta({
+    description:
+      "Systems that receive every booking exactly once (docs/integration/exports.md). Removing an entry leaves its data.",
+  }),
+  nettingAgents: nettingAgents.meta({
+    description:
+      "Agents of netting groups that run here (docs/operations/netting.md). Removing an entry leaves its volume.",
   }),
   restoreFrom: restoreFrom.optional().meta({
     description:

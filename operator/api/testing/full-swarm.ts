@@ -1,5 +1,3 @@
-/** The quickstart with a value in every field of its spec. */
-import { generateKeyPairSync } from "node:crypto";
 import { spec as schema, type ValidatorSwarmSpec } from "../spec/spec.ts";
 import { site } from "./invalid-fields.ts";
 import { withEdits } from "./invalid-specs.ts";
@@ -7,15 +5,15 @@ import { readQuickstartDocument } from "./quickstart.ts";
 
 const quickstart: unknown = readQuickstartDocument();
 const s3 = { bucket: "swarm", region: "eu-central-1", credentialsSecret: "bucket", endpoint: "https://s3.example.org" };
-const auditorKey = generateKeyPairSync("rsa", { modulusLength: 2_048 })
-  .publicKey.export({ type: "spki", format: "pem" })
-  .toString();
+const auditorKey = Buffer.alloc(1_216, 1).toString("base64");
 const written = withEdits(quickstart, {
   "spec.image": "validator:1",
   "spec.genesis.institutions": [
     { bic: "QSWADEFFXXX", zone: "EU", key: "ab".repeat(32), reachableParties: ["KLNBDE33XXX"] },
   ],
-  "spec.genesis.accounts": [{ institution: "QSWADEFFXXX", currency: "EUR", paymentLimit: "1", dayLimit: "2" }],
+  "spec.genesis.accounts": [
+    { institution: "QSWADEFFXXX", currency: "EUR", iban: "DE02120300000000202051", paymentLimit: "1", dayLimit: "2" },
+  ],
   "spec.genesis.delegate": { key: "ab".repeat(32), limits: [{ currency: "EUR", payment: "1", day: "2" }] },
   "spec.genesis.governance.keys": ["ab".repeat(32)],
   "spec.authority": { keySecretName: "key" },
@@ -35,6 +33,36 @@ const written = withEdits(quickstart, {
     destination: { s3: { ...s3, objectLock: { days: 1 } } },
   },
   "spec.archive.personalData": { erasures: [{ bic: "QSWADEFFXXX", day: "2027-01-31" }] },
+  "spec.nettingAgents": [
+    {
+      group: "retail",
+      keySecret: "agent",
+      provingKeysClaim: "keys",
+      storageClassName: "fast",
+      tolerations: [{ key: "a", operator: "Exists" }],
+    },
+  ],
+  "spec.exports": [
+    {
+      name: "books",
+      postgres: {},
+      credentialsSecret: "books-app",
+      caSecret: "books-ca",
+      startFromBalances: true,
+      restoredChainId: "ab".repeat(32),
+      tolerations: [{ key: "a", operator: "Exists" }],
+    },
+    {
+      name: "events",
+      kafka: { brokers: ["kafka:9093"], topic: "bookings", sasl: "PLAIN" },
+      credentialsSecret: "kafka",
+    },
+    {
+      name: "fabric",
+      fabric: { peer: "peer:7051", channel: "a", mspId: "A", serverName: "peer" },
+      credentialsSecret: "a",
+    },
+  ],
   "spec.security": { readers: ["CN=books"] },
   "spec.archive.auditGigabytes": 15,
   "spec.archive.keys": s3,
@@ -70,12 +98,13 @@ const written = withEdits(quickstart, {
   },
   "spec.gateway": {
     port: 8_443,
+    netting: { reconciledUntil: "2026-01-01T00:00:00Z" },
     tls: { secretName: "tls", clientCaSecretName: "ca" },
   },
   "spec.autoscaling": { minSeats: 4, maxSeats: 8 },
   "spec.monitoring": { tracing: { endpoint: "http://127.0.0.1:4318" } },
   "spec.audit": { auditorKey },
-  "spec.tls": { issuerRef: { name: "ca" } },
+  "spec.tls": { issuerRef: { name: "ca" }, keyExchange: "RequireHybrid" },
 }) as { readonly spec: unknown };
 
 /** The spec has every optional group and every default. Fields that several groups share are set in one of them. */

@@ -37,10 +37,10 @@ export const invalidFields: readonly InvalidSpec[] = [
   },
   {
     name: "too many seats",
-    set: { "spec.replicas": 101 },
+    set: { "spec.replicas": 257 },
     field: "spec.replicas",
-    message: "Too large: at most 100.",
-    server: "should be less than or equal to 100",
+    message: "Too large: at most 256.",
+    server: "should be less than or equal to 256",
   },
   {
     name: "half a seat",
@@ -145,7 +145,7 @@ export const invalidFields: readonly InvalidSpec[] = [
     set: { "spec.genesis.accounts.1.currency": "EUR" },
     field: "spec.genesis.accounts",
     message: '"QSWADEFFXXX EUR" is listed twice. Remove one of the two.',
-    server: "Duplicate value",
+    layer: "planner",
   },
   {
     name: "an unknown timeout policy",
@@ -247,7 +247,7 @@ export const invalidFields: readonly InvalidSpec[] = [
     name: "a malformed auditor key",
     set: { "spec.audit": { auditorKey: "ab".repeat(32) } },
     field: "spec.audit.auditorKey",
-    message: "Must be a public RSA key in PEM: swarm audit keys makes one, trail.pub.",
+    message: "Must be a public HPKE key in base64: swarm audit keys makes one, trail.pub.",
   },
   {
     name: "a variable from a Secret",

@@ -3,19 +3,19 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 
-const folder = join(import.meta.dirname, "../../../manifests");
+const manifests = join(import.meta.dirname, "../../../manifests");
 
 /** Returns the YAML of a sample with several clusters: its terms, and each site's manifest by name. */
-export function readSites(sample: "consortium" | "production") {
+export function readSites(sample: "consortium" | "production", folder = manifests) {
   const read = (file: string) => readFileSync(join(folder, sample, file), "utf8");
   const files = readdirSync(join(folder, sample)).filter((file) => file !== "terms.yaml");
   return { terms: read("terms.yaml"), sites: new Map(files.map((file) => [file.replace(".yaml", ""), read(file)])) };
 }
 
 /** Returns the YAML of a sample. `production` is merged into one swarm, for tests that have one cluster. */
-export function readSample(name: string): string {
+export function readSample(name: string, folder = manifests): string {
   if (name !== "production") return readFileSync(join(folder, `${name}.yaml`), "utf8");
-  const { terms, sites } = readSites(name);
+  const { terms, sites } = readSites(name, folder);
   const { chainName, faultModel, surviveRegionLoss, consensus, governance, accounts } = parse(terms);
   // Seats go to the regions in turn, so those with two come first.
   const specs = ["virginia", "mumbai", "dublin", "stockholm", "frankfurt", "milan"].map(

@@ -84,7 +84,7 @@ const idleTimeoutMs = 25_000;
 /** Pauses between attempts to connect; a starting pod answers within seconds. */
 const backoff = { initialMs: 250, floorMs: 100 };
 /** Limits of answers, bytes. A set of a thousand members with all keys ever used takes a few MiB; a status is small. */
-const maxReportBytes = 8 << 20;
+const maxReportBytes = 16 << 20;
 const maxStatusBytes = 256 << 10;
 
 /** Connects at once, and again after every failure until it is closed. */

@@ -8,7 +8,7 @@ import type { Session as SessionManager } from "../../../lib/net/http2-session.t
 import type { Clock } from "../../kube/clock.ts";
 
 /** A session manager for Connect's transport that has exactly one session; once that has ended, every request fails. */
-export interface Session extends Omit<SessionManager, "end" | "isSilent"> {
+export interface Session extends Omit<SessionManager, "end" | "isSilent" | "roundTripMs"> {
   /** Ends the session and all its requests; calling it again does nothing. */
   readonly end: (reason: string) => void;
 }

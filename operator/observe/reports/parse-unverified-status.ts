@@ -4,6 +4,8 @@ import { type DialFailure, dialFailures } from "../../../lib/net/dial-failures.t
 import { verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyChallenge } from "../../../protocol/crypto/peer-key-challenge.ts";
 import { dayMs, duplicateWindowDays } from "../../../protocol/ledger/duplicate-window.ts";
+import { memberSchema } from "../../../protocol/ledger/genesis.ts";
+import { maxMembers } from "../../../protocol/ledger/seat-limits.ts";
 import type { GetIdentityResponse, GetStatusResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { maxUnreachablePeers } from "../../api/status.ts";
 import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
@@ -32,7 +34,6 @@ export interface ClaimedStatus extends Pick<Report, "archive" | "dialErrors"> {
 const roles: readonly Report["role"][] = ["waiting", "learner", "validator", "quarantined", "retired"];
 const memberName = /^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/;
 /** Maximum size of a validator set. */
-const maxMembers = 1_024;
 const maxVersions = 64;
 
 export function readStatus(status: GetStatusResponse): ClaimedStatus {
@@ -81,9 +82,11 @@ export function readKeys(identity: GetIdentityResponse, challenge: Uint8Array): 
   const claimed: PublicKeys = {
     blsKey: hex(blsKey.subarray(0, 48)),
     peerKey: hex(peerKey.subarray(0, 32)),
-    proofOfPossession: hex(proofOfPossession.subarray(0, 96)),
+    proofOfPossession: hex(proofOfPossession.subarray(0, 129)),
   };
-  const holds = verifyPossession(blsKey, peerKey, proofOfPossession);
+  const holds =
+    memberSchema.shape.proofOfPossession.safeParse(hex(proofOfPossession)).success &&
+    verifyPossession(blsKey, peerKey, proofOfPossession);
   return holds && verifyChallenge(identity, challenge, signature)
     ? { kind: "verified", value: claimed }
     : { kind: "unverified", value: claimed };

@@ -122,10 +122,11 @@ test("four seats become five, and a change above F is refused with the chain's s
       requiredRegions: before.requiredRegions,
     });
   expect(await governor.submit(joins(undefined))).toMatchObject({ kind: "not-possible" });
-  // Validators take it only while they see all four vote, so it is resubmitted as the planner would.
+  // Validators take it only while they see all four vote, so it is resubmitted as the planner would. If only one
+  // takes it, it may end the epoch without ever counting as submitted.
   await expect
     .poll(() => governor.submit(joins(keys.proofOfPossession)), { interval: 1_000, timeout: 15_000 })
-    .toMatchObject({ kind: "submitted" });
+    .toMatchObject({ kind: expect.stringMatching(/submitted|other-epoch/) });
   const five = await epochOf(4, [...voters, fifth]);
   expect(five.members.map(({ power }) => power)).toEqual([12, 12, 12, 12, 12]);
   await swarm.until(() => swarm.report(second).liveMembers.includes(seat) || undefined);

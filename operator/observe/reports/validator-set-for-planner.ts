@@ -34,6 +34,7 @@ const cache = new WeakMap<
 
 export function plannerSetOf({ set, coverage, governance }: ProvenState, own: string): ValidatorSet {
   const { epoch, members, parameters, requiredRegions, faultModel } = set;
+  const standings = new Map(set.standings?.map(({ id, ...reputation }) => [id, { reputation }]));
   const { protocol, sites } = governance ?? {};
   return {
     epoch,
@@ -41,7 +42,18 @@ export function plannerSetOf({ set, coverage, governance }: ProvenState, own: st
     members: members.map(({ id, power, region, zones, blsKey, peerKey }) => {
       const site = set.siteOf[id];
       const offender = set.offenders.includes(id);
-      return { id, power, region, zones, blsKey, peerKey, site, managed: site === own, ...(offender && { offender }) };
+      return {
+        id,
+        power,
+        region,
+        zones,
+        blsKey,
+        peerKey,
+        site,
+        managed: site === own,
+        ...(offender && { offender }),
+        ...standings.get(id),
+      };
     }),
     learners: set.learners.filter(({ site }) => site === own).map(({ id, peerKey }) => ({ id, peerKey })),
     sites,

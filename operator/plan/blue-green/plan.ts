@@ -39,7 +39,7 @@ export function planBlueGreen(facts: Facts): readonly Decision[] {
   }
 }
 
-/** Admits all greens in one transaction, because each transaction ends an epoch. */
+/** Admits the greens together, because each transaction ends an epoch. */
 function admitGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
   const seats = greenSeats(facts, rollout);
   const keyless = seats.filter(({ green }) => !green?.keys);

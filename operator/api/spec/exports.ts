@@ -1,0 +1,76 @@
+/** `spec.exports` (docs/integration/exports.md). */
+
+import { z } from "zod";
+import { resources } from "./pods.ts";
+import { scheduling } from "./scheduling.ts";
+import { listMap, objectName, setOf, text } from "./schema-field-builders.ts";
+
+export const maxExports = 4;
+
+const address = () => text(/^([A-Za-z0-9.-]+|\[[0-9a-f:]+\]):[0-9]{1,5}$/, 259, "must be HOST:PORT");
+const tls = () =>
+  z.boolean().default(true).meta({ description: "Whether to use TLS, with a verified certificate and host name." });
+
+const postgres = z.strictObject({
+  schema: text(/^[a-z_][a-z0-9_]*$/, 63, "must be lower-case letters, digits and underscores")
+    .default("swarm")
+    .meta({ description: "Schema for the tables and views. It is created if it does not exist." }),
+  tls: tls(),
+});
+
+const kafka = z.strictObject({
+  brokers: setOf(address(), 8).min(1).meta({ description: "Bootstrap brokers, `HOST:PORT`." }),
+  topic: text(/^[A-Za-z0-9._-]+$/, 200, "must be letters, digits, dots, dashes and underscores").meta({
+    description: "Topic of the bookings. It is also the transactional id, and the prefix of the exporter's own topics.",
+  }),
+  sasl: z
+    .enum(["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"])
+    .optional()
+    .meta({ description: "SASL mechanism. Default: none." }),
+  tls: tls(),
+});
+
+const fabric = z.strictObject({
+  peer: address().meta({ description: "Peer that serves Fabric's gateway service, `HOST:PORT`." }),
+  channel: text(/^[a-z][a-z0-9.-]*$/, 249, "must be the name of a channel").meta({ description: "The channel." }),
+  chaincode: text(/^[A-Za-z0-9][A-Za-z0-9_-]*$/, 128, "must be the name of a chaincode")
+    .default("validator-swarm")
+    .meta({ description: "Name under which the channel's members approved the chaincode." }),
+  mspId: text(/^[A-Za-z0-9.-]+$/, 128, "must be the id of an MSP").meta({
+    description: "Membership service provider of the exporter's identity.",
+  }),
+  serverName: objectName().optional().meta({ description: "Host name in the peer's certificate. Default: its host." }),
+  tls: tls(),
+});
+
+const entry = z.strictObject({
+  // Without dashes, no two pairs of swarm and export give objects the same name.
+  name: text(/^[a-z][a-z0-9]*$/, 15, "must be lower-case letters and digits").meta({
+    description: "Name of the export in the status and in metrics.",
+  }),
+  postgres: postgres.optional().meta({ description: "Writes to the PostgreSQL database of the Secret's `uri`." }),
+  kafka: kafka.optional().meta({ description: "Writes to a Kafka topic." }),
+  fabric: fabric.optional().meta({ description: "Submits block ranges to chaincode on a Hyperledger Fabric channel." }),
+  credentialsSecret: objectName().optional().meta({
+    description:
+      "Secret with the sink's credentials. PostgreSQL: `uri`. Kafka with SASL: `username` and `password`. Fabric: `identity.crt` and `identity.key`. Mutual TLS: `tls.crt` and `tls.key`. Secrets of CloudNativePG and Strimzi fit.",
+  }),
+  caSecret: objectName().optional().meta({
+    description:
+      "Secret with the authority of the sink's certificate under `ca.crt`. Default: that key of `credentialsSecret`, otherwise the public authorities.",
+  }),
+  startFromBalances: z.boolean().optional().meta({
+    description:
+      "If true, an empty sink begins with the present balances instead of block 1, and never gets the earlier bookings. It has no effect on other sinks.",
+  }),
+  restoredChainId: text(/^[0-9a-f]{64}$/, 64, "must be a chain id")
+    .optional()
+    .meta({
+      description:
+        "A restored swarm exports only if this is its chain id. Bookings above the restored height are then reversed, and the sink refuses the earlier chain. Never set it in a rehearsal that names a live sink.",
+    }),
+  resources: resources(true).meta({ description: "Resource requests and limits of the exporter." }),
+  ...scheduling(),
+});
+
+export const exportList = listMap(entry, ["name"], maxExports).default([]);

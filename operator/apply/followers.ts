@@ -1,0 +1,67 @@
+/** Applies archivers, exporters and netting agents, and removes those that the spec no longer has. Their data stays. */
+
+import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
+import { type Kind, type KubeObject, keyOf } from "../kube/object-types-and-accessors.ts";
+import { archiverObjects, type FollowerInput, zonesWithoutStore } from "../objects/archiver.ts";
+import { exporterObjects } from "../objects/exporter.ts";
+import { type Component, componentOf } from "../objects/names.ts";
+import { nettingAgentObjects } from "../objects/netting-agent.ts";
+import { readDirectory } from "../sites/records.ts";
+import { contains } from "./compare.ts";
+import type { ApplyContext } from "./context.ts";
+import { type EnsureResult, ensured } from "./ensure-result.ts";
+import { trackWrite } from "./pending-write-expectations.ts";
+import { removeObject } from "./remove-object.ts";
+import { isSmaller, sizeOf } from "./volume-expansion-and-retention.ts";
+
+type Chain = Omit<FollowerInput, "swarm" | "spec">;
+
+export async function ensureArchivers(context: ApplyContext, chain: Chain): Promise<EnsureResult> {
+  const { swarm, spec, platform, objects } = context;
+  if (!spec.archive || chain.genesis === "") return ensured;
+  const input = { swarm, spec, archive: spec.archive, ...chain, directory: readDirectory(swarm, objects) };
+  const result = await ensureComponent(context, "archiver", archiverObjects(input, platform));
+  const [zone] = zonesWithoutStore(spec);
+  if (result.kind !== "ensured" || zone === undefined) return result;
+  return {
+    kind: "refused",
+    message: `Private payloads of zone ${zone} are not archived, so validators keep all blocks. Add a bucket inside the zone to spec.archive.zones.`,
+  };
+}
+
+export function ensureExporters(context: ApplyContext, chain: Chain): Promise<EnsureResult> {
+  const { swarm, spec, platform } = context;
+  return ensureComponent(context, "exporter", exporterObjects({ swarm, spec, ...chain }, platform));
+}
+
+export function ensureNettingAgents(context: ApplyContext, chain: Chain): Promise<EnsureResult> {
+  const { swarm, spec, platform } = context;
+  return ensureComponent(context, "netting-agent", nettingAgentObjects({ swarm, spec, ...chain }, platform));
+}
+
+async function ensureComponent(
+  context: ApplyContext,
+  component: Component,
+  wanted: readonly { readonly kind: Kind; readonly object: KubeObject }[],
+): Promise<EnsureResult> {
+  const { swarm, objects, writer, writes } = context;
+  const results: EnsureResult[] = [];
+  for (const { kind, object } of wanted) {
+    const known = objects.get(kind, keyOf(object));
+    if (known && (kind === persistentVolumeClaims ? !isSmaller(known, sizeOf(object)) : contains(known, object)))
+      continue;
+    results.push(
+      trackWrite(writes, keyOf(swarm), kind, await writer.apply(kind, object, { force: known !== undefined })),
+    );
+  }
+  const names = new Set(wanted.map(({ object }) => object.metadata.name));
+  for (const kind of [deployments, configMaps, services])
+    for (const found of objects.childrenOf(kind, keyOf(swarm)))
+      if (
+        componentOf(found) === component &&
+        !names.has(found.metadata.name) &&
+        found.metadata.deletionTimestamp === undefined
+      )
+        results.push(await removeObject(context, kind, found));
+  return results.find(({ kind }) => kind !== "ensured") ?? ensured;
+}

@@ -1,0 +1,131 @@
+/** Builds the exporters' objects: a ConfigMap and a Deployment for each entry of `spec.exports`. */
+
+import { createHash } from "node:crypto";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { configMaps, deployments } from "../kube/kinds.ts";
+import type { Kind, KubeObject } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import { archiveEndpoints, type FollowerInput } from "./archiver.ts";
+import { ownedMetadata } from "./metadata.ts";
+import { configMount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import { configAnnotation, exporterName, exportLabel, exportTlsSecret, swarmLabels } from "./names.ts";
+import type { Platform } from "./platform-interface.ts";
+import { allocatorEnv, keyExchangeEnv } from "./pod.ts";
+import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
+
+type Export = ValidatorSwarmSpec["exports"][number];
+
+/** Builds every object of the exporters, in the order of writing. */
+export function exporterObjects(
+  input: FollowerInput,
+  platform: Platform,
+): readonly { kind: Kind; object: KubeObject }[] {
+  const { swarm, spec, anchor, identities } = input;
+  const { name, namespace = "" } = swarm.metadata;
+  const sources = [
+    ...identities.map((identity) => ({ name: identity, url: platform.rpcUrl({ identity, swarm: name, namespace }) })),
+    ...archiveEndpoints(swarm, spec, platform).flatMap(({ url, zone }) =>
+      zone ? [] : [{ name: "archive", url, archive: true }],
+    ),
+  ];
+  return spec.exports.flatMap((entry) => {
+    const config = { ...startupConfig(input, entry, platform), anchor, sources };
+    const metadata = ownedMetadata(swarm, exporterName(name, entry.name), swarmLabels(name, "exporter"));
+    const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
+    return [
+      { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
+      { kind: deployments, object: buildDeployment(input, entry, platform) },
+    ];
+  });
+}
+
+/** The settings that an exporter reads only at its start. */
+function startupConfig(
+  { swarm, genesis }: FollowerInput,
+  { name, postgres, kafka, fabric, restoredChainId, startFromBalances }: Export,
+  platform: Platform,
+) {
+  const secretFolder = relativePath("sink");
+  return {
+    name,
+    listen: { host: platform.bindAddress, port: platform.metricsPort(exporterName(swarm.metadata.name, name)) },
+    tls: platform.tlsSecret(swarm.metadata.name) === undefined ? undefined : tlsFilesOf("tls"),
+    postgres: postgres && { ...postgres, secretFolder },
+    kafka: kafka && { ...kafka, secretFolder },
+    fabric: fabric && { ...fabric, secretFolder },
+    genesis,
+    restoredChainId,
+    startFromBalances,
+  };
+}
+
+const credentialKeys = [
+  ...["uri", "username", "password", "sasl.jaas.config"],
+  ...["tls", "user", "identity"].flatMap((pair) => [`${pair}.crt`, `${pair}.key`]),
+];
+
+/** Credentials are optional because each sink needs other keys; the exporter's status names one that it lacks. */
+function sinkMount({ credentialsSecret, caSecret }: Export) {
+  const source = (name: string | undefined, keys: readonly string[], optional: boolean) =>
+    name === undefined ? [] : [{ secret: { name, optional, items: keys.map((key) => ({ key, path: key })) } }];
+  const sources = [
+    ...source(credentialsSecret, credentialKeys, true),
+    ...source(caSecret ?? credentialsSecret, ["ca.crt"], caSecret === undefined),
+  ];
+  if (sources.length === 0) return { volumes: [], volumeMounts: [] };
+  return {
+    volumes: [{ name: "sink", projected: { sources } }],
+    volumeMounts: [{ name: "sink", mountPath: mountPath("sink"), readOnly: true }],
+  };
+}
+
+function buildDeployment(input: FollowerInput, entry: Export, platform: Platform): KubeObject {
+  const { swarm, spec } = input;
+  const { name } = swarm.metadata;
+  const own = exporterName(name, entry.name);
+  const labels = { ...swarmLabels(name, "exporter"), [exportLabel]: entry.name };
+  const startup = startupConfig(input, entry, platform);
+  const mounts = [configMount(own), secretMount("tls", startup.tls && exportTlsSecret(name)), sinkMount(entry)];
+  const probe = (path: string) => ({ httpGet: { path, port: "metrics" }, timeoutSeconds: 5 });
+  const container = {
+    name: "exporter",
+    // Editors of the swarm choose its image, and must not get the sink's credentials that way.
+    image: platform.image,
+    imagePullPolicy: spec.podTemplate.imagePullPolicy,
+    command: ["node", "/app/exporter.mjs"],
+    args: ["--config", `${mountPath("config")}/config.json`],
+    workingDir,
+    ports: [{ name: "metrics", containerPort: startup.listen.port }],
+    env: [...allocatorEnv, ...keyExchangeEnv(spec)],
+    readinessProbe: { ...probe("/readyz"), periodSeconds: 5 },
+    livenessProbe: { ...probe("/healthz"), periodSeconds: 20, failureThreshold: 6 },
+    resources: entry.resources,
+    securityContext: restrictedContainer,
+    volumeMounts: mounts.flatMap(({ volumeMounts }) => volumeMounts),
+  };
+  return buildManifest("Deployment", {
+    metadata: ownedMetadata(swarm, own, labels),
+    spec: {
+      replicas: spec.hibernate ? 0 : 1,
+      selector: { matchLabels: labels },
+      // Two exporters are safe, but one with old settings must not outlive a successor that cannot get ready.
+      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
+      template: {
+        metadata: {
+          labels,
+          annotations: {
+            [configAnnotation]: createHash("sha256")
+              .update(JSON.stringify([startup, entry]))
+              .digest("hex"),
+          },
+        },
+        spec: {
+          ...restrictedPod(spec, undefined),
+          ...schedulingFields(entry),
+          containers: [container],
+          volumes: mounts.flatMap(({ volumes }) => [...volumes]),
+        },
+      },
+    },
+  });
+}

@@ -1,0 +1,130 @@
+/** Builds a volume, a ConfigMap, a Service and a Deployment for each entry of `spec.nettingAgents`. */
+import { hash } from "node:crypto";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { configMaps, deployments, persistentVolumeClaims, services } from "../kube/kinds.ts";
+import type { Kind, KubeObject } from "../kube/object-types-and-accessors.ts";
+import { buildManifest } from "../kube/typed-manifest-builder.ts";
+import type { FollowerInput } from "./archiver.ts";
+import { buildStoreVolume } from "./checkpoint-job-pod.ts";
+import { ownedMetadata } from "./metadata.ts";
+import { configMount, type Mount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
+import { configAnnotation, exportTlsSecret, nettingGroupLabel, swarmLabels, withAnnotationNames } from "./names.ts";
+import type { Platform } from "./platform-interface.ts";
+import { allocatorEnv, keyExchangeEnv } from "./pod.ts";
+import { restrictedContainer, restrictedPod, schedulingFields } from "./pod-security-context.ts";
+
+type Agent = ValidatorSwarmSpec["nettingAgents"][number];
+type Input = Pick<FollowerInput, "swarm" | "spec" | "identities">;
+
+/** A Service's name has at most 63 characters. */
+function nameOf({ swarm }: Input, { group }: Agent): string {
+  const name = `${swarm.metadata.name}-netting-${group}`;
+  return name.length <= 63 ? name : `${name.slice(0, 54)}-${hash("sha256", name).slice(0, 8)}`;
+}
+
+const labelsOf = ({ swarm }: Input, { group }: Agent) => ({
+  ...swarmLabels(swarm.metadata.name, "netting-agent"),
+  [nettingGroupLabel]: group,
+});
+
+/** Returns the objects in the order of writing. */
+export function nettingAgentObjects(input: Input, platform: Platform): readonly { kind: Kind; object: KubeObject }[] {
+  const { swarm, spec, identities } = input;
+  const { name, namespace = "" } = swarm.metadata;
+  const validators = identities.map((identity) => ({
+    seat: identity.replace(/-g\d+$/, ""),
+    url: platform.rpcUrl({ identity, swarm: name, namespace }),
+  }));
+  return spec.nettingAgents.flatMap((agent) => {
+    const [own, selector] = [nameOf(input, agent), labelsOf(input, agent)];
+    const metadata = ownedMetadata(swarm, own, selector);
+    const config = { ...startupConfig(input, agent, platform), validators };
+    const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
+    const service = buildManifest("Service", {
+      metadata: { ...metadata, annotations: withAnnotationNames(agent.serviceAnnotations) },
+      spec: {
+        type: agent.serviceType,
+        selector,
+        ports: [{ name: "netting", port: agent.port, targetPort: "netting" }],
+      },
+    });
+    return [
+      { kind: persistentVolumeClaims, object: buildStoreVolume(swarm, own, "netting-agent", agent) },
+      { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
+      { kind: services, object: service },
+      { kind: deployments, object: buildDeployment(input, agent, platform) },
+    ];
+  });
+}
+
+/** The settings that an agent reads only at its start. */
+function startupConfig(input: Input, agent: Agent, platform: Platform) {
+  const { group, port, provingKeysClaim, cycleSeconds, coSignSeconds, retentionDays } = agent;
+  return {
+    group,
+    key: `${relativePath("agent-key")}/agent.key`,
+    dataDir: relativePath("data"),
+    listen: { host: platform.bindAddress, port },
+    metricsPort: platform.metricsPort(nameOf(input, agent)),
+    tls: platform.tlsSecret(input.swarm.metadata.name) === undefined ? undefined : tlsFilesOf("tls"),
+    prover: provingKeysClaim && { keys: relativePath("proving-keys") },
+    ...{ cycleSeconds, coSignSeconds, retentionDays },
+  };
+}
+
+const claimMount = (name: Mount, claimName: string, options = {}) => ({
+  volumes: [{ name, persistentVolumeClaim: { claimName, ...options } }],
+  volumeMounts: [{ name, mountPath: mountPath(name), ...options }],
+});
+
+function buildDeployment(input: Input, agent: Agent, platform: Platform): KubeObject {
+  const { swarm, spec } = input;
+  const [own, labels] = [nameOf(input, agent), labelsOf(input, agent)];
+  const startup = startupConfig(input, agent, platform);
+  const mounts = [
+    configMount(own),
+    claimMount("data", own),
+    secretMount("agent-key", agent.keySecret),
+    secretMount("tls", startup.tls && exportTlsSecret(swarm.metadata.name)),
+    ...(agent.provingKeysClaim ? [claimMount("proving-keys", agent.provingKeysClaim, { readOnly: true })] : []),
+  ];
+  const probe = { httpGet: { path: "/healthz", port: "metrics" }, timeoutSeconds: 5, failureThreshold: 6 };
+  const container = {
+    name: "netting",
+    // Editors of the swarm choose its image, and must not get the agent's key or its volumes that way.
+    image: platform.image,
+    imagePullPolicy: spec.podTemplate.imagePullPolicy,
+    command: ["node", "/app/netting.mjs"],
+    args: ["--config", `${mountPath("config")}/config.json`],
+    workingDir,
+    ports: [
+      { name: "netting", containerPort: agent.port },
+      { name: "metrics", containerPort: startup.metricsPort },
+    ],
+    env: [...allocatorEnv, ...keyExchangeEnv(spec)],
+    readinessProbe: { ...probe, periodSeconds: 5 },
+    livenessProbe: { ...probe, periodSeconds: 20 },
+    resources: agent.resources,
+    securityContext: restrictedContainer,
+    volumeMounts: mounts.flatMap(({ volumeMounts }) => [...volumeMounts]),
+  };
+  const settings = [startup, agent.resources, schedulingFields(agent)];
+  return buildManifest("Deployment", {
+    metadata: ownedMetadata(swarm, own, labels),
+    spec: {
+      replicas: spec.hibernate ? 0 : 1,
+      selector: { matchLabels: labels },
+      // A volume cannot be attached to two nodes.
+      strategy: { type: "Recreate" },
+      template: {
+        metadata: { labels, annotations: { [configAnnotation]: hash("sha256", JSON.stringify(settings)) } },
+        spec: {
+          ...restrictedPod(spec, undefined),
+          ...schedulingFields(agent),
+          containers: [container],
+          volumes: mounts.flatMap(({ volumes }) => [...volumes]),
+        },
+      },
+    },
+  });
+}

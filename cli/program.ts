@@ -3,6 +3,7 @@
 import { Argument, Command, CommanderError } from "commander";
 import { addAuditCommands } from "./audit/commands.ts";
 import { addGovernanceCommands } from "./governance/commands.ts";
+import { addNettingCommands } from "./netting/commands.ts";
 import { type ExitCode, exitCodes } from "./output/exit-codes.ts";
 import { type Output, sanitizeForTerminal } from "./output/output.ts";
 import type { OutputOptions } from "./parsing/arguments.ts";
@@ -15,8 +16,15 @@ import {
   type Shell,
   shells,
 } from "./parsing/completion.ts";
-import { addAnchorCommands, addArchiveCommands, addPaymentCommands, addProofCommands } from "./payments/commands.ts";
+import {
+  addAnchorCommands,
+  addArchiveCommands,
+  addHoldCommands,
+  addPaymentCommands,
+  addProofCommands,
+} from "./payments/commands.ts";
 import { addSiteCommands } from "./sites/commands.ts";
+import { addSqlCommand } from "./sql/command.ts";
 import { addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
 
 export interface Program {
@@ -140,6 +148,9 @@ function addCommands(program: Command, builder: CommandBuilder): void {
     );
   program.commandsGroup("Payments:");
   addPaymentCommands(builder);
+  addHoldCommands(program, builder);
+  addNettingCommands(program, builder);
+  addSqlCommand(builder);
   program.commandsGroup("Proofs and audits:");
   addProofCommands(builder);
   addAnchorCommands(program, builder);

@@ -45,6 +45,7 @@ function renderPage(program: Command): string {
 | \`proposals\` | \`get\` on \`validatorswarms\` |
 | \`propose\`, \`approve\`, \`relay\`, \`order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
 | \`submit\`, \`check\`, \`balance\`, \`proof\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`; the first three in a cluster \`get\` on \`secrets\`, \`get\` and \`create\` on \`pods/portforward\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
+| \`holds\` | those of \`balance\`; none with \`--gateway\` |
 | \`verify-proof\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--anchor\` or \`--genesis\`, which work offline |
 | \`refresh-proof\`, \`anchor\` | those of \`proof\` and \`verify-proof\` |
 | \`verify-chain\` | \`get\` on \`configmaps\` and \`pods/proxy\`, \`list\` on \`pods\`, \`get\` (without a name: \`list\`) on \`validatorswarms\` |

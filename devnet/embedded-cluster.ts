@@ -34,7 +34,7 @@ export interface EmbeddedClusterOptions {
   readonly programs?: Readonly<Record<string, string>>;
   /** Variables that every pod's process gets. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Auditor of swarms that name none: a public RSA key in PEM. */
+  /** Auditor of swarms that name none: a public HPKE key in base64. */
   readonly auditorKey?: string;
   /** Called with a message for each problem that no object's status shows. */
   readonly onProblem: (message: string) => void;
@@ -79,6 +79,8 @@ const sources = {
   gateway: join(import.meta.dirname, "../gateway/main.ts"),
   checkpoint: join(import.meta.dirname, "../validator/checkpoint/main.ts"),
   archiver: join(import.meta.dirname, "../validator/archive/main.ts"),
+  exporter: join(import.meta.dirname, "../exporter/main.ts"),
+  netting: join(import.meta.dirname, "../netting/main.ts"),
 };
 
 /** Format of the directory. Raised when stored objects or volumes of the previous format would be misread. */

@@ -79,7 +79,7 @@ export function startLiveStats(swarmView: SwarmView): LiveStats {
       const [oldest] = settledAt.keys();
       if (settledAt.size > maxSettlementTimes && oldest !== undefined) settledAt.delete(oldest);
       const payments = block.messages.reduce((sum, { settled }) => sum + settled, 0);
-      recordSample(payments, 0);
+      recordSample(payments + block.resolutions.filter(({ code }) => code === 0).length, 0);
       settlements.emit(block, link);
     },
   );

@@ -26,7 +26,7 @@ export interface DevnetOperatorOptions {
   readonly secured?: boolean;
   readonly metrics: Metrics;
   readonly onAction?: OperatorOptions["onAction"];
-  /** Auditor of swarms that name none: a public RSA key in PEM. */
+  /** Auditor of swarms that name none: a public HPKE key in base64. */
   readonly auditorKey?: string | undefined;
   /** Absolute path of the kubeconfig with which gateways reach their Lease. */
   readonly kubeconfig?: string;
@@ -127,6 +127,10 @@ export function createDevnetPlatform(addresses: Addresses, direct: boolean, secu
     tlsSecret: secured ? tlsSecret : () => undefined,
     trustsCallers: !secured,
     portsOf: addresses.pod,
+    writerAddress(service) {
+      const port = addresses.other(service, "rpc");
+      return { port, url: `${origin}:${port}` };
+    },
     gatewayPorts: (gateway, requested) => ({
       clients: requested.port ?? addresses.other(gateway, "clients"),
       grpc: requested.grpcPort ?? addresses.other(gateway, "grpc"),
@@ -138,6 +142,7 @@ export function createDevnetPlatform(addresses: Addresses, direct: boolean, secu
       const healthPort = addresses.other(`${archiveName(swarm)}-${identity}`, "metrics");
       return { port, healthPort, url: `${origin}:${port}` };
     },
+    metricsPort: (deployment) => addresses.other(deployment, "metrics"),
     rpcUrl: ({ identity }) => `${origin}:${addresses.pod(identity).rpc}`,
   };
 }

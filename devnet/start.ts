@@ -7,7 +7,7 @@ import { applyManifest } from "../cli/client/apply-manifest.ts";
 import { makeAuditorKeys } from "../cli/client/auditor-key-folder.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devnet-directory-layout.ts";
 import { stopSignal } from "../cli/client/stop-signal.ts";
-import { bold, cyan, dim, green, paymentTable, red, yellow } from "../cli/client/terminal-formatting.ts";
+import { bold, cyan, dim, green, paymentTable, red, table, yellow } from "../cli/client/terminal-formatting.ts";
 import { parseValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { gatewayName } from "../operator/objects/names.ts";
 import { startConsole } from "./console/server.ts";
@@ -18,6 +18,7 @@ import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
 import { banks as sampleBanks } from "./sites/manifests.ts";
 import { awaitDeliveries, expectedDeliveries } from "./view/await-creditor-deliveries.ts";
 import { createConsoleSource } from "./view/console-source.ts";
+import { creditor, debtor, hasSampleBanks, sendInstantPayments } from "./view/send-instant-payments.ts";
 import { awaitAgreement, type SampleResult, sendSamples } from "./view/send-sample-payments.ts";
 import { printLine, showDashboard } from "./view/terminal-dashboard.ts";
 import { waitUntilAwake, waitUntilReady } from "./wait-for-swarm-ready.ts";
@@ -217,7 +218,8 @@ async function serve(
   stopping: AbortSignal,
 ): Promise<number> {
   if (sample) {
-    const code = await settleSample(opened.view, live);
+    let code = await settleSample(opened.view, live);
+    if (code === exit.ok && hasSampleBanks(opened.view.swarm)) code = await showInstantPayments(opened.view, stopping);
     if (once) return code;
   } else if (once) return exit.ok;
   if (stopping.aborted) return exit.ok;
@@ -234,6 +236,7 @@ async function settleSample(view: SwarmView, live: LiveStats): Promise<number> {
   if (sent.kind === "failed") return reportFailure("The sample did not settle.", `${sent.reason}\n${logs}`);
   const all = sent.results.flatMap(({ status }) => status.payments);
   const settled = all.filter(({ status }) => status === "ACSC").length;
+  const rejected = all.filter(({ status }) => status === "RJCT").length;
   const agreement = await awaitAgreement(view, sent.results, agreementTimeoutMs);
   switch (agreement.kind) {
     case "late":
@@ -244,7 +247,7 @@ async function settleSample(view: SwarmView, live: LiveStats): Promise<number> {
       if (settled === 0) return reportFailure("No payment of the sample settled.", logs);
       console.log();
       progress(
-        `${green("settled")} ${settled} payments, rejected ${all.length - settled} with a reason; ` +
+        `${green("settled")} ${settled} payments, rejected ${rejected} with a reason; ` +
           `${view.seats.length} validators have the same state root at block ${agreement.height}`,
       );
       await printDeliveries(view, sent.results);
@@ -259,6 +262,25 @@ async function printDeliveries(view: SwarmView, results: readonly SampleResult[]
     delivered === expected ? `${institution} ${delivered}` : red(`${institution} ${delivered} of ${expected}`),
   );
   progress(`delivered as pacs.008 to ${summaries.join(", ")}`);
+}
+
+async function showInstantPayments(view: SwarmView, stopping: AbortSignal): Promise<number> {
+  console.log();
+  progress(`${bold("instant payments")} from ${debtor.bic}, which ${creditor.bic} decides ${dim("(examples/bank)")}`);
+  const results = await sendInstantPayments(view.endpoints.gateway, stopping).catch((error: Error) => error);
+  if (stopping.aborted) return exit.ok;
+  if (results instanceof Error)
+    return reportFailure("An instant payment failed.", `${results.message}\nLogs: ${view.layout.logs}`);
+  const columns = [{ title: "UETR" }, { title: "amount", right: true }, { title: "outcome" }, { title: "status" }];
+  const rows = results.map(({ uetr, amount, name, expected, story, attempts }) => [
+    uetr,
+    `${amount} EUR`,
+    (expected === "ACSC" ? green : red)(name),
+    `${expected}: ${story}${attempts > 1 ? dim(` (${attempts - 1} before it missed the deadline)`) : ""}`,
+  ]);
+  for (const line of table(columns, rows)) console.log(`  ${line}`);
+  progress("the sample banks have stopped; to run your own, see docs/integration/connect-a-bank.md");
+  return exit.ok;
 }
 
 function printResult({ file, institution, messageId, payments, status, repeated, finalityMs }: SampleResult): void {

@@ -6,6 +6,8 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { describeApi } from "../gateway/http/routes.ts";
+import { apiTypesHeader, generateApiTypes } from "./gateway-api-types.ts";
 import { generateFiles } from "./generated-files.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -36,7 +38,15 @@ function generateProtobuf(folder: string): void {
   rmSync(out, { recursive: true });
 }
 
+function generateBankClient(path: string, document: string): void {
+  const file = join(root, path);
+  if (existsSync(file) && readFileSync(file, "utf8").startsWith(apiTypesHeader(document))) return;
+  if (check) stale.push(path);
+  else writeIfStale(path, generateApiTypes(document));
+}
+
 for (const { path, content } of generateFiles()) writeIfStale(path, content);
+generateBankClient("examples/bank/api.d.ts", await describeApi());
 generateProtobuf("protocol/proto");
 generateProtobuf("devnet/api-server/proto");
 

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cliDocuments } from "../cli/reference-docs.ts";
+import { recordJsonSchema } from "../exporter/kafka/record.ts";
 import { generateApiFiles } from "../operator/api/generate.ts";
 import { operatorMetricsDocument } from "../operator/kube/metric-definitions.ts";
 import { defaultParameters, type ParameterRow, parameterTable } from "../protocol/consensus/parameters.ts";
@@ -26,6 +27,7 @@ export function generateFiles(): readonly GeneratedFile[] {
     ...cliDocuments(),
     ...generateOperatorFiles(),
     operatorMetrics,
+    { path: "docs/reference/kafka-booking.schema.json", content: `${JSON.stringify(recordJsonSchema(), null, 2)}\n` },
     { path: "tools/image/Dockerfile", content: renderDockerfile() },
     ...generateMonitoringFiles(),
   ];

@@ -9,9 +9,9 @@ const root = join(import.meta.dirname, "..");
 type Layers = readonly (readonly string[])[];
 
 const layers: Layers = [
-  ["lib"],
+  ["lib", "examples"],
   ["protocol"],
-  ["validator", "gateway", "operator"],
+  ["validator", "gateway", "exporter", "netting", "operator"],
   ["cli"],
   ["tools"],
   ["devnet"],
@@ -24,8 +24,10 @@ const gatewayLayers: Layers = [
   "runtime",
   "store",
   "chain",
+  "netting screening",
   "submission",
   "delivery",
+  "statements",
   "api",
   "http grpc",
 ].map((stages) => stages.split(" ").map((stage) => `gateway/${stage}`));
@@ -152,7 +154,7 @@ describe("pure cores", () => {
     "protocol/consensus/voting-power.ts",
   ];
   test.each([
-    { core: cores, allowed: ["protocol/codec", "@noble/hashes", "@chainsafe/hashtree", "zod"] },
+    { core: cores, allowed: ["protocol/codec", "protocol/netting", "@noble/hashes", "@chainsafe/hashtree", "zod"] },
     { core: ["validator/signing/signing-record.ts"], allowed: ["protocol/consensus/types.ts"] },
     { core: ["operator/analysis"], allowed: [] },
     {
@@ -179,8 +181,8 @@ describe("pure cores", () => {
   );
 
   test("the API types that the planner reads import only pure modules", () => {
-    const ledger = ["protocol/ledger/currencies.ts", "protocol/ledger/executed-key-capacity.ts"];
-    const own = ["operator/api", "protocol/consensus", "protocol/codec", ...ledger];
+    const ledger = ["currencies", "executed-key-capacity", "lei"].map((name) => `protocol/ledger/${name}.ts`);
+    const own = ["operator/api", "protocol/consensus", "protocol/ledger/seat-limits.ts", "protocol/codec", ...ledger];
     const files = selectSources(["operator/api"], ["operator/api/crd"]);
     expect(findImportsOutside(files, [...own, "zod", "yaml", "node:util"])).toEqual([]);
   });

@@ -34,7 +34,7 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
   trailCommand("verify", "Check whether audit trails are complete and unchanged, and agree with each other.")
     .option(
       "--key <file>",
-      "the auditor's private key, PEM; needed to check the seals of trails that were made for this auditor; repeat it for earlier keys",
+      "the auditor's trail.key; needed to check the seals of trails that were made for this auditor; repeat it for earlier keys",
       (file: string, others: readonly string[] = []) => [...others, file],
     )
     .option(...genesis)

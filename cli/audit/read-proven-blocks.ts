@@ -47,7 +47,7 @@ export async function readChains(
     output.error("The chain's genesis document is missing. Name one that you trust with --genesis FILE.");
     return exitCodes.usage;
   }
-  const verdicts = await readWithBackpressure(readTrails(folders.map(openTrailFolder), undefined), (read) => {
+  const verdicts = await readWithBackpressure(await readTrails(folders.map(openTrailFolder), undefined), (read) => {
     chains.ingest(read);
     onRecord(read);
   });

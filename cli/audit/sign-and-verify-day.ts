@@ -17,6 +17,7 @@ import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
 import { createBlobReader } from "../../validator/archive/blobs.ts";
 import { findFirstDay, readDays } from "../../validator/archive/days.ts";
 import { loadHead } from "../../validator/archive/head.ts";
+import { readTrustedSeal } from "../../validator/archive/seals.ts";
 import { type ArchiveSnapshot, checkTrust, openSnapshot } from "../../validator/archive/snapshot.ts";
 import { dayKey, findCheckpointOfDay, listSignedDays } from "../../validator/checkpoint/auditor-signed-days.ts";
 import { type ObjectStore, writeAndVerify } from "../../validator/checkpoint/object-store.ts";
@@ -64,12 +65,19 @@ export async function signDay(location: string, options: SignDayOptions, output:
     const { checkpoints = location, trails = checkpoints } = options;
     const store = openCheckpointLocation(checkpoints);
     const { anchor } = trusted.genesis;
+    const seal = await readTrustedSeal(archive, current.genesis.anchor);
+    if (archive.head.seal && !seal)
+      output.error("The archive's seal does not follow from the anchor, and is left out.");
     let count = 0;
     for await (const totals of selectDays(archive, store, anchor, options.day)) {
       const key = await findCheckpointOfDay(store, totals.chainId, Date.parse(totals.day));
       const proven = key === undefined ? undefined : await proveSnapshot(store, key, anchor, current.genesis.anchor);
       if (typeof proven === "string") output.error(`${totals.day} is signed without balances: ${proven}.`);
-      const report = typeof proven === "object" ? { ...totals, snapshot: withBlocks(proven, trails, output) } : totals;
+      const report = {
+        ...totals,
+        ...(typeof proven === "object" && { snapshot: withBlocks(proven, trails, output) }),
+        ...(seal && { seal: Buffer.from(seal).toString("base64") }),
+      };
       const note = await cosign(dayOrigin(report), encodeDay(report), signers, Math.floor(Date.now() / 1_000));
       const signed = encodeDay({ report, note });
       writeFileSync(options.out, signed);

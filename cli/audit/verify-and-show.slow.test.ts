@@ -1,8 +1,7 @@
-/** `swarm audit` over trails in folders, as validators write them. */
-import { generateKeyPairSync, publicEncrypt } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { sealFirstKey, trailPublicKey } from "../../lib/keys/trail-key.ts";
 import { type AuditRecord, createActionRecord } from "../../protocol/audit/record.ts";
 import { verifierKey } from "../../protocol/audit/signed-trail-checkpoint.ts";
 import { batchRecord, buildTrail, firstKey, signer } from "../../protocol/audit/testing/trails.ts";
@@ -143,7 +142,7 @@ describe("the keys of swarm audit verify", () => {
     const folder = write(0, recordsOf(0));
     await makeAuditorKeys(join(home.path, ".swarm/auditor"));
     const trailKey = readFileSync(join(home.path, ".swarm/auditor/trail.pub"));
-    writeFileSync(join(folder, "first-key.sealed"), publicEncrypt({ key: trailKey, oaepHash: "sha256" }, firstKey));
+    writeFileSync(join(folder, "first-key.sealed"), await sealFirstKey(String(trailKey), firstKey));
     rmSync(join(folder, "first.key"));
     expect((await home.run(["audit", "verify"])).out).toContain("seals not checked");
     writeFileSync(join(folder, "auditor.pub"), trailKey);
@@ -152,13 +151,10 @@ describe("the keys of swarm audit verify", () => {
 
   test("the auditor's key decrypts the first key; another key matches no seal", async () => {
     const folder = write(0, recordsOf(0));
-    const [auditor, stranger] = [0, 1].map(() => generateKeyPairSync("rsa", { modulusLength: 2_048 }));
-    writeFileSync(
-      join(folder, "first-key.sealed"),
-      publicEncrypt({ key: auditor!.publicKey, oaepHash: "sha256" }, firstKey),
-    );
-    for (const [name, { privateKey }] of Object.entries({ auditor: auditor!, stranger: stranger! }))
-      writeFileSync(join(home.path, name), privateKey.export({ type: "pkcs8", format: "pem" }));
+    const [auditor, stranger] = [0, 1].map((n) => Buffer.alloc(32, n));
+    writeFileSync(join(folder, "first-key.sealed"), await sealFirstKey(await trailPublicKey(auditor!), firstKey));
+    for (const [name, seed] of Object.entries({ auditor: auditor!, stranger: stranger! }))
+      writeFileSync(join(home.path, name), seed.toString("hex"));
     expect((await home.run(["audit", "verify", "--key", "auditor"])).out).toContain("sealed below 512");
     expect((await home.run(["audit", "verify", "--key", "stranger"])).code).toBe(1);
     const both = await home.run(["audit", "verify", "--key", "stranger", "--key", "auditor"]);

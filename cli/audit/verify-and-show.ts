@@ -1,9 +1,7 @@
-/** `swarm audit verify` and `swarm audit show`: read the devnet's trails, or copies of trails, without a cluster. */
-import { constants, createPrivateKey, type KeyObject, privateDecrypt } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createCache } from "../../lib/cache.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { openFirstKey, parseTrailSeed } from "../../lib/keys/trail-key.ts";
 import { keyLength } from "../../protocol/audit/bundle-hmac-seal.ts";
 import type { AuditRecord } from "../../protocol/audit/record.ts";
 import { extractSearchFields, type SearchFields } from "../../protocol/audit/search-fields.ts";
@@ -23,22 +21,27 @@ import { findTrailFolders, openTrailFolder, originOf } from "./trail-folders.ts"
 
 export interface AuditVerifyOptions extends TrustOptions {
   /**
-   * PEM files with auditors' private RSA keys, which decrypt the trails' first keys; absent: the development auditor's,
+   * Auditors' `trail.key` files, which decrypt the trails' first keys; absent: the development auditor's,
    * for its own trails.
    */
   readonly key?: readonly string[];
 }
 
-export function verifyTrails(locations: readonly string[], options: AuditVerifyOptions, output: Output): ExitCode {
+export async function verifyTrails(
+  locations: readonly string[],
+  options: AuditVerifyOptions,
+  output: Output,
+): Promise<ExitCode> {
   const unreadable = options.key?.find((file) => !readKey(file));
-  if (unreadable !== undefined) return output.fail(exitCodes.usage, `${unreadable} is not a private key in PEM.`);
+  if (unreadable !== undefined)
+    return output.fail(exitCodes.usage, `${unreadable} is not an auditor's trail.key: 64 hex digits.`);
   const keys = options.key?.flatMap((file) => readKey(file) ?? []);
   const folders = findTrails(locations, output);
   if (folders.length === 0) return exitCodes.notFound;
   const chains = createAuditChains(options, folders, output);
   if (!chains) return exitCodes.usage;
   const crossCheck = createTrailCrossCheck();
-  const verdicts = readAll(readTrails(folders.map(openTrailFolder), keys), (read) => {
+  const verdicts = readAll(await readTrails(folders.map(openTrailFolder), keys), (read) => {
     crossCheck.addRecord(read);
     chains.ingest(read);
   });
@@ -160,9 +163,9 @@ export async function showRecords(
   const onRecord = payment === undefined ? show(createRecordFilter(options)) : tracing.ingest;
   // A payment's batch and its blocks may be of different times.
   const times: TimeRange = payment === undefined ? options : {};
-  const verdicts = await readWithBackpressure(readTrails(trails, undefined, times), onRecord);
+  const verdicts = await readWithBackpressure(await readTrails(trails, undefined, times), onRecord);
   if (payment !== undefined)
-    await readWithBackpressure(readTrails(trails, undefined), show(createRecordFilter(options, tracing.trace)));
+    await readWithBackpressure(await readTrails(trails, undefined), show(createRecordFilter(options, tracing.trace)));
   const isIntact = reportUnread(verdicts, options, output);
   if (count > 0) return isIntact ? exitCodes.ok : exitCodes.failed;
   return output.fail(exitCodes.notFound, "No record matches.");
@@ -296,45 +299,37 @@ export function findTrails(locations: readonly string[], output: Output): readon
 }
 
 /** Verifies trails, and yields their records in order of time. Returns the verdicts in the order of `trails`. */
-export function readTrails(
+export async function readTrails(
   trails: readonly TrailFiles[],
-  keys: readonly KeyObject[] | undefined,
+  keys: readonly Uint8Array[] | undefined,
   times: TimeRange = {},
-): Generator<RecordWithOrigin, readonly TrailVerdict[]> {
-  const reading = trails.map((files) => {
-    const firstKey = firstKeyOf(files, keys ?? developmentKeys(files));
+): Promise<Generator<RecordWithOrigin, readonly TrailVerdict[]>> {
+  const reading = trails.map(async (files) => {
+    const firstKey = await firstKeyOf(files, keys ?? developmentKeys(files));
     const options = { ...times, files, firstKey, verifySignature: verifyEd25519 };
     return { origin: originOf(files), records: verifyRecords(options) };
   });
-  return mergeTrails(reading);
+  return mergeTrails(await Promise.all(reading));
 }
 
 /** A trail without an auditor has its first key beside it, in plain text. */
-function firstKeyOf(files: TrailFiles, keys: readonly KeyObject[]): Uint8Array | undefined {
+async function firstKeyOf(files: TrailFiles, keys: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
   const sealed = files.read("first-key.sealed");
   if (!sealed || keys.length === 0) return files.read("first.key");
-  for (const key of keys)
-    try {
-      return privateDecrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: "sha256" }, sealed);
-    } catch {
-      // The key is of another auditor.
-    }
+  for (const key of keys) {
+    const opened = await openFirstKey(key, sealed);
+    if (opened) return opened;
+  }
   // A wrong key matches no seal, so the verification reports it.
   return new Uint8Array(keyLength);
 }
 
 /** Returns the key that `npm start` made, if the trail is for it. */
-function developmentKeys(files: TrailFiles): readonly KeyObject[] {
+function developmentKeys(files: TrailFiles): readonly Uint8Array[] {
   const ours = tryReadFile(join(developmentAuditorDirectory(), "trail.pub"));
   const isOurs = ours?.equals(files.read("auditor.pub") ?? new Uint8Array(0));
-  const key = isOurs ? readKey(join(developmentAuditorDirectory(), "trail.pem")) : undefined;
+  const key = isOurs ? readKey(join(developmentAuditorDirectory(), "trail.key")) : undefined;
   return key ? [key] : [];
 }
 
-function readKey(file: string): KeyObject | undefined {
-  try {
-    return createPrivateKey(readFileSync(file));
-  } catch {
-    return undefined;
-  }
-}
+const readKey = (file: string) => parseTrailSeed(String(tryReadFile(file)));

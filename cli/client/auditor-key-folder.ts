@@ -13,6 +13,7 @@ import { join } from "node:path";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { createKeyring, type Keyring } from "../../lib/keys/keyring.ts";
+import { parseTrailSeed, trailPublicKey } from "../../lib/keys/trail-key.ts";
 import {
   type AuditorSigner,
   formatAuditorKeys,
@@ -31,11 +32,11 @@ export async function makeAuditorKeys(folder: string): Promise<void> {
   };
   const pem = ({ privateKey }: { readonly privateKey: KeyObject }) =>
     privateKey.export({ type: "pkcs8", format: "pem" });
-  await make("ed25519.key", () => `${randomBytes(32).toString("hex")}\n`);
+  for (const name of ["ed25519.key", "trail.key"]) await make(name, () => `${randomBytes(32).toString("hex")}\n`);
   await make("ml-dsa-44.pem", () => pem(generateKeyPairSync("ml-dsa-44")));
-  await make("trail.pem", () => pem(generateKeyPairSync("rsa", { modulusLength: 3_072 })));
-  const trail = createPublicKey(readFileSync(at("trail.pem")));
-  writeFileSync(at("trail.pub"), trail.export({ type: "spki", format: "pem" }));
+  const seed = parseTrailSeed(readFileSync(at("trail.key"), "utf8"));
+  if (!seed) throw new Error(`${at("trail.key")} must contain 64 hex digits`);
+  writeFileSync(at("trail.pub"), await trailPublicKey(seed));
   await withAuditorKeys(folder, async (signers) => writeFileSync(at("auditor.pub"), formatAuditorKeys(signers)));
 }
 

@@ -3,8 +3,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { agentName } from "../../gateway/iso20022/field-validation.ts";
+import type { OrderType } from "../../gateway/iso20022/message-type.ts";
+import { keysAt } from "../../gateway/iso20022/message-type.ts";
 import { parseCreditTransfer } from "../../gateway/iso20022/pacs008-parser.ts";
-import { substituteUetr } from "../../gateway/iso20022/payment-keys.ts";
 import { UNROUTABLE } from "../../gateway/iso20022/private-fields.ts";
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { type GatewayAddress, type GatewayResponse, requestGateway } from "./gateway-http.ts";
@@ -24,11 +25,18 @@ export type ParsedFile =
       /** BIC of the instructing agent, which sends the file. */
       readonly institution: string;
       readonly messageId: string;
+      readonly type: OrderType;
       readonly payments: readonly FilePayment[];
     }
-  | { readonly kind: "unreadable"; readonly institution: string | undefined; readonly reason: string };
+  /** `isRequest`: a valid pacs.002 or pacs.028, which has no payments of its own. */
+  | {
+      readonly kind: "unreadable";
+      readonly institution: string | undefined;
+      readonly reason: string;
+      readonly isRequest?: true;
+    };
 
-/** Reads the fields of a pacs.008 that tables show. Validation is left to the gateway. */
+/** Reads the fields of a document that tables show. Validation is left to the gateway. */
 export function readCreditTransfer(content: Uint8Array): ParsedFile {
   const parsed = parseCreditTransfer(content);
   if (parsed.kind === "refused")
@@ -37,10 +45,12 @@ export function readCreditTransfer(content: Uint8Array): ParsedFile {
       institution: parsed.group.instructingAgent,
       reason: `${parsed.finding.code} ${parsed.finding.message}`,
     };
-  if (parsed.kind === "other")
-    return { kind: "unreadable", institution: undefined, reason: `The file is a ${parsed.name}, not a pacs.008.` };
-  const { group, transactions } = parsed.transfer;
-  const institution = group.instructingAgent ?? transactions[0]?.instructingAgent ?? transactions[0]?.debtorAgent;
+  if (parsed.kind === "declined") return { kind: "unreadable", institution: parsed.sender, reason: parsed.description };
+  if (parsed.kind !== "parsed")
+    return { kind: "unreadable", isRequest: true, institution: parsed.sender, reason: "The file orders no payment." };
+  const { type, header, group, transactions } = parsed.transfer;
+  const institution =
+    group.instructingAgent ?? transactions[0]?.instructingAgent ?? transactions[0]?.debtorAgent ?? header.sender;
   if (institution === undefined || institution.startsWith(UNROUTABLE))
     return { kind: "unreadable", institution: undefined, reason: "The file names no instructing agent." };
   const messageId = group.messageId ?? "";
@@ -48,8 +58,9 @@ export function readCreditTransfer(content: Uint8Array): ParsedFile {
     kind: "file",
     institution,
     messageId,
-    payments: transactions.map((each) => ({
-      uetr: each.uetr ?? substituteUetr(agentName(institution), each),
+    type,
+    payments: transactions.map((each, at) => ({
+      uetr: keysAt({ bic: agentName(institution), secondReference: "TxId" }, parsed.transfer, at).uetr ?? "",
       from: each.instructingAgent ?? institution,
       to: each.instructedAgent ?? group.instructedAgent ?? each.creditorAgent ?? "",
       amount: each.amount ?? "",
@@ -63,16 +74,29 @@ export function withTodaysDate(content: Uint8Array): Uint8Array {
   const today = utcDayOf(Date.now());
   // Latin-1 has a character for every byte, so that names stay as they are in any encoding.
   const text = Buffer.from(content).toString("latin1");
-  return Buffer.from(text.replace(/(<(?:[\w.-]+:)?IntrBkSttlmDt>)[^<]*/g, `$1${today}`), "latin1");
+  const dated = text
+    .replace(/(<(?:[\w.-]+:)?(?:IntrBk)?SttlmDt>)[^<]*/g, `$1${today}`)
+    // A recall and its answer are dated by their assignment.
+    .replace(/(Assgne>\s*<(?:[\w.-]+:)?CreDtTm>)[\d-]{10}/, `$1${today}`);
+  return Buffer.from(dated, "latin1");
 }
 
 const reasonSchema = z.object({ code: z.string(), message: z.string().default("") });
+const pendingSchema = z.object({ waitsFor: z.string(), deadline: z.string().optional() });
 const statusSchema = z.object({
   messageId: z.string().optional(),
   status: z.string(),
   reasons: z.array(reasonSchema).default([]),
   payments: z
-    .array(z.object({ uetr: z.string().optional(), status: z.string(), reason: reasonSchema.optional() }))
+    .array(
+      z.object({
+        uetr: z.string().optional(),
+        note: z.string().optional(),
+        status: z.string(),
+        reason: reasonSchema.optional(),
+        pending: pendingSchema.optional(),
+      }),
+    )
     .default([]),
   heights: z.array(z.number()).default([]),
 });
@@ -146,19 +170,26 @@ function toBusyResult({ status, headers, body }: GatewayResponse): Submission & 
   return { kind: "busy", retryAfterSeconds, reason: problemOf(body) ?? `HTTP ${status}` };
 }
 
-/** Sends a file for an institution. */
-export async function submitFile(
+/** Sends an order for an institution. */
+export async function submitFile(...request: Parameters<typeof submitDocument>): Promise<Submission> {
+  const result = await submitDocument(...request);
+  return result.kind === "answered" ? { kind: "failed", reason: "The file orders no payment." } : result;
+}
+
+/** Sends any document. A decision, a status request and a recall that cancels are `answered` at once. */
+export async function submitDocument(
   gateway: GatewayAddress,
   institution: string,
   content: Uint8Array,
-): Promise<Submission> {
+): Promise<Submission | { readonly kind: "answered"; readonly status: FileStatus }> {
   const answer = await postFile(gateway, "/iso20022", institution, content);
   if (answer.kind === "unreachable") return answer;
   const { status: code, headers, body } = answer;
   const reason = problemOf(body) ?? `HTTP ${code}`;
-  if (code === 202 || (code === 422 && problemOf(body) === undefined)) {
+  if (code === 200 || code === 202 || (code === 422 && problemOf(body) === undefined)) {
     const status = statusSchema.safeParse(body);
     if (!status.success) return { kind: "failed", reason: "The gateway's answer cannot be read." };
+    if (code === 200) return { kind: "answered", status: status.data };
     if (code === 422) return { kind: "rejected", status: status.data };
     const messageId = decodeURIComponent(textOf(headers["x-message-id"]) ?? status.data.messageId ?? "");
     return { kind: "accepted", messageId, status: status.data, repeated: isRepeated(headers) };
@@ -174,10 +205,12 @@ const pollDelayMs = { first: 10, max: 250 };
 
 export type SettlementResult =
   | { readonly kind: "final"; readonly status: FileStatus }
+  /** All that is left waits for funds or for its date, which may take days. */
+  | { readonly kind: "pending"; readonly status: FileStatus }
   /** The time ran out; `status` is the newest one received, if any. */
   | { readonly kind: "late"; readonly status: FileStatus | undefined };
 
-/** Polls until every payment of an accepted file is settled or rejected. */
+/** Polls until every payment of an accepted file is settled, rejected, queued or scheduled. */
 export async function awaitSettlement(
   gateway: GatewayAddress,
   institution: string,
@@ -191,6 +224,7 @@ export async function awaitSettlement(
     const left = Math.ceil(deadline - performance.now());
     status = (await fetchStatus(gateway, institution, messageId, Math.min(responseTimeoutMs, left))) ?? status;
     if (status && isFinal(status)) return { kind: "final", status };
+    if (status && isDeferred(status)) return { kind: "pending", status };
     if (signal?.aborted) break;
     await delay(wait);
   }
@@ -219,8 +253,13 @@ async function fetchStatus(
 /** True when every payment is settled or rejected. */
 export function isFinal(status: FileStatus): boolean {
   // A gateway that did not receive the file lists no payment that is still pending.
-  if (status.status === "ACTC" || status.status === "ACSP") return false;
+  if (["ACTC", "ACSP", "PDNG"].includes(status.status)) return false;
   return status.payments.every((payment) => payment.status === "ACSC" || payment.status === "RJCT");
+}
+
+function isDeferred({ payments }: FileStatus): boolean {
+  const open = payments.filter(({ status }) => status !== "ACSC" && status !== "RJCT");
+  return open.length > 0 && open.every(({ pending }) => pending !== undefined && pending.waitsFor !== "decision");
 }
 
 /** Returns `later` with a status at each payment's position: another gateway lists only those that reached the ledger. */

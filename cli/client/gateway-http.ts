@@ -43,10 +43,14 @@ export interface GatewayResponse {
 const maxResponseBytes = 64 << 20;
 
 /** Rejects with the system's error when there is no complete answer in time. */
-export async function requestGateway(
+export const requestGateway = (address: GatewayAddress, request: GatewayRequest): Promise<GatewayResponse> =>
+  openGatewayResponse(address, request).then(readGatewayResponse);
+
+/** Resolves once the headers have arrived. The timeout covers the body too. */
+export async function openGatewayResponse(
   address: GatewayAddress,
   gatewayRequest: GatewayRequest,
-): Promise<GatewayResponse> {
+): Promise<IncomingMessage> {
   const { method, path, headers, body, timeoutMs } = gatewayRequest;
   const base = typeof address === "string" ? address : address.url;
   const url = new URL(base.replace(/\/$/, "") + path);
@@ -61,7 +65,10 @@ export async function requestGateway(
   call.on("response", resolve);
   call.on("error", reject);
   call.end(body);
-  const response = await promise;
+  return promise;
+}
+
+export async function readGatewayResponse(response: IncomingMessage): Promise<GatewayResponse> {
   const read = await readBounded(response, maxResponseBytes);
   if (read.kind !== "whole") throw new Error(read.kind === "broken" ? read.message : "the answer is too large");
   return { status: response.statusCode ?? 0, headers: response.headers, body: tryParseJson(read.text) };

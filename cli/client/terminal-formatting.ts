@@ -41,18 +41,21 @@ const statusColours: Readonly<Record<string, (text: string) => string>> = {
   RJCT: red,
   ACSP: cyan,
   ACTC: cyan,
+  PDNG: yellow,
 };
 const statusNames: Readonly<Record<string, string>> = {
   ACSC: "settled",
   RJCT: "rejected",
   ACSP: "ordered",
   ACTC: "accepted",
+  PDNG: "pending",
 };
 
 /** Returns one payment's status: `ACSC settled`, or `RJCT rejected, AM04` with the ledger's message. */
-function statusText(status: string, reason: { readonly code: string; readonly message: string } | undefined): string {
+function statusText({ status, reason, pending }: FileStatus["payments"][number]): string {
   const words = `${status} ${statusNames[status] ?? ""}`.trimEnd();
-  const why = reason === undefined ? "" : `, ${reason.code} ${reason.message}`.trimEnd();
+  const wait = pending ? `, waits for ${pending.waitsFor}${pending.deadline ? ` until ${pending.deadline}` : ""}` : "";
+  const why = reason === undefined ? wait : `, ${reason.code} ${reason.message}`.trimEnd();
   return (statusColours[status] ?? ((text: string) => text))(words + why);
 }
 
@@ -79,7 +82,7 @@ export function paymentTable(
       to,
       `${groupThousands(amount)} ${currency}`,
       settled ? `${milliseconds.toFixed(0)} ms` : "",
-      statusText(outcome?.status ?? status.status, outcome?.reason),
+      statusText(outcome ?? { status: status.status }),
     ];
   });
   return table(columns, rows);

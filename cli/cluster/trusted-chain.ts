@@ -27,15 +27,22 @@ export interface TrustOptions {
   readonly anchor?: string;
   /** ms. */
   readonly trustingPeriod?: number;
+  /** True to require post-quantum seals. */
+  readonly sealed?: boolean;
 }
 
 /** Loads the file that the options name, or else the anchor that the operator has published, or else genesis. */
-export async function loadTrust(open: OpenAccess, { swarm, genesis, anchor }: TrustOptions): Promise<GenesisResult> {
+export async function loadTrust(
+  open: OpenAccess,
+  { swarm, genesis, anchor, sealed }: TrustOptions,
+): Promise<GenesisResult> {
   if (anchor !== undefined) return loadAnchorFile(anchor);
   if (genesis !== undefined) return loadGenesisFile(genesis);
   const found = await findGenesis(open, swarm);
   if (found.kind === "failed") return found;
   const first = parseTrustedGenesis(found.document, found.name);
+  // The operator moves its anchor by BLS signatures.
+  if (sealed) return first;
   const published = trustAnchorFile(found.anchor);
   return first.kind === "trusted" && published?.chainId === first.genesis.chainId
     ? { kind: "trusted", genesis: published }

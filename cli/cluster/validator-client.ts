@@ -15,12 +15,13 @@ export interface ValidatorClient {
 }
 
 /** Above the largest proof. */
-const readMaxBytes = 17 << 20;
+const defaultMaxBytes = 17 << 20;
 
 /** Finds the validators to ask. Connections open with the first call. */
 export async function connectValidators(
   open: OpenAccess,
   options: ValidatorOptions & { readonly archive?: string },
+  readMaxBytes = defaultMaxBytes,
 ): Promise<
   | {
       readonly kind: "found";

@@ -80,14 +80,28 @@ export function readChange(document: unknown): Change {
 export const formatChange = (action: ActionDocument): string =>
   stringify(mapAmounts(action, (amount, digits = 0) => formatMinorUnits(BigInt(amount), digits))).trimEnd();
 
-const amountFields = new Set(["amount", "openingBalance", "debitCap", "perPaymentLimit", "perDayLimit", "exemptToday"]);
+const amountFields = new Set([
+  "amount",
+  "openingBalance",
+  "debitCap",
+  "perPaymentLimit",
+  "perDayLimit",
+  "exemptToday",
+  "paymentLimit",
+  "cycleLimit",
+  "withdraw",
+]);
 
-/** Replaces every amount, at any depth. `digits` are the decimals of the currency beside it. */
-function mapAmounts(value: JsonRecord, write: (amount: string, digits: number | undefined) => string): JsonRecord {
-  const digits = currencyOf(textAt(value, "currency"))?.digits;
+/** Replaces every amount, at any depth. `digits` are the decimals of the currency beside or above it. */
+function mapAmounts(
+  value: JsonRecord,
+  write: (amount: string, digits: number | undefined) => string,
+  outer?: number,
+): JsonRecord {
+  const digits = currencyOf(textAt(value, "currency"))?.digits ?? outer;
   const rewritten = (field: unknown): unknown => {
     if (Array.isArray(field)) return field.map(rewritten);
-    return isRecord(field) ? mapAmounts(field, write) : field;
+    return isRecord(field) ? mapAmounts(field, write, digits) : field;
   };
   return Object.fromEntries(
     Object.entries(value).map(([name, field]) => [

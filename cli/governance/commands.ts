@@ -1,8 +1,10 @@
 /** Commands that sign and submit governance transactions. Each command's code is loaded only when it runs. */
 import { Option } from "commander";
 import { exitCodes } from "../output/exit-codes.ts";
-import { parseCount, parseName, parseSeconds } from "../parsing/arguments.ts";
+import { parseCount, parseDay, parseName, parseSeconds, parseTimeOfDay, parseTimeZone } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
+import type { CalendarOptions } from "./calendar.ts";
+import { calendars } from "./holidays.ts";
 import type { OrderOptions } from "./orders.ts";
 import type { ApproveOptions, ProposeOptions } from "./proposals.ts";
 
@@ -16,6 +18,32 @@ const timeout = () =>
 export function addGovernanceCommands(builder: CommandBuilder): void {
   addProposalCommands(builder);
   addOrderCommands(builder);
+  addCalendarCommand(builder);
+  addKeygenCommand(builder);
+}
+
+function addKeygenCommand({ command, run }: CommandBuilder): void {
+  command("keygen", "Create a key file with an Ed25519 and a post-quantum ML-DSA-65 key, and print its public key.")
+    .argument("<file>", "key file to create; an existing one is never replaced")
+    .option("--device <uri>", "use this Ed25519 key: a pkcs11: URI or the ARN of a KMS key")
+    .action((file: string, options: ClusterCommandOptions<{ device?: string }>) =>
+      run(options, async (output) => (await import("./keygen.ts")).generateKey(file, options.device, output)),
+    );
+}
+
+function addCalendarCommand({ command, run }: CommandBuilder): void {
+  command("calendar", "Print a currency's business days for the next 13 months, as a change for `swarm propose`.")
+    .argument("<currency>", "ISO 4217 code, such as EUR")
+    .addOption(new Option("--days <calendar>", "opening days").choices(Object.keys(calendars)).makeOptionMandatory())
+    .option("--closes <time>", "local time at which a day closes; default: the calendar's, or midnight", parseTimeOfDay)
+    .option("--time-zone <name>", "IANA time zone; default: the calendar's, or UTC", parseTimeZone)
+    .option("--holiday <dates...>", "further closing days", (text, before: number[] = []) => [
+      ...before,
+      parseDay(text),
+    ])
+    .action((currency: string, options: ClusterCommandOptions<CalendarOptions>) =>
+      run(options, async (output) => (await import("./calendar.ts")).showCalendar(currency, options, output)),
+    );
 }
 
 function addProposalCommands({ command, onCluster, inCluster, run }: CommandBuilder): void {

@@ -3,10 +3,10 @@
 import type { GovernanceStatus } from "../../operator/api/status.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { computeThresholds, countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
-import { type Action, type Proposal, proposalId } from "../../protocol/ledger/governance-transaction.ts";
+import { type Action, type ActionOf, type Proposal, proposalId } from "../../protocol/ledger/governance-transaction.ts";
 import { summarizeAction } from "../../protocol/ledger/proposal-summary.ts";
-import { hasPrefixOf, regionsOf, type Site, weightOf } from "../../protocol/ledger/site.ts";
-import { resizeGovernance } from "../../protocol/ledger/site-changes.ts";
+import { type Site, weightOf } from "../../protocol/ledger/site.ts";
+import { keysWithOwner, resizeGovernance } from "../../protocol/ledger/site-changes.ts";
 import { bold, table } from "../client/terminal-formatting.ts";
 import { formatChange } from "./change-document.ts";
 
@@ -25,8 +25,30 @@ const grantOf = (regions: Site["regions"]) => ({
   zones: [...new Set(regions.flatMap(({ zones }) => zones))],
 });
 
+type Seats = NonNullable<GovernanceStatus["seats"]>;
+
+/** A holder whose seats change is granted what they hold afterwards. */
+function holdersAfter(
+  holders: readonly Holder[],
+  seats: Seats,
+  action: ActionOf<"set-members" | "set-seats">,
+): readonly Holder[] {
+  const changed = action.members.map((change) => {
+    const { power = 0, zones = [], site = "" } = { ...seats.find(({ id }) => id === change.id), ...change };
+    return { id: change.id, power, zones, site: "site" in action ? action.site : site };
+  });
+  const former = seats.filter(({ id }) => action.remove.includes(id) || changed.some((each) => each.id === id));
+  const next = [...seats.filter((seat) => !former.includes(seat)), ...changed];
+  const affected = new Set([...former, ...changed].map(({ site }) => site));
+  const regranted = [...affected].map((name) => {
+    const own = next.filter(({ site }) => site === name);
+    return { name, ...grantOf(own.map(({ id, power, zones }) => ({ name: id, weight: power, zones }))) };
+  });
+  return [...holders.filter(({ name }) => !affected.has(name)), ...regranted];
+}
+
 /** Returns the standing after the action; undefined if it concerns neither power nor keys. */
-function standingAfter(now: Standing, action: Action): Standing | undefined {
+function standingAfter(now: Standing, action: Action, seats?: Seats): Standing | undefined {
   const { holders, keys } = now;
   const named = holders.find(({ name }) => "site" in action && name === action.site);
   const regranted = (regions?: Site["regions"]) =>
@@ -34,7 +56,7 @@ function standingAfter(now: Standing, action: Action): Standing | undefined {
   switch (action.kind) {
     case "admit-site": {
       const { name, owner = "", regions } = action.card.content.site;
-      const governors = resizeGovernance(now, [...new Set([...keys, owner])], action.threshold);
+      const governors = resizeGovernance(now, keysWithOwner(keys, owner), action.threshold);
       return { ...governors, holders: [...holders, { name, owner, ...grantOf(regions) }] };
     }
     case "expel-site": {
@@ -49,14 +71,8 @@ function standingAfter(now: Standing, action: Action): Standing | undefined {
         keys: keys.map((key) => (key === named?.owner ? (action.owner ?? key) : key)),
       };
     case "set-seats":
-      return { ...now, holders: regranted(regionsOf(action.members)) };
-    case "set-members": {
-      const bySite = Map.groupBy(
-        action.members,
-        ({ id, site }) => site ?? holders.find((each) => hasPrefixOf(each, id))?.name ?? "",
-      );
-      return { ...now, holders: [...bySite].map(([name, seats]) => ({ name, ...grantOf(regionsOf(seats)) })) };
-    }
+    case "set-members":
+      return seats && { ...now, holders: holdersAfter(holders, seats, action) };
     case "set-governance":
       return { holders, keys: action.keys, threshold: action.threshold };
     default:
@@ -68,12 +84,16 @@ export const nameOfKey = (key: string, holders: readonly Holder[] = []): string 
   holders.find(({ owner }) => owner === key)?.name ?? `${key.slice(0, 16)}…`;
 
 function describeEffect(
-  { holders = [], faultModel = "Byzantine", ...governors }: GovernanceStatus,
+  { holders = [], faultModel = "Byzantine", seats, ...governors }: GovernanceStatus,
   action: Action,
 ): readonly string[] {
   const before: Standing = { ...governors, holders };
   // Sites that have not taken their weight yet can do so without another proposal.
-  const after = standingAfter({ ...before, holders: holders.map((each) => ({ ...each, power: each.weight })) }, action);
+  const after = standingAfter(
+    { ...before, holders: holders.map((each) => ({ ...each, power: each.weight })) },
+    action,
+    seats,
+  );
   if (!after) return [];
   const everyone = [...before.holders, ...after.holders];
   const limits = (of: Standing) => computeThresholds(of.holders, faultModel);
@@ -100,6 +120,10 @@ function describeEffect(
   const notes = {
     "Joins the governance set": onlyIn(after, before),
     "Leaves the governance set": onlyIn(before, after),
+    "Warning: the governance set is full, so no key joins with":
+      action.kind === "admit-site" && !after.keys.includes(action.card.content.site.owner ?? "")
+        ? [action.card.content.site.name]
+        : [],
     "Warning: no governance key leaves with":
       action.kind === "expel-site" && after.keys.length === before.keys.length ? [action.site] : [],
     "Warning: afterwards payments stop if any one of these fails": vital.map(

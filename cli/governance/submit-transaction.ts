@@ -1,4 +1,5 @@
 /** Hands a signed transaction to the swarm's operator, and reports the chain's answer. */
+
 import { randomUUID } from "node:crypto";
 import {
   formatSubmissions,
@@ -10,8 +11,7 @@ import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts"
 import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
-import { sha256 } from "../../protocol/crypto/hash.ts";
-import { parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { parseTransaction, transactionHash } from "../../protocol/ledger/governance-transaction.ts";
 import { bold, green, red } from "../client/terminal-formatting.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
@@ -103,7 +103,7 @@ export async function submitTransaction(
   const parsed = parseTransaction(bytes);
   const proposal = parsed.kind === "ok" && "id" in parsed.value ? parsed.value.id : "";
   const isGood = outcome === "Granted" || outcome === "Recorded";
-  const transaction = Buffer.from(sha256(bytes)).toString("hex");
+  const transaction = Buffer.from(transactionHash(bytes)).toString("hex");
   if (output.json)
     writeJson(output, {
       name,

@@ -25,7 +25,7 @@ export const exitMeanings: readonly (readonly [ExitCode, string])[] = [
     exitCodes.refused,
     "refused: a conflict with another manager, a missing permission, a rule that forbids it, no rollout to change, or a trust anchor that cannot decide",
   ],
-  [exitCodes.timeout, "timeout; the change may still happen"],
+  [exitCodes.timeout, "timeout, or a payment is queued or scheduled; the change may still happen"],
   [
     exitCodes.unreachable,
     "the API server, the gateway or the validators do not answer, or too few do for a comparison",

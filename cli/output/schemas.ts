@@ -5,7 +5,7 @@
 
 import { z } from "zod";
 import { governance } from "../../operator/api/governance-status.ts";
-import { unreachablePeers } from "../../operator/api/status.ts";
+import { exportStatuses, unreachablePeers } from "../../operator/api/status.ts";
 import {
   dayResultSchema,
   incidentOutputSchema,
@@ -19,6 +19,8 @@ import {
   archiveStateSchema,
   balanceResultSchema,
   checkResultSchema,
+  holdDecisionSchema,
+  holdsSchema,
   proofResultSchema,
   submitResultSchema,
   verifyResultSchema,
@@ -87,6 +89,14 @@ const seat = z.object({
   problem: text("What is wrong with the seat; empty if nothing is."),
   height: count("Newest final block that the seat knows, blocks; null if it does not answer.").nullable(),
   lag: count("Blocks by which the seat is behind the newest of all; null if it does not answer.").nullable(),
+  reputation: z
+    .object({
+      score: count("0 to 100."),
+      reason: text("Why it last lost points: `slow` or `missed`."),
+      demoted: flag("Whether it leads fewer views."),
+    })
+    .optional()
+    .meta({ description: "The seat's reputation as leader when the epoch began; absent with a score of 100." }),
   replacedAt: text("When the operator replaces the identity, unless it comes back; null if it is not lost.").nullable(),
   pod: pod.nullable().meta({ description: "Pod of the identity; null if there is none." }),
 });
@@ -224,6 +234,7 @@ const swarm = z.object({
   membershipChange: membershipChange.nullable().meta({ description: "The current change of the validator set." }),
   sites: z.array(site).meta({ description: "Sites of the chain." }),
   archive: archiveStateSchema,
+  exports: exportStatuses,
   unreachablePeers,
   lastCheckpoint: checkpoint
     .nullable()
@@ -404,6 +415,15 @@ export const outputSchemas = {
   submit: submitResultSchema,
   check: checkResultSchema,
   balance: balanceResultSchema,
+  "holds list": holdsSchema,
+  "holds release": holdDecisionSchema,
+  "holds reject": holdDecisionSchema,
+  "holds decision": holdDecisionSchema,
+  sql: z.looseObject({}).describe("One line for each row, by column name. Values are PostgreSQL's text, or null."),
+  statement: z.object({
+    file: text("The file that was written; null if there are no bookings to notify.").nullable(),
+    cursor: text("Pass it as --after for the bookings that follow."),
+  }),
   proof: proofResultSchema,
   "verify-proof": verifyResultSchema,
   "refresh-proof": proofResultSchema,
@@ -431,6 +451,7 @@ export const outputSchemas = {
   approve: governResultSchema,
   order: governResultSchema,
   relay: governResultSchema,
+  keygen: publicKeyResultSchema,
   "public-key": publicKeyResultSchema,
   explain: explainResultSchema,
   logs: logLine,

@@ -27,8 +27,22 @@ export function parseTime(text: string): number {
 /** Returns the beginning of the day, ms since the Unix epoch. */
 export function parseDay(text: string): number {
   const time = /^\d{4}-\d\d-\d\d$/.test(text) ? Date.parse(text) : Number.NaN;
-  if (Number.isNaN(time)) throw new InvalidArgumentError("Use a date such as 2026-12-24.");
+  if (Number.isNaN(time) || !new Date(time).toISOString().startsWith(text))
+    throw new InvalidArgumentError("Use a date such as 2026-12-24.");
   return time;
+}
+
+export function parseTimeOfDay(text: string): string {
+  if (!/^([01]\d|2[0-3]):[0-5]\d$/.test(text)) throw new InvalidArgumentError("Use a time of day such as 18:00.");
+  return text;
+}
+
+export function parseTimeZone(timeZone: string): string {
+  try {
+    return new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
+  } catch {
+    throw new InvalidArgumentError("Use a time zone such as Europe/Berlin.");
+  }
 }
 
 export function parseUrl(text: string): string {

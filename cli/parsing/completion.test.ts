@@ -17,8 +17,8 @@ describe("from the command tree", () => {
   };
 
   test.each<[string[], unknown]>([
-    [["sta"], ["status"]],
-    [["s"], ["status", "scale", "sign-recovery", "submit"]],
+    [["statu"], ["status"]],
+    [["s"], ["status", "scale", "sign-recovery", "submit", "statement", "sql"]],
     [["nothing"], []],
     [
       ["status", "--output", ""],
@@ -83,7 +83,7 @@ test("kubectl calls a separate completion program", async () => {
   using home = createHome();
   const file = join(home.path, "kubectl_complete-swarm");
   symlinkSync(mainFile, file);
-  expect((await home.run(["stat"], { file })).out).toMatch(/^status\tShow the state.*\n:4\n$/);
+  expect((await home.run(["statu"], { file })).out).toMatch(/^status\tShow the state.*\n:4\n$/);
   expect((await home.run(["apply", "-f", ""], { file })).out).toBe(":0\n");
 });
 
@@ -105,7 +105,7 @@ printf '%s\\n' "\${COMPREPLY[@]}"`;
   }
 
   test("commands without their descriptions", async () => {
-    expect(await typed(["s"])).toBe("status\nscale\nsign-recovery\nsubmit\n");
+    expect(await typed(["s"])).toBe("status\nscale\nsign-recovery\nsubmit\nstatement\nsql\n");
   });
 
   test("files are left to bash", async () => {

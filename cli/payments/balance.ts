@@ -38,14 +38,17 @@ async function fetchAndPrintBalances(
 
 function formatBalances({ height, time, accounts }: BalanceResult): readonly string[] {
   const amount = (text: string | null) => (text === null ? "–" : groupThousands(text));
-  const columns = ["balance", "available", "paid today", "daily limit", "payment limit"];
+  const columns = ["balance", "held", "queued", "available", "paid today", "daily limit", "payment limit"];
   return [
     ...table(
-      [{ title: "" }, ...columns.map((title) => ({ title, right: true }))],
-      accounts.map(({ currency, balance, available, paidToday, dayLimit, paymentLimit }) => [
-        currency,
-        ...[balance, available, paidToday, dayLimit, paymentLimit].map(amount),
-      ]),
+      [{ title: "" }, ...columns.map((title) => ({ title, right: true })), { title: "business date" }],
+      accounts.map(
+        ({ currency, name, balance, held, queued, available, paidToday, dayLimit, paymentLimit, businessDate }) => [
+          name ? `${currency} ${name}` : currency,
+          ...[balance, held, queued, available, paidToday, dayLimit, paymentLimit].map(amount),
+          businessDate,
+        ],
+      ),
     ),
     `as of block ${height}, ${time}`,
   ];

@@ -5,6 +5,7 @@ import type { GatewayOptions } from "../cluster/find-swarm-endpoints.ts";
 import type { TrustOptions } from "../cluster/trusted-chain.ts";
 import {
   collectUrls,
+  parseDay,
   parseFingerprint,
   parseName,
   parseSeconds,
@@ -12,8 +13,11 @@ import {
   trustingPeriodOption,
 } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
+import { withProofToVerify } from "../parsing/command-builder.ts";
 import type { ProofOptions } from "./fetch-proof-command.ts";
+import type { DeskOptions } from "./holds.ts";
 import type { RefreshOptions } from "./refresh-proof.ts";
+import type { StatementOptions } from "./statement.ts";
 import type { SubmitOptions } from "./submit.ts";
 import type { AnchorOptions } from "./trust-anchor-commands.ts";
 import type { CheckOptions } from "./validate-payment-files.ts";
@@ -21,8 +25,8 @@ import type { VerifyChainOptions } from "./verify-chain.ts";
 
 /** Adds the commands that use a gateway. */
 export function addPaymentCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
-  onGateway(command("submit", "Send a pacs.008 file to the gateway and show the pacs.002 that answers it."))
-    .argument("<file>", "pacs.008 file in XML, or - for standard input")
+  onGateway(command("submit", "Send an ISO 20022 document, such as a payment, return or recall, and show the answer."))
+    .argument("<file>", "ISO 20022 document in XML, or - for standard input")
     .option("--as <bic>", "institution that sends the file; default: its instructing agent")
     .option("--today", "replace the file's settlement date by today's", false)
     .option("--no-wait", "return once the payments are accepted, before they are settled")
@@ -32,8 +36,8 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
         (await import("./submit.ts")).submitPayments(open, file, options, output),
       ),
     );
-  onGateway(command("check", "Check pacs.008 files as the gateway would, without sending them."))
-    .argument("<files...>", "pacs.008 files in XML, or - for standard input")
+  onGateway(command("check", "Check ISO 20022 documents as the gateway would, without sending them."))
+    .argument("<files...>", "ISO 20022 documents in XML, or - for standard input")
     .option("--as <bic>", "institution that would send the files; default: each file's instructing agent")
     .option("--today", "replace the files' settlement dates by today's", false)
     .addOption(
@@ -46,16 +50,62 @@ export function addPaymentCommands({ command, onGateway, withLazyCluster }: Comm
         (await import("./validate-payment-files.ts")).checkFiles(open, files, options, output),
       ),
     );
-  onGateway(command("balance", "Show a bank's balances and limits, and what it has paid today."))
+  onGateway(command("balance", "Show a bank's balances and limits, and what is held, queued and paid today."))
     .argument("[bic]", "BIC of the bank; default: the only bank of the client certificate")
     .action((bic: string | undefined, options: ClusterCommandOptions<GatewayOptions>) =>
       withLazyCluster(options, async (open, output) =>
         (await import("./balance.ts")).showBalance(open, bic, options, output),
       ),
     );
+  onGateway(command("statement", "Fetch an account's statement (camt.053), intraday report or notifications."))
+    .argument("<currency>", "currency of the account, such as EUR")
+    .option("--as <bic>", "owner of the account; default: the only bank of the client certificate")
+    .option("--account <name>", "name of the account; default: the main one")
+    .option("--date <date>", "business date; default: the newest that has closed", parseDay)
+    .addOption(new Option("--intraday", "the open day so far, as camt.052").default(false).conflicts("date"))
+    .addOption(
+      new Option("--after <cursor>", "the bookings after an earlier document, as camt.054").conflicts([
+        "date",
+        "intraday",
+      ]),
+    )
+    .option("--no-details", "leave out names, accounts and remittance, and all references but the UETR")
+    .option("-o, --out <file>", "file for the document; default: standard output")
+    .option("--timeout <seconds>", "how long to wait for the whole document", parseSeconds, 1_800)
+    .action((currency: string, options: ClusterCommandOptions<StatementOptions>) =>
+      withLazyCluster(options, async (open, output) =>
+        (await import("./statement.ts")).saveStatement(open, currency, options, output),
+      ),
+    );
 }
 
-const onValidators = (target: Command) =>
+export function addHoldCommands(program: Command, { command, onGateway, withLazyCluster }: CommandBuilder): void {
+  const holds = program.command("holds").description("List, release and reject payments that screening has held.");
+  const onDesk = (name: string, description: string) =>
+    onGateway(command(name, description, holds)).option(
+      "--as <bic>",
+      "the desk's bank; default: the only one of the officer's certificate",
+    );
+  onDesk("list", "Show the held payments, and the participants that screening did not clear.").action(
+    (options: ClusterCommandOptions<DeskOptions>) =>
+      withLazyCluster(options, async (open, output) => (await import("./holds.ts")).listHolds(open, options, output)),
+  );
+  const actions = {
+    release: "Release a held payment, which then settles, waits or fails like any other.",
+    reject: "Reject a held payment.",
+    decision: "Show who released or rejected a payment, and when.",
+  };
+  for (const [action, description] of Object.entries(actions))
+    onDesk(action, description)
+      .argument("<id>", "id of the hold, from `holds list`")
+      .action((id: string, options: ClusterCommandOptions<DeskOptions>) =>
+        withLazyCluster(options, async (open, output) =>
+          (await import("./holds.ts")).actOnHold(open, id, action, options, output),
+        ),
+      );
+}
+
+export const onValidators = (target: Command) =>
   target
     .addOption(
       new Option("--validator <urls...>", "RPC addresses of a cluster's validators")
@@ -66,7 +116,7 @@ const onValidators = (target: Command) =>
     .option("--key <file>", "private key of the client certificate, PEM")
     .option("--ca <file>", "certificate authority of the validators, PEM");
 
-const withTrust = (target: Command) =>
+export const withTrust = (target: Command) =>
   target
     .addOption(
       new Option("--anchor <file>", "trust anchor; default: the swarm's, from the API server").conflicts("genesis"),
@@ -85,11 +135,13 @@ export function addAnchorCommands(program: Command, { command, onSwarm, withLazy
       .argument("<file>", "anchor file")
       .option(...trustingPeriodOption);
   const moving = (name: string, description: string) =>
-    onValidators(onSwarm(onFile(name, description))).option(
-      "--fingerprint <hex>",
-      "fingerprint of today's validator set, from members that you trust; needed once trust has expired",
-      parseFingerprint,
-    );
+    onValidators(onSwarm(onFile(name, description)))
+      .option(
+        "--fingerprint <hex>",
+        "fingerprint of today's validator set, from members that you trust; needed once trust has expired",
+        parseFingerprint,
+      )
+      .option("--sealed", "follow post-quantum seals instead of BLS signatures, now and in every later update");
   moving("create", "Write an anchor file with today's validator set.")
     .option(
       "--genesis <file>",
@@ -124,15 +176,16 @@ export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster 
         (await import("./fetch-proof-command.ts")).showProof(open, uetr, options, output),
       ),
     );
-  withTrust(onSwarm(command("verify-proof", "Verify a proof offline, from a trust anchor alone.")))
-    .argument("<file>", "file with the proof, or - for standard input")
-    .action((file: string, options: ClusterCommandOptions<TrustOptions>) =>
-      withLazyCluster(options, async (open, output) =>
-        (await import("./verify-proof.ts")).verifyProofFile(open, file, options, output),
-      ),
-    );
+  withProofToVerify(
+    withTrust(onSwarm(command("verify-proof", "Verify a proof offline, from a trust anchor alone."))),
+  ).action((file: string, options: ClusterCommandOptions<TrustOptions>) =>
+    withLazyCluster(options, async (open, output) =>
+      (await import("./verify-proof.ts")).verifyProofFile(open, file, options, output),
+    ),
+  );
   withTrust(onValidators(onSwarm(command("refresh-proof", "Link a saved proof to a block of today's validators."))))
     .argument("<file>", "file with the proof")
+    .option("--sealed", "add a post-quantum seal; one covers a payment within about a minute")
     .option("-o, --out <file>", "file for the new proof; default: the same file")
     .option(
       "--archive <url>",

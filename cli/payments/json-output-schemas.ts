@@ -9,7 +9,7 @@ const reason = z.object({
 export const submitResultSchema = z.object({
   messageId: text("MsgId of the file."),
   status: text(
-    "Status of the whole file: `ACSC` settled, `ACSP` ordered, `ACTC` accepted, `PART` payments differ, `RJCT` rejected.",
+    "Status of the whole file: `ACSC` settled, `ACSP` ordered, `ACTC` accepted, `PDNG` pending, `PART` payments differ, `RJCT` rejected.",
   ),
   reasons: z.array(reason).meta({ description: "Why the whole file was rejected." }),
   payments: z
@@ -22,6 +22,13 @@ export const submitResultSchema = z.object({
         currency: text("ISO 4217."),
         status: text("Status of the payment, as above."),
         reason: reason.nullable().meta({ description: "Why the payment was rejected; null if it was not." }),
+        pending: z
+          .object({
+            waitsFor: text("`decision` of the creditor's bank, `funds`, `date`, or `review` by the sender's desk."),
+            deadline: text("When it is rejected or, if it waits for its date, executed.").optional(),
+          })
+          .nullable()
+          .meta({ description: "Why the payment is pending; null if it is not." }),
       }),
     )
     .meta({ description: "Payments in the file's order; empty if the file cannot be read." }),
@@ -70,12 +77,17 @@ export const balanceResultSchema = z.object({
     .array(
       z.object({
         currency: text("ISO 4217."),
+        name: text("Name of the account; none for the main one.").nullish(),
+        iban: text("IBAN of the account, if it has one.").nullish(),
+        businessDate: text("The open business day of its currency."),
         balance: text("Balance, a decimal number as all amounts here; below zero while the bank is in debt."),
         debitCap: text("How far the balance may go below zero."),
-        available: text("Amount that the bank can still pay: balance plus debit cap."),
+        held: text("Part of the balance that is reserved for instant payments that await a decision."),
+        queued: text("Sum of the payments that wait for funds."),
+        available: text("Amount that the bank can still pay: balance plus debit cap, minus what is held."),
         paymentLimit: text("Largest single payment; null: no limit.").nullable(),
-        dayLimit: text("Maximum that the bank may pay in one day (UTC); null: no limit.").nullable(),
-        paidToday: text("Amount paid on the day of that block."),
+        dayLimit: text("Maximum that the bank may pay in one business day; null: no limit.").nullable(),
+        paidToday: text("Amount paid, held or queued on that business day."),
       }),
     )
     .readonly()
@@ -84,8 +96,52 @@ export const balanceResultSchema = z.object({
 /** JSON output of `swarm balance`, and a gateway's answer at `/accounts`. */
 export type BalanceResult = Readonly<z.infer<typeof balanceResultSchema>>;
 
+const screeningResult = {
+  verdict: text("`clear`, `refuse`, `hold`, or `outage` if the service gave no verdict."),
+  caseReference: text("The service's case.").optional(),
+  listVersion: text("Version of the service's lists.").optional(),
+};
+
+export const holdsSchema = z.object({
+  holds: z
+    .array(
+      z.object({
+        pendingId: text("Names the hold in `release` and `reject`."),
+        uetr: text("The payment's UETR."),
+        messageId: text("MsgId of its file.").optional(),
+        to: text("BIC of the credited bank."),
+        amount: text("Amount, a decimal number."),
+        currency: text("ISO 4217 code."),
+        since: text("When it was held."),
+        deadline: text("When it is rejected without a decision."),
+        details: text("XML of its parties and remittance.").optional(),
+        screening: z.object(screeningResult).optional().meta({ description: "What the service answers now." }),
+      }),
+    )
+    .meta({ description: "Oldest first." }),
+  participants: z
+    .object({
+      screenedAt: text("Time of the last complete run.").optional(),
+      overdue: z.boolean().meta({ description: "True without a complete run in the last 24 hours." }),
+      hits: z
+        .array(z.object({ bic: text("Its BIC."), lei: text("Its LEI.").optional(), ...screeningResult }))
+        .optional()
+        .meta({ description: "The participants that the run did not clear." }),
+    })
+    .meta({ description: "The screening of the chain's institutions." }),
+});
+
+export const holdDecisionSchema = z.object({
+  pendingId: text("The hold."),
+  action: text("`release` or `reject`."),
+  officer: text("Subject of the deciding officer's certificate."),
+  time: text("Time of the decision."),
+  height: count("Block that applied it."),
+  outcome: text("The payment's receipt now, such as `settled`, `queued` or `review-rejected`.").optional(),
+});
+
 export const proofResultSchema = z.object({
-  uetr: text("The payment's UETR."),
+  uetr: text("The payment's UETR; absent if a netted payment's proof was refreshed.").optional(),
   file: text("File with the proof."),
   bytes: count("Size of the proof."),
 });

@@ -1,11 +1,16 @@
 /** `swarm refresh-proof FILE` */
+
 import { Code, ConnectError } from "@connectrpc/connect";
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
 import { type TrustedChain, verifyOffline } from "../../operator/settlement-proof-verification.ts";
-import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
+import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { checkPaths, decodeProof, encodeProof, type Proof } from "../../protocol/ledger/settlement-proof.ts";
+import { parseNettedProof, verifyNettedProof } from "../../protocol/ledger/netting-proof.ts";
+import { checkPaths, decodeProof, encodeProof } from "../../protocol/ledger/settlement-proof.ts";
 import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
+import type { RefreshProofResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { verifySealedNettedProof } from "../../protocol/seals/sealed-cycle.ts";
+import { isSealedProof, withoutSeal } from "../../protocol/seals/sealed-proof.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { tryReplaceFile } from "../client/replace-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
@@ -20,20 +25,31 @@ export interface RefreshOptions extends ValidatorOptions, TrustOptions {
   readonly out?: string;
 }
 
+interface SavedProof {
+  readonly uetr?: string;
+  readonly isSealed: boolean;
+  readonly request: { readonly proof: Uint8Array; readonly height?: bigint };
+  /** Returns the verified content of the new file, or what is wrong with it. */
+  accept(response: RefreshProofResponse, chain: TrustedChain, options: TrustOptions): Uint8Array | string;
+}
+
 const timeoutMs = 5_000;
+/** A chain of seals may have 12 MiB. */
+const sealedTimeoutMs = 30_000;
 
 /** Writes nothing until the new proof is verified: the file may be the only evidence of its payment. */
 export async function refreshProofFile(
   open: OpenAccess,
   input: string,
-  options: RefreshOptions,
+  given: RefreshOptions,
   output: Output,
 ): Promise<ExitCode> {
   const bytes = tryReadFile(input);
   if (!bytes) return output.fail(exitCodes.usage, `${input} cannot be read.`);
-  const saved = decodeProof(bytes);
-  if (saved.kind === "refused" || checkPaths(saved.value) !== undefined)
-    return output.fail(exitCodes.usage, `${input} is not a proof, or is damaged.`);
+  const saved = readOrdinary(bytes) ?? readNetted(Buffer.from(bytes).toString("utf8"));
+  if (!saved) return output.fail(exitCodes.usage, `${input} is not a proof, or is damaged.`);
+  // A refresh never drops a seal.
+  const options = { ...given, sealed: given.sealed || saved.isSealed };
   const trusted = await loadTrust(open, options);
   if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
   const expired = checkExpiry(trusted.genesis.anchor, { ...options, now: Date.now() });
@@ -43,7 +59,7 @@ export async function refreshProofFile(
 
   const failures: Failed[] = [];
   for (const validator of [...found.validators, ...found.archives]) {
-    const fresh = await refreshAt(validator, saved.value, trusted.genesis, options);
+    const fresh = await refreshAt(validator, saved, trusted.genesis, options);
     if (!(fresh instanceof Uint8Array)) {
       failures.push(fresh);
       continue;
@@ -51,9 +67,12 @@ export async function refreshProofFile(
     const file = options.out ?? input;
     const problem = tryReplaceFile(file, fresh);
     if (problem !== "") return output.fail(exitCodes.usage, problem);
-    const uetr = uuidFromBytes(readRecord(saved.value.record, 0).uetr);
+    const { uetr } = saved;
     if (output.json) writeJson(output, { uetr, file, bytes: fresh.length } satisfies ProofResult);
-    else output.line(`${file}: the proof of payment ${uetr} is refreshed and verified.`);
+    else
+      output.line(
+        `${file}: the proof of ${uetr ? `payment ${uetr}` : "the netted payment"} is refreshed and verified.`,
+      );
     return exitCodes.ok;
   }
   const code = failures.find((each) => each.code !== exitCodes.unreachable)?.code ?? exitCodes.unreachable;
@@ -62,21 +81,59 @@ export async function refreshProofFile(
 
 async function refreshAt(
   { url, settlement }: ValidatorClient,
-  saved: Proof,
+  saved: SavedProof,
   chain: TrustedChain,
-  { trustingPeriod }: TrustOptions,
+  options: TrustOptions,
 ): Promise<Uint8Array | Failed> {
-  const request = { proof: encodeProof({ ...saved, handovers: [] }), fromEpoch: BigInt(chain.anchor.config.epoch) };
-  const answer = await settlement.refreshProof(request, { timeoutMs }).catch(ConnectError.from);
+  const { sealed = false } = options;
+  const request = { ...saved.request, sealed, fromEpoch: BigInt(chain.anchor.config.epoch) };
+  const answer = await settlement
+    .refreshProof(request, { timeoutMs: sealed ? sealedTimeoutMs : timeoutMs })
+    .catch(ConnectError.from);
   if (answer instanceof ConnectError)
     return failed(
-      answer.code === Code.NotFound ? exitCodes.notFound : exitCodes.unreachable,
+      [Code.NotFound, Code.FailedPrecondition].includes(answer.code) ? exitCodes.notFound : exitCodes.unreachable,
       `${url}: ${answer.rawMessage}`,
     );
-  const verdict = verifyOffline(answer.proof, chain, trustingPeriod);
-  if (verdict.kind === "refused") return failed(exitCodes.failed, `${url}: its proof is refused: ${verdict.reason}`);
-  const fresh = decodeProof(answer.proof);
-  const isSame =
-    fresh.kind === "ok" && fresh.value.height === saved.height && bytesEqual(fresh.value.record, saved.record);
-  return isSame ? answer.proof : failed(exitCodes.failed, `${url}: its proof is of another payment`);
+  const fresh = saved.accept(answer, chain, options);
+  return typeof fresh === "string" ? failed(exitCodes.failed, `${url}: its proof is ${fresh}`) : fresh;
+}
+
+function readOrdinary(bytes: Uint8Array): SavedProof | undefined {
+  const saved = decodeProof(withoutSeal(bytes));
+  if (saved.kind === "refused" || checkPaths(saved.value) !== undefined) return undefined;
+  const { height, record } = saved.value;
+  return {
+    uetr: uuidFromBytes(readRecord(record, 0).uetr),
+    isSealed: isSealedProof(bytes),
+    request: { proof: encodeProof({ ...saved.value, handovers: [] }) },
+    accept({ proof }, chain, { trustingPeriod, sealed }) {
+      const verdict = verifyOffline(proof, chain, trustingPeriod, sealed);
+      if (verdict.kind === "refused") return `refused: ${verdict.reason}`;
+      const fresh = decodeProof(withoutSeal(proof));
+      const isSame = fresh.kind === "ok" && fresh.value.height === height && bytesEqual(fresh.value.record, record);
+      return isSame ? proof : "of another payment";
+    },
+  };
+}
+
+function readNetted(text: string): SavedProof | undefined {
+  const saved = parseNettedProof(text)?.cycle;
+  if (!saved) return undefined;
+  return {
+    isSealed: saved.seal !== undefined,
+    request: { proof: Buffer.from(saved.block, "hex"), height: BigInt(saved.height) },
+    accept({ proof, handovers, seal }, { anchor }, { trustingPeriod, sealed }) {
+      const cycle = {
+        ...saved,
+        block: toHex(proof),
+        handovers: handovers.map((each) => toHex(each)),
+        ...(sealed && { seal: Buffer.from(seal).toString("hex") }),
+      };
+      const fresh = JSON.stringify({ ...JSON.parse(text), cycle });
+      const verify = sealed ? verifySealedNettedProof : verifyNettedProof;
+      const verdict = verify(fresh, anchor, { now: Date.now(), trustingPeriod });
+      return verdict.kind === "refused" ? `refused: ${verdict.reason}` : Buffer.from(fresh);
+    },
+  };
 }

@@ -118,7 +118,7 @@ describe("submit --gateway", () => {
     const other = join(import.meta.dirname, "../../manifests/samples/pacs.008.001.02.xml");
     const args = ["submit", "--today", other, "--gateway", gateway, ...tls];
     const late = await home.run([...args, "--timeout", "0.2"]);
-    expect(late).toMatchObject({ code: 5, err: "Not settled within 0.2 s; it is accepted and will settle.\n" });
+    expect(late).toMatchObject({ code: 5, err: "Not settled within 0.2 s; it is accepted and may still settle.\n" });
     const { code, out } = await home.run([...args, "--no-wait", "--output", "json"]);
     expect(code).toBe(0);
     expect(parseDocumentedOutput(outputSchemas.submit, out).milliseconds).toBeNull();
@@ -155,7 +155,7 @@ test("balance shows the accounts of the client certificate's bank", async () => 
   });
   const { code, out } = await home.run(["balance", "--gateway", gateway, ...tls]);
   expect(code).toBe(0);
-  expect(out).toMatch(/^EUR +-1\.50 +98\.50 +2\.50 +10,000\.00 +5,000\.00$/m);
+  expect(out).toMatch(/^EUR +-1\.50 +0\.00 +0\.00 +98\.50 +2\.50 +10,000\.00 +5,000\.00 +2026-11-23$/m);
   expect(await home.run(["balance", "QSWBUS33XXX", "--gateway", gateway, ...tls])).toMatchObject({
     code: 4,
     err: "The gateway refuses: this gateway does not serve this institution.\n",

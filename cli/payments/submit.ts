@@ -5,7 +5,7 @@ import {
   type FileStatus,
   type ParsedFile,
   readCreditTransfer,
-  submitFile,
+  submitDocument,
   withAllPayments,
   withTodaysDate,
 } from "../client/gateway-client.ts";
@@ -24,7 +24,7 @@ export interface SubmitOptions {
   readonly timeout: number;
 }
 
-/** Sends the file; by default waits until each of its payments is settled or rejected. */
+/** Sends the file; by default waits until each of its payments is settled, rejected, queued or scheduled. */
 export const submitPayments = (
   open: OpenAccess,
   file: string,
@@ -56,7 +56,7 @@ async function sendFile(
   if (institution === undefined)
     return output.fail(exitCodes.usage, `${file} names no instructing agent. Say who sends it with --as BIC.`);
   const started = performance.now();
-  const submission = await submitFile(gateway, institution, content);
+  const submission = await submitDocument(gateway, institution, content);
   const show = (status: FileStatus, settledMs: number | undefined) => printStatus(read, status, settledMs, output);
   switch (submission.kind) {
     case "busy":
@@ -69,7 +69,11 @@ async function sendFile(
     case "rejected":
       show(submission.status, undefined);
       return exitCodes.failed;
+    case "answered":
+      printStatus(undefined, submission.status, undefined, output);
+      return exitCodes.ok;
     case "accepted": {
+      for (const { uetr, note } of submission.status.payments) if (note) output.error(`${uetr}: ${note}`);
       if (!options.wait) {
         show(submission.status, undefined);
         return exitCodes.ok;
@@ -80,8 +84,10 @@ async function sendFile(
       show(status, isTimed ? performance.now() - started : undefined);
       if (submission.repeated && !output.json)
         output.line("This file was sent before, and sending it again changed nothing.");
+      if (settled.kind === "pending")
+        return output.fail(exitCodes.timeout, "Payments are pending. Submit the same file again for their status.");
       if (settled.kind === "late") {
-        output.error(`Not settled within ${options.timeout} s; it is accepted and will settle.`);
+        output.error(`Not settled within ${options.timeout} s; it is accepted and may still settle.`);
         return exitCodes.timeout;
       }
       return status.status === "ACSC" ? exitCodes.ok : exitCodes.failed;
@@ -89,8 +95,15 @@ async function sendFile(
   }
 }
 
-function printStatus(read: ParsedFile, status: FileStatus, milliseconds: number | undefined, output: Output): void {
-  const written = read.kind === "file" ? read.payments : [];
+function printStatus(
+  read: ParsedFile | undefined,
+  status: FileStatus,
+  milliseconds: number | undefined,
+  output: Output,
+): void {
+  const file = read?.kind === "file" ? read : undefined;
+  const written =
+    file?.payments ?? status.payments.map(() => ({ uetr: "", from: "", to: "", amount: "", currency: "" }));
   // Only the gateway knows the sender's BIC, from which missing UETRs are derived.
   const payments = written.map((payment, i) => ({ ...payment, uetr: status.payments[i]?.uetr ?? payment.uetr }));
   if (output.json) {
@@ -102,13 +115,16 @@ function printStatus(read: ParsedFile, status: FileStatus, milliseconds: number 
         ...payment,
         status: status.payments[i]?.status ?? status.status,
         reason: status.payments[i]?.reason ?? null,
+        pending: status.payments[i]?.pending ?? null,
       })),
       heights: status.heights,
       milliseconds: milliseconds ?? null,
     } satisfies SubmitResult);
     return;
   }
-  output.line(`pacs.002 ${bold(status.status)} for ${status.messageId ?? "the file"}`);
+  const answer = status.status === "CNCL" ? "camt.029" : (file?.type.answer ?? "pacs.002");
+  output.line(`${answer} ${bold(status.status)} for ${status.messageId ?? "the file"}`);
   for (const { code, message } of status.reasons) output.line(red(`${code} ${message}`));
-  if (payments.length > 0) for (const line of paymentTable(payments, status, milliseconds)) output.line(line);
+  if (file?.type.recordType === "notice" && status.status === "ACSC") output.line("Delivered; no money moved.");
+  else if (payments.length > 0) for (const line of paymentTable(payments, status, milliseconds)) output.line(line);
 }

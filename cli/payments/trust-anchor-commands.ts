@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { ConnectError } from "@connectrpc/connect";
 import type { TrustedChain } from "../../operator/settlement-proof-verification.ts";
 import { followReport } from "../../protocol/ledger/chain-report-verification.ts";
+import { sealKeysOf } from "../../protocol/ledger/chain-state.ts";
 import {
   checkExpiry,
   checkHeaderTime,
@@ -11,6 +12,8 @@ import {
   fingerprintOf,
 } from "../../protocol/ledger/trust-anchor.ts";
 import type { TrustAnchor, TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
+import { verifySeals } from "../../protocol/seals/seal.ts";
+import { decodeSealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import { tryReplaceFile } from "../client/replace-file.ts";
 import { green, red } from "../client/terminal-formatting.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
@@ -32,6 +35,7 @@ const timeoutMs = 10_000;
 /** Maximum reports from one validator, each with up to 64 handovers. */
 const maxReports = 64;
 
+const fingerprintOfAll = ({ config, set }: TrustedSet) => fingerprintOf(config, sealKeysOf(set));
 const clockOf = ({ trustingPeriod }: TrustOptions) => ({ now: Date.now(), trustingPeriod });
 
 export async function createAnchor(
@@ -47,6 +51,7 @@ export async function createAnchor(
   const { anchor } = start.genesis;
   // The operator keeps its anchor current, and a cluster's validators cannot be reached from everywhere.
   const isCopy = !(
+    options.sealed ??
     options.genesis ??
     options.validator ??
     options.fingerprint ??
@@ -59,11 +64,13 @@ export async function createAnchor(
 export async function updateAnchor(
   open: OpenAccess,
   file: string,
-  options: AnchorOptions,
+  given: AnchorOptions,
   output: Output,
 ): Promise<ExitCode> {
   const start = loadAnchorFile(file);
   if (start.kind === "failed") return output.fail(start.code, start.reason);
+  // A single step by BLS signatures would let a forger bring in seal keys of its own.
+  const options = { ...given, ...(start.genesis.anchor.sealed && { sealed: true }) };
   return save(file, start.genesis, await moveAnchor(open, start.genesis.anchor, options), options, output);
 }
 
@@ -83,9 +90,10 @@ async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: Anchor
     );
   const found = await connectValidators(open, options);
   if (found.kind === "failed") return found;
-  const answers = await Promise.all(found.validators.map((each) => followValidator(each, anchor, options)));
+  const follow = options.sealed ? followSeals : followValidator;
+  const answers = await Promise.all(found.validators.map((each) => follow(each, anchor, options)));
   const reached = answers.flatMap((each) => (each.kind === "moved" ? [each.trusted] : []));
-  const byKeys = Map.groupBy(reached, ({ config }) => fingerprintOf(config));
+  const byKeys = Map.groupBy(reached, fingerprintOfAll);
   const majority = byKeys.values().find((group) => 2 * group.length > reached.length);
   if (majority) return { kind: "moved", trusted: majority.reduce((a, b) => (b.height > a.height ? b : a)) };
   if (reached.length > 0)
@@ -121,10 +129,30 @@ async function followValidator(
   return failed(exitCodes.unreachable, `${url}: it shows no way on from epoch ${trusted.config.epoch}`);
 }
 
+async function followSeals(
+  { url, settlement }: ValidatorClient,
+  anchor: TrustAnchor,
+  options: AnchorOptions,
+): Promise<Moved> {
+  const request = { fromEpoch: BigInt(anchor.config.epoch) };
+  const answer = await settlement.getSeal(request, { timeoutMs }).catch(ConnectError.from);
+  if (answer instanceof ConnectError) return failed(exitCodes.unreachable, `${url}: ${answer.rawMessage}`);
+  if (answer.sealedRoot.length === 0) return failed(exitCodes.unreachable, `${url}: it has no seal yet`);
+  const seals = decodeSealedRoot(answer.sealedRoot)?.seals ?? [];
+  // A fingerprint pins the newest set itself, so the seals before it may be lost or pruned.
+  const pinned = options.fingerprint === undefined ? undefined : seals.at(-1);
+  const reached = pinned ? verifySeals({ ...anchor, set: pinned.validators }, [pinned]) : verifySeals(anchor, seals);
+  if (reached.kind === "refused") return failed(exitCodes.failed, `${url}: ${reached.reason}`);
+  // An old seal must not lead back to retired keys.
+  const trusted = reached.height > anchor.height ? reached : anchor;
+  const problem = checkReached(trusted, options);
+  return problem ? failed(exitCodes.failed, `${url}: ${problem}`) : { kind: "moved", trusted };
+}
+
 /** Returns why the set cannot be the new anchor; undefined if it can. */
 function checkReached(reached: TrustedSet, options: AnchorOptions): string | undefined {
   const { fingerprint } = options;
-  if (fingerprint !== undefined && fingerprint !== fingerprintOf(reached.config))
+  if (fingerprint !== undefined && fingerprint !== fingerprintOfAll(reached))
     return "its validator set has another fingerprint";
   if (checkExpiry(reached, clockOf(options))) return "its newest block is older than the trusting period";
   return checkHeaderTime(reached, clockOf(options))?.reason;
@@ -138,7 +166,7 @@ function save(
   output: Output,
 ): ExitCode {
   if (moved.kind === "failed") return output.fail(moved.code, `${file} was not written: ${moved.reason}`);
-  const problem = tryReplaceFile(file, encodeAnchor(chainName, moved.trusted));
+  const problem = tryReplaceFile(file, encodeAnchor(chainName, moved.trusted, options.sealed));
   return problem === "" ? print(chainName, moved.trusted, options, output) : output.fail(exitCodes.usage, problem);
 }
 
@@ -149,7 +177,7 @@ function print(chainName: string, trusted: TrustedSet, options: TrustOptions, ou
   const time = new Date(trusted.time).toISOString();
   const expires = new Date(expiryOf(trusted, clock)).toISOString();
   const expired = checkExpiry(trusted, clock) !== undefined;
-  const fingerprint = fingerprintOf(config);
+  const fingerprint = fingerprintOfAll(trusted);
   const seats = config.members.map(({ id }) => id);
   const result: AnchorOutput = { chainName, chainId, epoch, height, time, expires, expired, fingerprint, seats };
   if (output.json) writeJson(output, result);

@@ -61,18 +61,20 @@ async function checkFile(
 ): Promise<FileCheckResult | ExitCode> {
   const content = readPayments(file, options, output);
   if (content === undefined) return exitCodes.usage;
-  const sender = options.as ?? readCreditTransfer(content).institution;
-  // A gateway needs the sender. A file that names none gets only the offline checks.
-  const usesGateway = gateway !== undefined && sender !== undefined;
+  const read = readCreditTransfer(content);
+  const sender = options.as ?? read.institution;
+  const transaction = read.kind === "file" ? read.type.paths.transaction : "CdtTrfTxInf";
+  // A gateway needs the sender. A file that names none gets only the offline checks, and so does a request, whose
+  // answer is the status of other payments.
+  const usesGateway = gateway !== undefined && sender !== undefined && !("isRequest" in read);
   const prediction = usesGateway ? await dryRunFile(gateway, sender, content) : await dryRunOffline(content, sender);
   const by = usesGateway ? "gateway" : "offline";
   switch (prediction.kind) {
     case "report":
-      return { file, by, ...resultOf(prediction.status), repeated: prediction.repeated };
+      return { file, by, ...resultOf(prediction.status, transaction), repeated: prediction.repeated };
     case "declined": {
-      const faults = [
-        { element: "", code: "NARR", message: prediction.reason, advice: "send a pacs.008 that is an order" },
-      ];
+      const [, code = "NARR", message = prediction.reason] = /^([A-Z0-9]{4}) (.+)$/s.exec(prediction.reason) ?? [];
+      const faults = [faultOf({ code, message }, "")];
       return { file, by, messageId: "", status: "RJCT", repeated: false, payments: 0, faults };
     }
     case "busy":
@@ -99,10 +101,10 @@ async function dryRunOffline(content: Uint8Array, sender: string | undefined): P
   };
 }
 
-function resultOf({ messageId = "", status, reasons, payments }: FileStatus) {
+function resultOf({ messageId = "", status, reasons, payments }: FileStatus, transaction: string) {
   const faults = [
     ...reasons.map((reason) => faultOf(reason, "")),
-    ...payments.flatMap(({ reason }, at) => (reason ? [faultOf(reason, `CdtTrfTxInf[${at + 1}]`)] : [])),
+    ...payments.flatMap(({ reason }, at) => (reason ? [faultOf(reason, `${transaction}[${at + 1}]`)] : [])),
   ];
   return { messageId, status, payments: payments.length, faults };
 }

@@ -23,7 +23,11 @@ export async function verifyProofFile(
   if (proof === undefined) return output.fail(exitCodes.usage, `${file} cannot be read.`);
   const trusted = await loadTrust(open, options);
   if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
-  return printVerdict(verifyOffline(proof, trusted.genesis, options.trustingPeriod), trusted.genesis, output);
+  return printVerdict(
+    verifyOffline(proof, trusted.genesis, options.trustingPeriod, options.sealed),
+    trusted.genesis,
+    output,
+  );
 }
 
 function printVerdict(verdict: ProofVerdict, { chainName, chainId }: TrustedChain, output: Output): ExitCode {

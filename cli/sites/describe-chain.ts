@@ -59,12 +59,14 @@ function governanceLines({ directory: { governors, sites } }: OfferedChain): rea
 }
 
 function moneyLines({ accounts, institutions }: Genesis): readonly string[] {
-  const rows = accounts.map(({ institution, currency, openingBalance, debitCap, perPaymentLimit, perDayLimit }) => [
-    institution,
-    ...[openingBalance, debitCap, perPaymentLimit, perDayLimit].map((amount) =>
-      amount === undefined ? "none" : money(amount, currency),
-    ),
-  ]);
+  const rows = accounts.map(
+    ({ institution, name, currency, openingBalance, debitCap, perPaymentLimit, perDayLimit }) => [
+      name ? `${institution} ${name}` : institution,
+      ...[openingBalance, debitCap, perPaymentLimit, perDayLimit].map((amount) =>
+        amount === undefined ? "none" : money(amount, currency),
+      ),
+    ],
+  );
   const routes = institutions.flatMap(({ bic, reachableParties = [] }) =>
     reachableParties.length > 0 ? `${bic} receives the payments for ${reachableParties.join(" ")}.` : [],
   );

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { tryParseJson } from "../../lib/json.ts";
-import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
 import { openChain } from "../../operator/sites/join.ts";
@@ -75,7 +75,7 @@ export function mergeRecoveries(files: readonly string[], document: string) {
     const statement = parseRecovery(readInput(file)?.toString("utf8") ?? "");
     if (!statement) return failed(exitCodes.usage, `${file} holds no recovery statement.`);
     for (const each of statement.signatures) {
-      if (!verifyEd25519(hexToBytes(each.key), recoveryBytes(genesis), hexToBytes(each.signature)))
+      if (!verifySignature(hexToBytes(each.key), recoveryBytes(genesis), hexToBytes(each.signature)))
         return failed(exitCodes.refused, `${file} is signed for another genesis.`);
       signatures.set(each.key, each);
     }

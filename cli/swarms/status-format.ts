@@ -62,6 +62,7 @@ function activityLines(swarm: SwarmReport): readonly string[] {
     ...(swarm.archive?.state === "Behind" || swarm.archive?.state === "Failing"
       ? [`archive ${swarm.archive.state}: ${swarm.archive.message}`]
       : []),
+    ...(swarm.exports ?? []).map(({ name, state, message }) => `export  ${name} ${state}: ${message}`),
     ...(swarm.unreachablePeers ?? []).map(({ seat, address, message }) => `peer    ${seat} at ${address}: ${message}`),
     ...(lastCheckpoint
       ? [
@@ -174,8 +175,11 @@ const seatCells = (seat: SeatReport): readonly string[] => [
   seat.lag === null ? "lag ?" : `lag ${seat.lag}`,
   healthText(seat),
   seat.managed ? podText(seat.pod) : dim("run elsewhere"),
-  seat.problem === "" ? "" : yellow(seat.problem),
+  [seat.problem && yellow(seat.problem), demotionText(seat)].filter(Boolean).join("; "),
 ];
+
+const demotionText = ({ reputation }: SeatReport): string =>
+  reputation?.demoted ? yellow(`demoted as leader: ${reputation.reason} turns, score ${reputation.score}`) : "";
 
 function podText(pod: SeatReport["pod"]): string {
   if (pod === null) return "";

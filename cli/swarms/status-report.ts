@@ -3,7 +3,7 @@
  */
 
 import { z } from "zod";
-import { unreachablePeers } from "../../operator/api/status.ts";
+import { exportStatuses, unreachablePeers } from "../../operator/api/status.ts";
 import {
   arrayAt,
   isRecord,
@@ -33,6 +33,7 @@ const seatPart = z.object({
   voting: z.string(),
   identity: z.string(),
   generation: count,
+  reputation: z.object({ score: count, reason: z.string(), demoted: z.boolean() }).optional(),
   replacedAt: z.string().optional(),
   runBy: z.string().optional(),
 });
@@ -64,6 +65,7 @@ const statusPart = z.object({
   rollout: statusParts.rollout.nullable().catch(null),
   canary: statusParts.canary.nullable().catch(null),
   archive: archiveStateSchema.catch(undefined),
+  exports: exportStatuses.catch(undefined),
   unreachablePeers: unreachablePeers.catch(undefined),
   lastCheckpoint: statusParts.checkpoint.nullable().catch(null),
 });

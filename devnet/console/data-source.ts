@@ -73,19 +73,39 @@ export interface ConsoleStats {
   readonly divergedAt: number | null;
 }
 
+/** What one block did to a payment. */
+export interface ConsoleStep {
+  readonly state: "pending" | "settled" | "rejected";
+  /** Such as `held`, or `AB05 timed out`. */
+  readonly text: string;
+  readonly height: number;
+  /** Block time, ms since the Unix epoch. */
+  readonly time: number;
+}
+
 export interface ConsolePayment {
+  /** Names the attempt. A later event with the same id replaces this one. */
+  readonly id: string;
+  /** For other types than customer transfers, the key that the gateway has derived. */
   readonly uetr: string;
+  readonly type: string;
   readonly from: string;
   readonly to: string;
   /** Amount as decimal text in the currency's major unit. */
   readonly amount: string;
   readonly currency: string;
-  readonly settled: boolean;
-  /** Why the payment was rejected; "" when it settled. */
-  readonly reason: string;
+  /** Oldest first. */
+  readonly timeline: readonly ConsoleStep[];
+}
+
+/** Amounts are decimal text in major units. `name` is "" for a main account, and `businessDate` YYYY-MM-DD. */
+export type ConsoleAccount = Readonly<
+  Record<"bic" | "currency" | "name" | "balance" | "held" | "queued" | "available" | "businessDate", string>
+>;
+
+export interface ConsoleLiquidity {
   readonly height: number;
-  /** Block time, ms since the Unix epoch. */
-  readonly time: number;
+  readonly accounts: readonly ConsoleAccount[];
 }
 
 /** The audit trail of one seat. */
@@ -192,6 +212,9 @@ export type ConsoleProof =
     }
   | { readonly kind: "none"; readonly reason: string };
 
+/** A proof or the reason for none, and the attempts under that UETR that the console has seen. */
+export type ConsoleLookup = ConsoleProof & { readonly attempts?: readonly ConsolePayment[] };
+
 export interface ConsoleSites {
   readonly sites: readonly {
     readonly name: string;
@@ -215,6 +238,8 @@ export interface ConsoleSnapshot {
   readonly blocks: readonly ConsoleBlock[];
   readonly stats: readonly ConsoleStats[];
   readonly payments: readonly ConsolePayment[];
+  /** `null` while it is unknown. */
+  readonly liquidity: ConsoleLiquidity | null;
   readonly audit: ConsoleAudit;
   /** `null` when there is no rollout. */
   readonly rollout: ConsoleRollout | null;
@@ -227,15 +252,28 @@ export type ConsoleEvent =
   | { readonly kind: "block"; readonly block: ConsoleBlock }
   | { readonly kind: "stats"; readonly stats: ConsoleStats }
   | { readonly kind: "payment"; readonly payment: ConsolePayment }
+  | { readonly kind: "liquidity"; readonly liquidity: ConsoleLiquidity | null }
   | { readonly kind: "sites"; readonly sites: ConsoleSites }
   | { readonly kind: "audit"; readonly audit: ConsoleAudit }
   | { readonly kind: "rollout"; readonly rollout: ConsoleRollout | null };
 
+/** The compliance desk of a bank with a screening hook. `note`: on its participants, or why it cannot be read. */
+export interface ConsoleDesk {
+  readonly bic: string;
+  readonly note: string;
+  readonly holds: readonly Readonly<
+    Record<"id" | "uetr" | "to" | "amount" | "currency" | "verdict" | "deadline", string>
+  >[];
+}
+
 export interface ConsoleSource {
+  readonly desks: () => Promise<readonly ConsoleDesk[]>;
+  /** Releases or rejects a held payment, and returns the result as a sentence. */
+  readonly decide: (bic: string, id: string, action: string) => Promise<string>;
   readonly snapshot: () => ConsoleSnapshot;
   readonly watch: (listener: (event: ConsoleEvent) => void) => () => void;
   /** Returns the proof of a payment; `uetr` has been checked and has 36 characters. */
-  readonly proof: (uetr: string) => Promise<ConsoleProof>;
+  readonly proof: (uetr: string) => Promise<ConsoleLookup>;
   /** Returns the proof's canonical bytes. */
   readonly proofBytes: (uetr: string) => Promise<Uint8Array | undefined>;
 }

@@ -20,13 +20,17 @@ const snapshot: ConsoleSnapshot = {
   blocks: [],
   stats: [],
   payments: [],
+  liquidity: null,
   audit: { trails: [], signedUntil: null },
   rollout: null,
 };
 const uetr = "846d3bc3-b6e3-4a8e-b329-1fce3ad2d4c3";
+const release = `/desks/QSWADEFFXXX/${"0".repeat(32)}/release`;
 const listeners = new Set<(event: ConsoleEvent) => void>();
 const source: ConsoleSource = {
   snapshot: () => snapshot,
+  desks: async () => [],
+  decide: async () => "",
   watch: (listener) => {
     listeners.add(listener);
     return () => listeners.delete(listener);
@@ -67,6 +71,8 @@ describe("invalid and cross-site requests", () => {
     ["a name that begins like ours", "/", { host: "127.0.0.1.evil.example" }, 403],
     ["another site's page", "/", { origin: "https://evil.example" }, 403],
     ["another method", "/", { method: "POST" }, 405],
+    ["another site's decision", release, { method: "POST", origin: "https://evil.example" }, 403],
+    ["a decision by a link", release, {}, 404],
     ["another path", "/../package.json", {}, 404],
     ["an encoded path", "/%2e%2e/package.json", {}, 404],
     ["an invalid path", "/.//", {}, 400],

@@ -1,4 +1,4 @@
-/** Serves the page on the loopback address: its files, events and proofs. */
+/** Serves the page on the loopback address: its files, events, proofs and desks. */
 
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -16,6 +16,8 @@ const maxEventStreams = 32;
 /** A client with more unsent bytes is disconnected; it reconnects and gets a new snapshot. */
 const maxBacklogBytes = 4 * 1024 * 1024;
 const uetrPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
+
+const decisionPath = /^\/desks\/(\w{11})\/([0-9a-f]{32})\/(release|reject)$/;
 
 const headers = {
   "content-security-policy":
@@ -41,27 +43,18 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
   const handleRequest = async (request: IncomingMessage, response: ServerResponse) => {
     const refusal = checkHostAndOrigin(request);
     if (refusal) return sendResponse(response, 403, "text/plain", `${refusal}\n`);
+    const [, bic, id = "", action = ""] = decisionPath.exec(request.url ?? "") ?? [];
+    if (bic && request.method === "POST") return sendJson(response, 200, await source.decide(bic, id, action));
     if (request.method !== "GET" && request.method !== "HEAD")
       return sendResponse(response, 405, "text/plain", "Only GET and HEAD.\n");
     const url = URL.parse(request.url ?? "/", "http://localhost");
     if (!url) return sendResponse(response, 400, "text/plain", "The path is not valid.\n");
-    const { pathname, searchParams } = url;
+    const { pathname } = url;
     const asset = assets.get(pathname);
     if (asset) return sendResponse(response, 200, asset.type, asset.content);
     if (pathname === "/events") return subscribe(request, response);
-    const uetr = (searchParams.get("uetr") ?? "").trim().toLowerCase();
-    if (pathname !== "/proof" && pathname !== "/proof.bin")
-      return sendResponse(response, 404, "text/plain", "Not found.\n");
-    if (!uetrPattern.test(uetr))
-      return sendJson(response, 400, {
-        reason: "A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.",
-      });
-    // A missing proof is answered with 200 too, since the request was valid.
-    if (pathname === "/proof") return sendJson(response, 200, await source.proof(uetr));
-    const bytes = await source.proofBytes(uetr);
-    if (bytes === undefined) return sendResponse(response, 404, "text/plain", "No proof.\n");
-    response.setHeader("content-disposition", `attachment; filename="${uetr}.proof"`);
-    return sendResponse(response, 200, "application/octet-stream", bytes);
+    if (pathname === "/desks") return sendJson(response, 200, await source.desks());
+    return serveProof(source, url, response);
   };
 
   const subscribe = (request: IncomingMessage, response: ServerResponse) => {
@@ -95,6 +88,22 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
       await closed.promise;
     },
   };
+}
+
+async function serveProof(source: ConsoleSource, { pathname, searchParams }: URL, response: ServerResponse) {
+  const uetr = (searchParams.get("uetr") ?? "").trim().toLowerCase();
+  if (pathname !== "/proof" && pathname !== "/proof.bin")
+    return sendResponse(response, 404, "text/plain", "Not found.\n");
+  if (!uetrPattern.test(uetr))
+    return sendJson(response, 400, {
+      reason: "A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.",
+    });
+  // A missing proof is answered with 200 too, since the request was valid.
+  if (pathname === "/proof") return sendJson(response, 200, await source.proof(uetr));
+  const bytes = await source.proofBytes(uetr);
+  if (bytes === undefined) return sendResponse(response, 404, "text/plain", "No proof.\n");
+  response.setHeader("content-disposition", `attachment; filename="${uetr}.proof"`);
+  return sendResponse(response, 200, "application/octet-stream", bytes);
 }
 
 function sendJson(response: ServerResponse, status: number, value: unknown): void {

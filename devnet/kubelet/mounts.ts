@@ -13,7 +13,7 @@ import {
 import { dirname, join } from "node:path";
 import { isRecord, type ObjectKey, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import type { PodLayout } from "./directory-layout.ts";
-import { type ContainerSpec, fileName, type PodPlan, type VolumeSpec } from "./pod-spec.ts";
+import { type ContainerSpec, fileName, type PodPlan, secretsOf, type VolumeSpec } from "./pod-spec.ts";
 
 /** Objects that a pod's files come from. */
 export interface VolumeSources {
@@ -81,7 +81,7 @@ type PopulateResult =
 
 function populateVolume(volume: VolumeSpec, layout: PodLayout, sources: VolumeSources): PopulateResult {
   const directory = join(layout.volumes, volume.name);
-  const { persistentVolumeClaim, configMap, secret } = volume;
+  const { persistentVolumeClaim, configMap } = volume;
   if (persistentVolumeClaim) {
     const claim = sources.claim(persistentVolumeClaim.claimName);
     return claim.kind === "bound" ? { kind: "filled", directory: claim.directory } : missing(claim.message, claim.lost);
@@ -91,11 +91,12 @@ function populateVolume(volume: VolumeSpec, layout: PodLayout, sources: VolumeSo
   if (configMap) {
     const found = sources.configMap(configMap.name);
     if (!found && !configMap.optional) return missing(`configmap "${configMap.name}" not found`);
-    writeFiles(directory, found ? contentsOf(found) : new Map(), configMap.items);
-  } else if (secret) {
-    const found = sources.secret(secret.secretName);
-    if (!found && !secret.optional) return missing(`secret "${secret.secretName}" not found`);
-    writeFiles(directory, found ? contentsOf(found) : new Map(), secret.items);
+    writeFiles(directory, new Map(chooseFiles(found, configMap.items)));
+  } else if (secretsOf(volume).length > 0) {
+    const secrets = secretsOf(volume).map((secret) => ({ ...secret, found: sources.secret(secret.name) }));
+    const absent = secrets.find(({ found, optional }) => !found && !optional);
+    if (absent) return missing(`secret "${absent.name}" not found`);
+    writeFiles(directory, new Map(secrets.flatMap(({ found, items }) => chooseFiles(found, items))));
   }
   return filled;
 }
@@ -119,19 +120,18 @@ export function contentsOf(object: StoredObject): ReadonlyMap<string, Buffer> {
   );
 }
 
-function writeFiles(
-  directory: string,
-  contents: ReadonlyMap<string, Buffer>,
+function chooseFiles(
+  object: StoredObject | undefined,
   items: readonly { readonly key: string; readonly path: string }[] | undefined,
-): void {
-  const chosen: ReadonlyMap<string, Buffer> = items
-    ? new Map(
-        items.flatMap(({ key, path }) => {
-          const bytes = contents.get(key);
-          return bytes ? [[path, bytes] as const] : [];
-        }),
-      )
-    : contents;
+): readonly (readonly [string, Buffer])[] {
+  if (!object) return [];
+  const contents = contentsOf(object);
+  return (
+    items?.flatMap(({ key, path }) => (contents.has(key) ? [[path, contents.get(key)!] as const] : [])) ?? [...contents]
+  );
+}
+
+function writeFiles(directory: string, chosen: ReadonlyMap<string, Buffer>): void {
   for (const [file, bytes] of chosen) replaceFile(join(directory, file), bytes);
   for (const file of readdirSync(directory)) if (!chosen.has(file)) rmSync(join(directory, file), { force: true });
 }

@@ -59,13 +59,19 @@ const container = z.object({
 });
 
 const items = z.array(z.object({ key: z.string(), path: fileName })).optional();
+const source = z.object({ name, items, optional: z.boolean().default(false) });
 const volume = z.object({
   name,
   persistentVolumeClaim: z.object({ claimName: name }).optional(),
-  configMap: z.object({ name, items, optional: z.boolean().default(false) }).optional(),
+  configMap: source.optional(),
+  projected: z.object({ sources: z.array(z.object({ secret: source })) }).optional(),
   secret: z.object({ secretName: name, items, optional: z.boolean().default(false) }).optional(),
   emptyDir: z.object({}).optional(),
 });
+
+/** Returns the Secrets that a volume holds. */
+export const secretsOf = ({ secret, projected }: z.output<typeof volume>): readonly z.output<typeof source>[] =>
+  secret ? [{ ...secret, name: secret.secretName }] : (projected?.sources.map((each) => each.secret) ?? []);
 
 const requirement = z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).default([]) });
 const requiredNodes = z.object({
@@ -119,13 +125,13 @@ function parsePod(pod: StoredObject): PodParseResult {
   }
   const { containers, initContainers: _, terminationGracePeriodSeconds, ...rest } = parsed.data;
   const unknown = rest.volumes.find(
-    ({ persistentVolumeClaim, configMap, secret, emptyDir }) =>
-      [persistentVolumeClaim, configMap, secret, emptyDir].filter((kind) => kind !== undefined).length !== 1,
+    ({ persistentVolumeClaim, configMap, secret, projected, emptyDir }) =>
+      [persistentVolumeClaim, configMap, secret, projected, emptyDir].filter((kind) => kind !== undefined).length !== 1,
   );
   if (unknown)
     return {
       kind: "invalid",
-      message: `spec.volumes: ${unknown.name} must be a persistentVolumeClaim, a configMap, a secret or an emptyDir`,
+      message: `spec.volumes: ${unknown.name} must be a persistentVolumeClaim, a configMap, a secret, projected secrets or an emptyDir`,
     };
   const paths = containers[0]!.volumeMounts.map(({ mountPath: at }) => at);
   const inner = paths.find((at) => paths.some((other) => at !== other && at.startsWith(`${other}/`)));
@@ -166,7 +172,7 @@ export function referencesOf(pod: StoredObject): References {
       ...main.env.flatMap(({ valueFrom }) => (valueFrom?.configMapKeyRef ? [key(valueFrom.configMapKeyRef.name)] : [])),
     ],
     secrets: [
-      ...volumes.flatMap(({ secret }) => (secret ? [key(secret.secretName)] : [])),
+      ...volumes.flatMap(secretsOf).map((secret) => key(secret.name)),
       ...main.env.flatMap(({ valueFrom }) => (valueFrom?.secretKeyRef ? [key(valueFrom.secretKeyRef.name)] : [])),
     ],
   };

@@ -1,8 +1,9 @@
 /** A steady load of payments on a swarm: every acknowledged message is remembered until it has settled. */
+
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { ConnectError } from "@connectrpc/connect";
-import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { keyFileSigner } from "../../lib/keys/hybrid.ts";
 import { sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
 import {
   buildMessage,
@@ -42,7 +43,7 @@ export async function startLoad(target: LoadTarget, intervalMs: number, payments
   if (!payer) throw new Error("the chain has no institution");
   const seed = (await target.seeds()).get(payer.bic);
   if (seed === undefined) throw new Error(`the key of ${payer.bic}, the payer, is not available`);
-  const signer = ed25519Signer(Buffer.from(seed, "hex"));
+  const signer = keyFileSigner(seed);
   const inEur = accounts.filter((account) => account.currency === "EUR");
   const debtor = inEur.find((account) => account.institution === payer.index);
   const creditors = inEur.filter((account) => account.institution !== payer.index);
@@ -62,7 +63,6 @@ export async function startLoad(target: LoadTarget, intervalMs: number, payments
         creditor,
         amount: 1,
         currency: eur,
-        purpose: 0,
         valueDate: dateAt(Date.now()),
         commitment: new Uint8Array(24),
       });

@@ -28,7 +28,7 @@ export function bankManifest(index: number) {
       disruption: { allowSettlementPause: true },
       genesis: {
         institutions: [{ bic, name, zone }],
-        delegate: { limits: [{ currency: "EUR", payment: "100000.00", day: "10000000.00" }] },
+        delegate: { decides: true, limits: [{ currency: "EUR", payment: "100000.00", day: "10000000.00" }] },
       },
       gateway: { replicas: 1 },
       archive: { destination: { pvc: {} }, intervalSeconds: 10 },
@@ -40,5 +40,11 @@ export function bankManifest(index: number) {
 export const termsFor = (bics: readonly string[]) => ({
   chainName,
   consensus: { checkpointInterval: 200 },
-  accounts: bics.map((institution) => ({ institution, currency: "EUR", balance: "100000000.00" })),
+  accounts: bics.map((institution) => ({
+    institution,
+    currency: "EUR",
+    balance: "100000000.00",
+    confirmInstant: true,
+    queue: true,
+  })),
 });

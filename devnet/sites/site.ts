@@ -1,4 +1,5 @@
 /** Runs one site in a folder of its own: a cluster, an operator with its own authority, seats, a gateway and an archive. */
+
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,7 +7,8 @@ import { applyManifest } from "../../cli/client/apply-manifest.ts";
 import { getObject } from "../../cli/cluster/api-reads.ts";
 import type { ApiAccess } from "../../cli/cluster/select-api-server.ts";
 import { awaitCard, joinChain } from "../../cli/sites/site-steps.ts";
-import { type Ed25519Signer, ed25519Signer } from "../../lib/keys/ed25519.ts";
+import type { Ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { keyFileSigner } from "../../lib/keys/hybrid.ts";
 import { seatPrefix } from "../../operator/api/rules/seat-name-format.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { parseValidatorSwarm, type ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
@@ -188,7 +190,7 @@ async function applySite(
 
 function openOwnerKey(file: string): Ed25519Signer {
   if (!existsSync(file)) writeFileSync(file, `${toHex(randomBytes(32))}\n`, { mode: 0o600, flush: true });
-  return ed25519Signer(Buffer.from(readFileSync(file, "utf8").trim(), "hex"));
+  return keyFileSigner(readFileSync(file, "utf8").trim());
 }
 
 function saveCredentials(folder: string, { ca, cert, key }: CredentialTexts): void {

@@ -5,7 +5,7 @@ import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_p
 import type {
   ConsoleBlock,
   ConsoleEvent,
-  ConsolePayment,
+  ConsoleLiquidity,
   ConsoleRollout,
   ConsoleSeat,
   ConsoleSnapshot,
@@ -18,8 +18,10 @@ import type { SwarmObserver, SwarmView } from "../live-swarm-state.ts";
 import { hex } from "../seat-status.ts";
 import type { SeatView } from "../seat-tracker.ts";
 import { followAudit } from "./audit-view.ts";
+import { createDeskView } from "./desk-view.ts";
+import { followLiquidity } from "./liquidity-view.ts";
+import { createPaymentHistory, type PaymentHistory } from "./payment-history.ts";
 import { explainProof, fetchProofBytes } from "./proof-view.ts";
-import { readPayments } from "./read-block-payments.ts";
 import { describeRollout, followShadows } from "./rollout-view.ts";
 import { describeSites } from "./sites-view.ts";
 
@@ -37,7 +39,8 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
   const listeners = new Set<(event: ConsoleEvent) => void>();
   const blocks: ConsoleBlock[] = [];
   const stats: ConsoleStats[] = [];
-  const payments: ConsolePayment[] = [];
+  const payments = createPaymentHistory((payment) => emit({ kind: "payment", payment }));
+  let liquidity: ConsoleLiquidity | null = null;
   const changed = new Set<string>();
 
   const emit = (event: ConsoleEvent) => {
@@ -75,16 +78,11 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
     live.onFinal(addBlock),
     live.onSettled((block, link) => {
       addBlock(describeBlock(block));
-      readPayments(block, link).then(
-        (read) => {
-          for (const payment of read) {
-            pushBounded(payments, payment, historyLimits.payments);
-            emit({ kind: "payment", payment });
-          }
-        },
-        // The list of payments may be incomplete; the chain has all of them.
-        () => {},
-      );
+      void payments.add(block, link);
+    }),
+    followLiquidity(swarmView, isWatched, (read) => {
+      liquidity = read;
+      emit({ kind: "liquidity", liquidity });
     }),
   ];
   // Seats may change a hundred times a second under load; the page gets their newest state ten times a second.
@@ -104,7 +102,8 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
       seats: swarmView.state.seats().map(describeSeat),
       blocks,
       stats: stats.length === 0 ? [describeStats(swarmView, live)] : stats,
-      payments,
+      payments: payments.all().slice(-historyLimits.payments),
+      liquidity,
       audit: trails.audit(),
       rollout,
       sites: describeSites(opened.status()),
@@ -112,12 +111,13 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
   }
 
   return {
+    ...createDeskView(swarmView),
     snapshot,
     watch: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    proof: (uetr) => explainProof(swarmView, uetr),
+    proof: (uetr) => lookUp(swarmView, payments, uetr),
     proofBytes: (uetr) => fetchProofBytes(swarmView, uetr),
     close: () => {
       clearInterval(timer);
@@ -127,18 +127,30 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
   };
 }
 
+async function lookUp(swarmView: SwarmView, payments: PaymentHistory, uetr: string) {
+  const proof = await explainProof(swarmView, uetr);
+  return { ...proof, attempts: payments.all().filter((payment) => payment.uetr === uetr) };
+}
+
 function pushBounded<Item>(list: Item[], item: Item, max: number): void {
   list.push(item);
   if (list.length > max) list.shift();
 }
 
-function describeBlock({ height, view, time, block, messages }: SettledBlock): Omit<ConsoleBlock, "interval"> {
+function describeBlock({
+  height,
+  view,
+  time,
+  block,
+  messages,
+  resolutions,
+}: SettledBlock): Omit<ConsoleBlock, "interval"> {
   return {
     height: Number(height),
     view: Number(view),
     time: Number(time),
     hash: hex(block),
-    payments: messages.reduce((sum, { settled, rejected }) => sum + settled + rejected, 0),
+    payments: messages.reduce((sum, { settled, rejected }) => sum + settled + rejected, resolutions.length),
   };
 }
 

@@ -43,7 +43,7 @@ export function sampleFiles(): readonly string[] {
     .map((name) => join(samples, name));
 }
 
-/** Sends the files one after the other, and waits until each is final. `done` is called for each. */
+/** Sends the files one after the other, and waits until each is final or queued. `done` is called for each. */
 export async function sendSamples(
   swarmView: SwarmView,
   live: LiveStats,
@@ -79,7 +79,7 @@ async function sendSample(gateway: string, file: string, live: LiveStats): Promi
   switch (submission.kind) {
     case "accepted": {
       const settled = await awaitSettlement(gateway, institution, submission.messageId, settleTimeoutMs);
-      if (settled.kind === "final") return result(submission.messageId, settled.status);
+      if (settled.kind !== "late") return result(submission.messageId, settled.status);
       return `not settled after ${settleTimeoutMs / 1000} s (${settled.status?.status ?? "no status"})`;
     }
     case "rejected":

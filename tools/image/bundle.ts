@@ -8,6 +8,7 @@ export const root = join(import.meta.dirname, "../..");
 /** Folders of the programs that have no top-level folder of their name. */
 const nestedPrograms: Readonly<Record<string, string>> = {
   archiver: "validator/archive",
+  chaincode: "exporter/fabric/chaincode",
   checkpoint: "validator/checkpoint",
   keys: "lib/keys",
 };
@@ -37,6 +38,19 @@ export const koffi: Plugin = {
   },
 };
 
+/**
+ * The gateway's verifier of signed headers is a file of its own, so that other gateways do not hold libxml2's text in
+ * memory. Inlined, its dynamic import would also never resolve: libxml2-wasm has import cycles and a top-level await.
+ */
+const verifier = { in: "gateway/iso20022/signature/verify.ts", out: "verify-signature" };
+const separateVerifier: Plugin = {
+  name: "verifier",
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /\/signature\/verify\.ts$/ }, ({ kind }) =>
+      kind === "dynamic-import" ? { path: `./${verifier.out}.mjs`, external: true } : undefined,
+    ),
+};
+
 /** `programs` are folders with a `main.ts`. The same sources give the same bytes. Throws when a build fails. */
 export async function bundlePrograms(
   programs: readonly string[],
@@ -45,10 +59,10 @@ export async function bundlePrograms(
   const outdir = join(root, "dist");
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
-    entryPoints: programs.map((program) => ({
-      in: join(sources, nestedPrograms[program] ?? program, "main.ts"),
-      out: program,
-    })),
+    entryPoints: programs.flatMap((program) => [
+      { in: join(sources, nestedPrograms[program] ?? program, "main.ts"), out: program },
+      ...(program === "gateway" ? [{ ...verifier, in: join(sources, verifier.in) }] : []),
+    ]),
     nodePaths: [join(root, "node_modules")],
     outdir,
     outExtension: { ".js": ".mjs" },
@@ -59,8 +73,12 @@ export async function bundlePrograms(
     write: false,
     metafile: true,
     logLevel: "silent",
-    plugins: [koffi, ...plugins],
+    plugins: [koffi, separateVerifier, ...plugins],
     define,
+    // The default entry of the Kafka client's helpers reads its WebAssembly from a file of the package.
+    alias: { "@platformatic/wasm-utils": "@platformatic/wasm-utils/bundled" },
+    // Fabric's client loads it only for keys in an HSM.
+    external: ["pkcs11js"],
     loader: { ".node": "copy" },
     assetNames: "[name]",
     // CommonJS dependencies expect `require`, `__dirname` and `__filename`.

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import packageJson from "../../package.json" with { type: "json" };
 import { root } from "./bundle.ts";
+import type { GoModule } from "./prover.ts";
 import { findDebianPackage } from "./sbom.ts";
 
 interface Part {
@@ -17,16 +18,25 @@ const licenceOverrides: Readonly<Record<string, readonly string[]>> = {
   [`@chainsafe/hashtree-${process.platform}-${process.arch}-gnu`]: ["node_modules/@chainsafe/hashtree/LICENSE"],
   [`@koromix/koffi-${process.platform}-${process.arch}`]: ["node_modules/koffi/LICENSE.txt"],
   "abstract-logging": ["tools/image/abstract-logging.licence.txt"],
+  "get-params": ["tools/image/get-params.licence.txt"],
+  "mcl-wasm": ["tools/image/mcl-wasm.licence.txt"],
+  "pg-types": ["node_modules/pg-types/README.md"],
+  pgpass: ["node_modules/pgpass/README.md"],
   saxes: ["tools/image/saxes.licence.txt"],
 };
 
 /** Takes `packages` and `libraries` like `buildSbom`. Throws when a package's licence is not known. */
-export function collectLicences(packages: readonly string[], libraries: readonly string[]): string {
+export function collectLicences(
+  packages: readonly string[],
+  libraries: readonly string[],
+  goModules: readonly GoModule[] = [],
+): string {
   const parts = [
     { name: `${packageJson.name} ${packageJson.version}`, terms: read(ownLicence) },
     { name: `node ${process.versions.node}`, terms: read(nodeLicence) },
     ...packages.map(packagePart),
     ...librariesParts(libraries),
+    ...goModules,
   ];
   // Many packages have exactly the same text.
   const named = Map.groupBy(parts, ({ terms }) => terms);
@@ -56,8 +66,9 @@ function packagePart(folder: string): Part {
   return { name: `${installed} ${version}`, terms: files.map((file) => withoutCode(file, read(file))).join("\n\n") };
 }
 
-/** Returns only the leading comment of a program that begins with its licence. */
+/** Returns only the leading comment of a program that begins with its licence, or a README's last section. */
 function withoutCode(file: string, text: string): string {
+  if (file.endsWith("README.md")) return text.split(/^#+ licen[cs]e\s+/im).at(-1)!;
   if (!file.endsWith(".js")) return text;
   const lines = text.split("\n");
   const end = lines.findIndex((line) => !line.startsWith("//"));

@@ -1,18 +1,21 @@
 /**
  * `npm run image [DIRECTORY]`: builds the image into dist/ by default, as an OCI archive and as the context of the
  * Dockerfile. It needs no container tool, and the same sources and machine give the same digest.
+ * `--prover` adds the netting prover, which needs Go.
  */
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { parseArgs } from "node:util";
 import { root } from "./bundle.ts";
 import { imageName, layerNames, renderDockerfile } from "./config.ts";
 import { buildImageLayers } from "./layers.ts";
 import { architecture, buildOciArchive } from "./oci-archive.ts";
 
-const [directory = join(root, "dist")] = process.argv.slice(2);
+const { values, positionals } = parseArgs({ allowPositionals: true, options: { prover: { type: "boolean" } } });
+const [directory = join(root, "dist")] = positionals;
 const out = resolve(directory);
 
-const layers = await buildImageLayers();
+const layers = await buildImageLayers([], values.prover);
 const context = join(out, "image");
 rmSync(context, { recursive: true, force: true });
 mkdirSync(context, { recursive: true });

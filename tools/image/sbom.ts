@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { parseEnv } from "node:util";
 import packageJson from "../../package.json" with { type: "json" };
 import { root } from "./bundle.ts";
+import type { GoModule } from "./prover.ts";
 
 interface Component {
   readonly type: string;
@@ -22,7 +23,12 @@ const image: Component = { type: "container", name: packageJson.name };
  * component that contains them. There is no date or serial number, so the output is reproducible. Throws when npm does
  * not know a package.
  */
-export function buildSbom(packages: readonly string[], libraries: readonly string[], subject = image): string {
+export function buildSbom(
+  packages: readonly string[],
+  libraries: readonly string[],
+  subject = image,
+  goModules: readonly GoModule[] = [],
+): string {
   const { $schema, bomFormat, specVersion, components } = JSON.parse(
     execFileSync("npm", ["sbom", "--sbom-format", "cyclonedx"], { cwd: root, encoding: "utf8", maxBuffer: 64 << 20 }),
   ) as { readonly components: readonly Component[] } & Readonly<Record<string, unknown>>;
@@ -39,7 +45,17 @@ export function buildSbom(packages: readonly string[], libraries: readonly strin
     specVersion,
     version: 1,
     metadata: { component: { ...subject, version: packageJson.version } },
-    components: [nodeComponent(), ...librariesOf(libraries), ...new Set(bundled)],
+    components: [
+      nodeComponent(),
+      ...librariesOf(libraries),
+      ...new Set(bundled),
+      ...goModules.map(({ name, version }) => ({
+        type: "library",
+        name,
+        version,
+        purl: `pkg:golang/${name}@${version}`,
+      })),
+    ],
   };
   return `${JSON.stringify(bill, undefined, 2)}\n`;
 }

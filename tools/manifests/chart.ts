@@ -104,10 +104,13 @@ export const chartValues = z.strictObject({
     }),
   editorPolicy: z
     .strictObject({
-      endpoints: origins.default([]).meta({
-        description:
-          "Origins that a URL outside `spec.monitoring` may name, such as `https://s3.bank.example`: webhooks, object stores other than AWS, and receivers of traces that need a Secret. They receive personal data and balances.",
-      }),
+      endpoints: z
+        .array(z.string().regex(/^(\*|https?:\/\/[^/?#@\s]+|[^/?#@\s]+:\d+)$/))
+        .default([])
+        .meta({
+          description:
+            "Origins that a URL outside `spec.monitoring` may name, such as `https://s3.bank.example`: webhooks, object stores other than AWS, and receivers of traces that need a Secret. Also `HOST:PORT` of Kafka brokers and Fabric peers. They receive personal data and balances.",
+        }),
       monitoringEndpoints: origins
         .default(["http://prometheus.monitoring.svc:9090", "http://otel-collector.monitoring.svc:4318"])
         .meta({ description: "Origins that `spec.monitoring` may name: Prometheus, and receivers of traces." }),

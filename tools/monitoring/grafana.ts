@@ -41,7 +41,7 @@ const tag = "validator-swarm";
 const newest = new ReduceDataOptionsBuilder().calcs(["lastNotNull"]);
 
 export function buildGrafanaDashboard({ name, title, description, panels }: Dashboard): GrafanaDashboard {
-  const needsSwarm = panels.some(({ queries }) => queries.some(({ expr }) => expr.includes("$swarm")));
+  const uses = (variable: string) => panels.some(({ queries }) => queries.some(({ expr }) => expr.includes(variable)));
   const dashboard = new DashboardBuilder(`Validator Swarm / ${title}`)
     .uid(`swarm-${name}`)
     .description(description)
@@ -59,12 +59,25 @@ export function buildGrafanaDashboard({ name, title, description, panels }: Dash
         .keepTime(true),
     )
     .withVariable(new DatasourceVariableBuilder("datasource").label("Prometheus").type("prometheus"));
-  if (needsSwarm)
+  if (uses("$swarm"))
     dashboard.withVariable(
       new QueryVariableBuilder("swarm")
         .label("Swarm")
         .datasource(source)
         .query("label_values(validator_info, swarm)")
+        .refresh(VariableRefresh.OnTimeRangeChanged)
+        .sort(VariableSort.AlphabeticalAsc),
+    );
+  if (uses("$seat"))
+    dashboard.withVariable(
+      new QueryVariableBuilder("seat")
+        .label("Seats")
+        .datasource(source)
+        .query('label_values(validator_info{swarm="$swarm"}, seat)')
+        .multi(true)
+        .includeAll(true)
+        .allValue(".*")
+        .current({ text: "All", value: "$__all" })
         .refresh(VariableRefresh.OnTimeRangeChanged)
         .sort(VariableSort.AlphabeticalAsc),
     );

@@ -16,7 +16,10 @@ export interface Panel {
   /** Threshold of bad values; `below` when low values are bad. */
   readonly bad?: { readonly from: number } | { readonly below: number };
   /** Set for panels that are otherwise empty, with the text shown then. */
-  readonly only?: { readonly during: "a fault" | "a change" | "an audit"; readonly empty: string };
+  readonly only?: {
+    readonly during: "a fault" | "a change" | "an audit" | "an export" | "netting";
+    readonly empty: string;
+  };
   /** Name of the alert whose runbook applies. */
   readonly runbook?: string;
 }
@@ -38,6 +41,8 @@ export interface Dashboard {
 
 /** Selectors for the chosen swarm. */
 export const swarmSelectors: Selectors = createSelectors('swarm="$swarm"');
+/** Selectors for the chosen seats of that swarm. */
+export const seatSelectors: Selectors = createSelectors('swarm="$swarm",seat=~"$seat"');
 /** Selectors for series that belong to no swarm. */
 export const globalSelectors: Selectors = createSelectors("");
 

@@ -178,6 +178,33 @@ spec:
             summary: "{{ $labels.pod }} of {{ $labels.swarm }} cannot record files"
             description: It answers new files with 503. Its volume is full or failing.
             runbook_url: /d/swarm-runbooks#gatewaystoreunwritable
+        - alert: NettingWriterNotReady
+          expr: min by (swarm, bic) (gateway_netting_writer_ready) == 0
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: The netting writer of {{ $labels.bic }} at {{ $labels.swarm }} is not ready
+            description: The bank's netted and ordinary pacs.008 get 503.
+            runbook_url: /d/swarm-runbooks#nettingwriternotready
+        - alert: NettedPaymentsWaiting
+          expr: max by (swarm, bic, group, awaited) (gateway_netting_wait_seconds) > 600
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: Netted payments of {{ $labels.bic }} at {{ $labels.swarm }} wait for a {{ $labels.awaited }}
+            description: The agent of {{ $labels.group }} does not settle or serve them.
+            runbook_url: /d/swarm-runbooks#nettedpaymentswaiting
+        - alert: NettingStoreFillingUp
+          expr: max by (swarm, bic) (gateway_netting_store_used_ratio) > 0.45
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The netting store of {{ $labels.bic }} at {{ $labels.swarm }} fills up
+            description: Above 60 %, the writer takes no netted payments.
+            runbook_url: /d/swarm-runbooks#nettingstorefillingup
         - alert: WebhookStalled
           expr: max by (swarm, bic) (gateway_webhook_lag_blocks) > 300
           for: 10m
@@ -196,6 +223,51 @@ spec:
             summary: No gateway of {{ $labels.swarm }} sends webhooks
             description: The gateways cannot use their Lease.
             runbook_url: /d/swarm-runbooks#webhooksendermissing
+        - alert: InstantPaymentsTimingOut
+          expr: max by (swarm, bic) (increase(gateway_holds_total{result="timed-out"}[5m])) > 2 + 0.05 * max by (swarm, bic) (sum without (result) (increase(gateway_holds_total[5m])))
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: Instant payments to {{ $labels.bic }} at {{ $labels.swarm }} time out
+            description: More than 5 % get no decision by their deadline, and are rejected with AB05.
+            runbook_url: /d/swarm-runbooks#instantpaymentstimingout
+        - alert: ScreeningUnavailable
+          expr: sum by (swarm, bic) (increase(gateway_screened_payments_total{result="outage"}[5m])) > 0
+          for: 6m
+          labels:
+            severity: critical
+          annotations:
+            summary: The screening service of {{ $labels.bic }} at {{ $labels.swarm }} gives no verdicts
+            description: Its payments are refused or held.
+            runbook_url: /d/swarm-runbooks#screeningunavailable
+        - alert: HeldPaymentExpiring
+          expr: min by (swarm, bic) (gateway_review_deadline_timestamp_seconds) - time() < 3 * 86400
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: A payment that waits for the desk of {{ $labels.bic }} at {{ $labels.swarm }} expires within three days
+            description: Without a decision it is rejected.
+            runbook_url: /d/swarm-runbooks#heldpaymentexpiring
+        - alert: ParticipantScreeningHit
+          expr: max by (swarm, bic) (gateway_screening_directory_hits) > 0
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: The screening service of {{ $labels.bic }} at {{ $labels.swarm }} does not clear a participant
+            description: Nothing is suspended automatically.
+            runbook_url: /d/swarm-runbooks#participantscreeninghit
+        - alert: ParticipantScreeningOverdue
+          expr: max by (swarm, bic) (gateway_screening_directory_timestamp_seconds) < time() - 6 * 3600 or max by (swarm, bic) (gateway_screening_directory_timestamp_seconds) == 0
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: The service of {{ $labels.bic }} at {{ $labels.swarm }} has not screened the participants
+            description: No run has succeeded for six hours, or since the gateways started.
+            runbook_url: /d/swarm-runbooks#participantscreeningoverdue
         - alert: SiteAbsent
           expr: max by (swarm, site) (operator_site_power{voting=~"no|unknown"}) > 0 and on (swarm) operator_site_power{voting="yes"}
           for: 30m
@@ -243,6 +315,24 @@ spec:
             summary: The spec of {{ $labels.swarm }} cannot carry its declared capacity
             description: The condition CapacitySufficient names the fields that are too small.
             runbook_url: /d/swarm-runbooks#swarmundersized
+        - alert: CalendarEnding
+          expr: max by (swarm, currency) (ledger_calendar_end_timestamp_seconds) - time() < 30 * 86400
+          for: 60m
+          labels:
+            severity: warning
+          annotations:
+            summary: The {{ $labels.currency }} calendar of {{ $labels.swarm }} ends within 30 days
+            description: After that, every day is a business day and closes at midnight UTC.
+            runbook_url: /d/swarm-runbooks#calendarending
+        - alert: PendingPayloadsMissing
+          expr: max by (swarm, seat) (storage_missing_payloads) > 0
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.seat }} of {{ $labels.swarm }} lacks payloads of pending payments"
+            description: It may be unable to deliver these payments when they settle.
+            runbook_url: /d/swarm-runbooks#pendingpayloadsmissing
         - alert: SettlementSlow
           expr: swarm:settlement_latency_seconds:p99_5m > 5
           for: 10m
@@ -279,6 +369,24 @@ spec:
             summary: "{{ $labels.swarm }} has no recent verified checkpoint, or its newest run left work undone"
             description: The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.
             runbook_url: /d/swarm-runbooks#swarmcheckpointstale
+        - alert: SealOverdue
+          expr: max by (swarm) (seal_age_seconds) > 300
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: A validator of {{ $labels.swarm }} has no recent post-quantum seal
+            description: It cannot seal proofs of the last {{ $value | humanizeDuration }}. Settlement is not affected.
+            runbook_url: /d/swarm-runbooks#sealoverdue
+        - alert: SealChainBroken
+          expr: min by (swarm) (seal_gaps) > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: No seal covers a change of the validator set of {{ $labels.swarm }}
+            description: New sealed proofs do not verify with a trust anchor from before that change.
+            runbook_url: /d/swarm-runbooks#sealchainbroken
         - alert: ArchiveBehind
           expr: min by (swarm) (archive_headroom_bytes / clamp_min(-deriv(archive_headroom_bytes[1h]), 1) and archive_lag_seconds > 900)
           for: 5m
@@ -306,6 +414,42 @@ spec:
             summary: An archiver of {{ $labels.swarm }} reports a failure
             description: It cannot write, cannot erase, or has found a damaged object. The swarm's status.archive says which.
             runbook_url: /d/swarm-runbooks#archivefailing
+        - alert: ExportNotCurrent
+          expr: max by (swarm, export) (operator_export_state{state=~"Behind|Stopped|Unknown"}) == 1
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: Export {{ $labels.export }} of {{ $labels.swarm }} is stopped, behind or does not answer
+            description: Its sink may lack recent bookings. The swarm's status.exports says why.
+            runbook_url: /d/swarm-runbooks#exportnotcurrent
+        - alert: NettingAgentDown
+          expr: max by (swarm, group) (operator_netting_agent) unless on (swarm, group) swarm_netting_following == 1
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: The agent of netting group {{ $labels.group }} of {{ $labels.swarm }} is down or cannot follow its group
+            description: No netted payment settles. Other payments and prefunding are safe.
+            runbook_url: /d/swarm-runbooks#nettingagentdown
+        - alert: NettingCycleOverdue
+          expr: max by (swarm, group) (swarm_netting_overdue_seconds) > 300
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: Accepted payments of netting group {{ $labels.group }} of {{ $labels.swarm }} do not settle
+            description: A member does not sign, or the prover fails or is too slow.
+            runbook_url: /d/swarm-runbooks#nettingcycleoverdue
+        - alert: NettingAgentAtRisk
+          expr: count by (swarm, group) (swarm_netting_member_silent == 1 or swarm_netting_prover_missing == 1 or swarm_netting_free_bytes < 2e9)
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: Netting group {{ $labels.group }} of {{ $labels.swarm }} may soon stop settling
+            description: A member is silent, or the agent lacks its proving key or disk space.
+            runbook_url: /d/swarm-runbooks#nettingagentatrisk
         - alert: AuditTrailNotArchived
           expr: min by (swarm, seat) ((audit_trail_limit_bytes - audit_trail_unarchived_bytes) / rate(audit_trail_written_bytes_total[10m])) and on (swarm, seat) audit_trail_unarchived_bytes > 0.5 * audit_trail_limit_bytes unless on (swarm, seat) audit_trail_archive_seen == 0
           for: 15m

@@ -19,7 +19,7 @@ export interface ScrapeTarget {
 
 export const scrapeTargets: readonly ScrapeTarget[] = [
   {
-    // Covers validators and gateways.
+    // Covers validators, gateways, exporters and netting agents.
     name: "validator-swarm",
     app: "validator-swarm",
     port: "metrics",

@@ -2,7 +2,9 @@
  * Builds PromQL selectors from the tables of the programs' metrics. A renamed metric, or a removed label or value,
  * fails to compile, so that no panel or alert breaks unnoticed.
  */
+import type { metricTable as exporterTable } from "../../exporter/metrics-table.ts";
 import type { METRICS } from "../../gateway/runtime/metrics.ts";
+import type { metricTable as nettingTable } from "../../netting/metrics-table.ts";
 import type { metricTable as operatorTable } from "../../operator/kube/metric-definitions.ts";
 import type { metricTable as validatorTable } from "../../validator/rpc/metrics-table.ts";
 
@@ -21,7 +23,12 @@ interface ProcessTable {
   readonly process_cpu_seconds_total: { readonly type: "counter"; readonly labels: object };
   readonly nodejs_eventloop_lag_p99_seconds: { readonly type: "gauge"; readonly labels: object };
 }
-type Table = typeof validatorTable & typeof operatorTable & GatewayTable & ProcessTable;
+type Table = typeof validatorTable &
+  typeof operatorTable &
+  typeof nettingTable &
+  typeof exporterTable &
+  GatewayTable &
+  ProcessTable;
 
 type NamesOf<Type extends Row["type"]> = {
   [Name in keyof Table]: Table[Name]["type"] extends Type ? Name : never;

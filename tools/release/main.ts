@@ -2,11 +2,13 @@
  * `npm run release [-- --key FILE] [DIRECTORY]`: builds everything that a bank downloads from the checked-out commit,
  * into dist/release by default. The same commit on the same machine gives the same bytes, including the signature.
  */
+
 import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { describeApi } from "../../gateway/http/routes.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { root } from "../image/bundle.ts";
 import { imageName } from "../image/config.ts";
@@ -61,6 +63,7 @@ async function buildRelease(commit: string): Promise<Readonly<Record<string, Uin
     [`${name}-${version}-manifests.tgz`]: archiveFolder("manifests"),
     [`${name}-${version}-crds.yaml`]: concatenateCrds(),
     [`${name}-${version}-gateway.proto`]: readFileSync(join(root, "protocol/proto/gateway/v1/gateway.proto")),
+    [`${name}-${version}-openapi.json`]: Buffer.from(await describeApi()),
     [archiveName]: archive,
     [`${pluginName}-${versionSuffix}.cdx.json`]: pluginBill,
     [`${pluginName}-${versionSuffix}.krew.yaml`]: buildKrewManifest(archiveName, digestOf(archive)),

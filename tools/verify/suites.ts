@@ -20,15 +20,15 @@ const newest = { KUBERNETES: "newest" };
 
 /** The gate's suites need only npm, and do not wait for `programs`. */
 const npmOnly: readonly Suite[] = [
-  { name: "test", npm: ["test"], minutes: 3 },
+  { name: "test", npm: ["test"], minutes: 6 },
   { name: "slow", npm: script("test:slow"), minutes: 8 },
   { name: "start", npm: ["start", "--", "--once"], minutes: 0.2 },
-  { name: "console", npm: script("e2e:console"), minutes: 1 },
   { name: "crashes", npm: script("e2e:crashes"), minutes: 2 },
 ];
 
 export const allSuites: readonly Suite[] = [
   ...npmOnly,
+  { name: "console", npm: script("e2e:console"), minutes: 1 },
   { name: "banks", npm: script("e2e:banks"), minutes: 3 },
   { name: "chaos", npm: script("e2e:chaos"), minutes: 2 },
   { name: "commands", npm: script("e2e:commands"), minutes: 3 },
@@ -42,6 +42,11 @@ export const allSuites: readonly Suite[] = [
   { name: "gateway-soak", npm: script("e2e:gateway-soak"), minutes: 8 },
   { name: "bundles", npm: script("e2e:bundles"), minutes: 2 },
   { name: "samples", npm: script("e2e:samples"), minutes: 2 },
+  { name: "schemes", npm: script("e2e:schemes"), minutes: 10 },
+  { name: "exports", npm: script("e2e:exports"), minutes: 15 },
+  { name: "scale", npm: script("e2e:scale"), minutes: 5 },
+  { name: "post-quantum", npm: script("e2e:post-quantum"), minutes: 6 },
+  { name: "netting", npm: script("e2e:netting"), minutes: 10 },
   { name: "sites", npm: script("e2e:sites"), minutes: 5 },
   { name: "webhooks", npm: script("e2e:webhooks"), minutes: 1 },
   { name: "idempotency", npm: script("e2e:idempotency"), minutes: 6 },
@@ -76,13 +81,17 @@ export const allSuites: readonly Suite[] = [
     minutes: 3,
   },
   { name: "specs", npm: script("specs"), minutes: 8, computes: true },
+  { name: "simulate-large", npm: script("simulate", "--large", "--seeds", "300"), minutes: 6, computes: true },
   { name: "simulate-mutants", npm: script("simulate", "--mutants"), minutes: 8, computes: true },
   { name: "explore-mutants", npm: script("explore", "--mutants"), minutes: 4, computes: true },
   { name: "explore", npm: script("explore"), minutes: 40, computes: true },
 ];
 
+/** The slow tests of `cli/`, `e2e/` and `operator/api/` would take the gate beyond 20 minutes. */
+const slowInGate = { name: "slow", npm: script("test:slow", "--exclude", "{cli,e2e,operator/api}/**"), minutes: 5 };
+
 /** The suites that found the most bugs per minute, among those that need only npm. */
 export const gateSuites: readonly Suite[] = [
-  ...npmOnly,
-  { name: "simulate", npm: script("simulate", "--seeds", "25"), minutes: 0.5, computes: true },
+  ...npmOnly.map((suite) => (suite.name === "slow" ? slowInGate : suite)),
+  { name: "simulate", npm: script("simulate", "--seeds", "10"), minutes: 0.5, computes: true },
 ];

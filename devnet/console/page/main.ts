@@ -5,6 +5,8 @@ import { createAudit } from "./audit-trail-status.ts";
 import { createCharts } from "./charts.ts";
 import { byId, html, setText } from "./dom.ts";
 import { formatCount, shortHash } from "./format.ts";
+import { followDesks } from "./held-payments.ts";
+import { showLiquidity } from "./liquidity-table.ts";
 import { createProof } from "./payment-proof-viewer.ts";
 import { createBlocks } from "./recent-blocks-strip.ts";
 import { createPayments } from "./recent-payments-list.ts";
@@ -61,6 +63,7 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
   rollout.show(snapshot.rollout);
   audit.show(snapshot.audit);
   showSites(snapshot.sites);
+  showLiquidity(snapshot.liquidity);
   for (const seat of snapshot.seats) showSeat(seat);
   for (const block of snapshot.blocks) blocks.show(block);
   for (const payment of snapshot.payments) payments.show(payment);
@@ -82,6 +85,8 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
         return rollout.show(event.rollout);
       case "sites":
         return showSites(event.sites);
+      case "liquidity":
+        return showLiquidity(event.liquidity);
       case "audit":
         return audit.show(event.audit);
       case "payment":
@@ -123,6 +128,7 @@ function evaluateHealth(
 }
 
 const events = new EventSource("/events");
+void followDesks(() => events.readyState === EventSource.OPEN);
 events.addEventListener("message", ({ data }: MessageEvent<string>) => {
   const event: ConsoleEvent = JSON.parse(data);
   if (event.kind === "snapshot") handleEvent = renderSnapshot(event.snapshot, handleEvent === undefined);

@@ -1,7 +1,8 @@
-/** The proof of one payment, requested by UETR and shown as the steps from its receipt to the trusted genesis. */
-import type { ConsoleProof, ConsoleProofStep } from "../data-source.ts";
+/** One payment, requested by UETR: its timeline, and its proof as the steps from its receipt to the trusted genesis. */
+import type { ConsoleLookup, ConsolePayment, ConsoleProofStep } from "../data-source.ts";
 import { byId, html, setText } from "./dom.ts";
-import { formatCount } from "./format.ts";
+import { formatCount, formatMoney } from "./format.ts";
+import { renderTimeline } from "./payment-timeline.ts";
 
 const uetrPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
 
@@ -14,6 +15,7 @@ export function createProof(): ProofView {
   const input = byId("proof-input", HTMLInputElement);
   const message = byId("proof-message", HTMLElement);
   const steps = byId("proof-steps", HTMLOListElement);
+  const attempts = byId("attempts", HTMLElement);
   let latestRequestId = 0;
 
   const setStatus = (text: string, level: "wait" | "good" | "bad") => {
@@ -24,6 +26,7 @@ export function createProof(): ProofView {
   const show = async (uetr: string) => {
     const requestId = ++latestRequestId;
     steps.replaceChildren();
+    attempts.replaceChildren();
     input.toggleAttribute("aria-invalid", false);
     if (!uetrPattern.test(uetr)) {
       input.setAttribute("aria-invalid", "true");
@@ -32,6 +35,7 @@ export function createProof(): ProofView {
     setStatus("Asking a validator for the proof", "wait");
     const proof = await fetchProof(uetr);
     if (requestId !== latestRequestId) return;
+    attempts.replaceChildren(...(proof.attempts ?? []).flatMap(renderAttempt));
     if (proof.kind === "none") return setStatus(proof.reason, "bad");
     setStatus("", proof.verified ? "good" : "bad");
     const target = { href: `/proof.bin?uetr=${encodeURIComponent(uetr)}`, download: `${uetr}.proof` };
@@ -55,13 +59,19 @@ export function createProof(): ProofView {
   };
 }
 
-async function fetchProof(uetr: string): Promise<ConsoleProof> {
+async function fetchProof(uetr: string): Promise<ConsoleLookup> {
   try {
     const response = await fetch(`/proof?uetr=${encodeURIComponent(uetr)}`);
     return await response.json();
   } catch {
     return { kind: "none", reason: "The swarm does not answer. Is it still running?" };
   }
+}
+
+function renderAttempt(payment: ConsolePayment): readonly HTMLElement[] {
+  const { amount, currency, from, to } = payment;
+  const summary = html("p", { class: "message" }, `${formatMoney(amount)} ${currency} from ${from} to ${to}`);
+  return [summary, renderTimeline(payment)];
 }
 
 function renderStep({ title, description, facts }: ConsoleProofStep): HTMLLIElement {

@@ -1,11 +1,13 @@
-/** The newest payments, each with a button for its proof. */
+/** The newest payments, each with its timeline and a button for its proof. */
 import type { ConsolePayment } from "../data-source.ts";
 import { byId, html } from "./dom.ts";
-import { formatCount, formatMoney } from "./format.ts";
+import { formatMoney } from "./format.ts";
+import { renderTimeline } from "./payment-timeline.ts";
 
 const maxRows = 12;
 
 export interface PaymentsView {
+  /** Adds the payment at the top, and removes its earlier row. */
   readonly show: (payment: ConsolePayment) => void;
 }
 
@@ -13,40 +15,33 @@ export interface PaymentsView {
 export function createPayments(prove: (uetr: string) => void): PaymentsView {
   const body = byId("payments", HTMLTableSectionElement);
   const empty = byId("no-payments", HTMLElement);
-  const shown = new Set<string>();
   body.replaceChildren();
   return {
     show: (payment) => {
-      const key = `${payment.uetr} ${payment.from} ${payment.height}`;
-      if (shown.has(key)) return;
-      shown.add(key);
       empty.hidden = true;
+      [...body.rows].find((row) => row.dataset["id"] === payment.id)?.remove();
       body.prepend(renderRow(payment, prove));
       while (body.rows.length > maxRows) body.rows[body.rows.length - 1]?.remove();
-      if (shown.size > 10_000) shown.clear();
     },
   };
 }
 
 function renderRow(payment: ConsolePayment, prove: (uetr: string) => void): HTMLTableRowElement {
-  const status = payment.settled
-    ? html("span", { class: "status settled" }, "settled")
-    : html("span", { class: "status rejected" }, `rejected: ${payment.reason}`);
   const unit = html("span", { class: "unit" }, payment.currency);
   const cells = [
     html("th", { scope: "row" }, html("code", {}, payment.uetr)),
+    html("td", {}, payment.type),
     html("td", {}, payment.from),
     html("td", {}, payment.to),
     html("td", { class: "number" }, `${formatMoney(payment.amount)} `, unit),
-    html("td", {}, status),
-    html("td", { class: "number" }, formatCount(payment.height)),
+    html("td", {}, renderTimeline(payment)),
   ];
   const last = html("td", {});
-  if (payment.settled) {
+  if (payment.timeline.at(-1)?.state === "settled") {
     const label = `Proof of ${payment.uetr}`;
     const button = html("button", { type: "button", class: "quiet", "aria-label": label }, "Proof");
     button.addEventListener("click", () => prove(payment.uetr));
     last.append(button);
   }
-  return html("tr", {}, ...cells, last);
+  return html("tr", { "data-id": payment.id }, ...cells, last);
 }

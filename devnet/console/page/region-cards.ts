@@ -10,6 +10,9 @@ const stateNames: Readonly<Record<ConsoleSeat["state"], string>> = {
   down: "down",
 };
 
+/** A region with more seats shows details only of those that do not vote, and lists these first. */
+const maxDetailedSeats = 4;
+
 export interface RegionsView {
   readonly showSeat: (seat: ConsoleSeat) => void;
   readonly showStats: (stats: ConsoleStats) => void;
@@ -43,6 +46,8 @@ export function createRegions(swarm: ConsoleSwarm): RegionsView {
         row = createRow(shortName(swarm, seat.name));
         region.rows.set(seat.name, row);
         region.seats.append(row.element);
+        // The compact list scrolls, also by keyboard.
+        if (region.seats.classList.toggle("compact", region.rows.size > maxDetailedSeats)) region.seats.tabIndex = 0;
       }
       row.show(seat);
     },

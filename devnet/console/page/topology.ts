@@ -8,6 +8,8 @@ const centre = { x: 180, y: 150 };
 const radius = { x: 128, y: 104 };
 /** Labels are hidden above this many seats, where they would cover the diagram. */
 const maxLabelledSeats = 8;
+/** Above this many seats the dots shrink, and only broken links between running seats are drawn: 256 have 32,640 links. */
+const maxLinkedSeats = 16;
 
 export interface TopologyView {
   readonly showSeat: (seat: ConsoleSeat) => void;
@@ -24,24 +26,8 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
       return [name, { x: centre.x + radius.x * Math.cos(angle), y: centre.y + radius.y * Math.sin(angle) }];
     }),
   );
-  const links = svg("g", { class: "links" });
-  const lines = new Map<string, { readonly line: SVGLineElement; readonly label: SVGTextElement }>();
-  seats.forEach(({ name: a }, i) => {
-    for (const { name: b } of seats.slice(i + 1)) {
-      const from = points.get(a) ?? centre;
-      const to = points.get(b) ?? centre;
-      const line = svg("line", { x1: from.x, y1: from.y, x2: to.x, y2: to.y });
-      // Labels are not in the middle, where the long diagonals cross.
-      const along = (i % 2 === 0 ? 0.36 : 0.64) as number;
-      const label = svg("text", {
-        class: "rtt",
-        x: from.x + (to.x - from.x) * along,
-        y: from.y + (to.y - from.y) * along + 3,
-      });
-      lines.set(linkKey(a, b), { line, label });
-      links.append(line);
-    }
-  });
+  const links = (seats.length <= maxLinkedSeats ? drawAllLinks : drawBrokenLinks)(points);
+  const scale = Math.min(1, (1.5 * maxLinkedSeats) / seats.length);
   const wave = svg("circle", { class: "wave", cx: centre.x, cy: centre.y, r: 20 });
   const nodes = new Map(
     seats.map((seat) => {
@@ -49,8 +35,9 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
       const group = svg(
         "g",
         { class: `node hue-${hueOf(swarm, seat.region)}` },
-        svg("circle", { class: "halo", cx: at.x, cy: at.y, r: 19 }),
-        svg("circle", { class: "dot", cx: at.x, cy: at.y, r: 11 }),
+        svg("circle", { class: "halo", cx: at.x, cy: at.y, r: 3 + 16 * scale }),
+        svg("circle", { class: "dot", cx: at.x, cy: at.y, r: 1.5 + 9.5 * scale }),
+        svg("title", {}, seat.name),
       );
       if (labelled) {
         const y = at.y + (at.y > centre.y - 1 ? 35 : -26);
@@ -59,8 +46,7 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
       return [seat.name, group];
     }),
   );
-  const labels = labelled ? [...lines.values()].map(({ label }) => label) : [];
-  drawing.replaceChildren(links, wave, ...labels, ...nodes.values());
+  drawing.replaceChildren(links.group, wave, ...(labelled ? links.labels : []), ...nodes.values());
 
   return {
     showSeat: (seat) => {
@@ -68,6 +54,39 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
       if (node === undefined) return;
       node.dataset["state"] = seat.state;
       node.dataset["leader"] = String(seat.leader);
+      links.showSeat(seat);
+    },
+    pulse: () => {
+      wave.classList.remove("go");
+      // Reading the box makes the browser notice the removed class, so that adding it restarts the animation.
+      wave.getBBox();
+      wave.classList.add("go");
+    },
+  };
+}
+
+type Points = ReadonlyMap<string, typeof centre>;
+
+interface LinksView extends Pick<TopologyView, "showSeat"> {
+  readonly group: SVGGElement;
+  readonly labels: readonly SVGTextElement[];
+}
+
+const lineBetween = (from = centre, to = centre) => svg("line", { x1: from.x, y1: from.y, x2: to.x, y2: to.y });
+
+function drawAllLinks(points: Points): LinksView {
+  const lines = new Map<string, { readonly line: SVGLineElement; readonly label: SVGTextElement }>();
+  for (const [i, [a, from]] of [...points].entries())
+    for (const [b, to] of [...points].slice(i + 1)) {
+      // Labels are not in the middle, where the long diagonals cross.
+      const along = i % 2 === 0 ? 0.36 : 0.64;
+      const [x, y] = [from.x + (to.x - from.x) * along, from.y + (to.y - from.y) * along + 3];
+      lines.set(linkKey(a, b), { line: lineBetween(from, to), label: svg("text", { class: "rtt", x, y }) });
+    }
+  return {
+    group: svg("g", { class: "links" }, ...[...lines.values()].map(({ line }) => line)),
+    labels: [...lines.values()].map(({ label }) => label),
+    showSeat(seat) {
       for (const { seat: other, connected, rttMs } of seat.links) {
         const link = lines.get(linkKey(seat.name, other));
         if (link === undefined) continue;
@@ -75,11 +94,21 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
         setText(link.label, connected && rttMs > 0 ? formatMs(rttMs) : "");
       }
     },
-    pulse: () => {
-      wave.classList.remove("go");
-      // Reading the box makes the browser notice the removed class, so that adding it restarts the animation.
-      wave.getBBox();
-      wave.classList.add("go");
+  };
+}
+
+function drawBrokenLinks(points: Points): LinksView {
+  const bySeat = new Map([...points.keys()].map((name) => [name, svg("g", {})]));
+  const running = new Set<string>();
+  return {
+    group: svg("g", { class: "links" }, ...bySeat.values()),
+    labels: [],
+    showSeat({ name, state, links }) {
+      if (state === "down") running.delete(name);
+      else running.add(name);
+      const broken = links.filter(({ seat, connected }) => !connected && running.has(name) && running.has(seat));
+      const lines = broken.slice(0, maxLinkedSeats).map(({ seat }) => lineBetween(points.get(name), points.get(seat)));
+      bySeat.get(name)?.replaceChildren(...lines);
     },
   };
 }

@@ -65,6 +65,32 @@ export const gateway: Dashboard = {
       queries: [{ expr: rate(of("gateway_deliveries_total"), "kind"), legend: "{{kind}}" }],
     },
     {
+      title: "Held instant payments",
+      description: "By the bank that decides them, and how they ended. timed-out: no decision came by the deadline.",
+      view: "lines",
+      unit: "ops",
+      queries: [
+        {
+          expr: `max by (bic, result) (${rate(of("gateway_holds_total"), "pod", "bic", "result")})`,
+          legend: "{{bic}} {{result}}",
+        },
+      ],
+    },
+    {
+      title: "Screening verdicts",
+      description: "By the bank that asks. outage: its service gave no valid answer in time.",
+      view: "lines",
+      unit: "ops",
+      queries: [{ expr: rate(of("gateway_screened_payments_total"), "bic", "result"), legend: "{{bic}} {{result}}" }],
+    },
+    {
+      title: "Payments under review",
+      description: "Held for each bank's compliance desk, counted up to 1,000.",
+      view: "lines",
+      unit: "none",
+      queries: [{ expr: `max by (bic) (${of("gateway_payments_under_review")})`, legend: "{{bic}}" }],
+    },
+    {
       title: "Documents over gRPC",
       description: "By outcome. busy, unavailable: the client has to resend the document later.",
       view: "lines",

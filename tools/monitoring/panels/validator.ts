@@ -1,14 +1,14 @@
 /** Dashboard for diagnosis: all seats side by side. */
 import { loopSampleMs } from "../../../validator/rpc/metrics-table.ts";
-import { type Dashboard, quantile, rate, swarmSelectors } from "../panel.ts";
+import { type Dashboard, quantile, rate, seatSelectors, swarmSelectors } from "../panel.ts";
 
-const { of, buckets } = swarmSelectors;
+const { of, buckets } = seatSelectors;
 const bySeat = (expr: string) => [{ expr, legend: "{{seat}}" }];
 
 export const validator: Dashboard = {
   name: "validator",
   title: "Validators",
-  description: "All seats side by side: look at the one that differs.",
+  description: "All seats side by side: look at the one that differs. In a large swarm, select seats above.",
   panels: [
     {
       title: "May sign",
@@ -25,7 +25,7 @@ export const validator: Dashboard = {
       view: "lines",
       unit: "short",
       queries: bySeat(
-        `scalar(max(${of("consensus_height", { state: "final" })})) - max by (seat) (${of("consensus_height", { state: "executed" })})`,
+        `scalar(max(${swarmSelectors.of("consensus_height", { state: "final" })})) - max by (seat) (${of("consensus_height", { state: "executed" })})`,
       ),
     },
     {
@@ -35,6 +35,14 @@ export const validator: Dashboard = {
       view: "lines",
       unit: "ops",
       queries: bySeat(rate(of("consensus_timeouts_total"), "seat")),
+    },
+    {
+      title: "Votes that aggregators did not answer",
+      description:
+        "Above 16 members. On one seat only: check its links. On all seats: aggregators are overloaded or faulty.",
+      view: "lines",
+      unit: "ops",
+      queries: bySeat(rate(of("consensus_vote_fallbacks_total"), "seat")),
     },
     {
       title: "Phases of a view",
@@ -48,7 +56,12 @@ export const validator: Dashboard = {
       description: "Median of what the other members measure.",
       view: "lines",
       unit: "s",
-      queries: [{ expr: `quantile by (peer) (0.5, ${of("peer_rtt_seconds")})`, legend: "{{peer}}" }],
+      queries: [
+        {
+          expr: `quantile by (peer) (0.5, ${swarmSelectors.of("peer_rtt_seconds", { peer: ["$seat"] })})`,
+          legend: "{{peer}}",
+        },
+      ],
     },
     {
       title: "Clock offset",
@@ -81,6 +94,15 @@ export const validator: Dashboard = {
       queries: bySeat(`min by (seat) (${of("storage_healthy")})`),
       bad: { below: 1 },
       runbook: "SwarmSeatMissing",
+    },
+    {
+      title: "Age of the newest seal",
+      description: "Later payments have no post-quantum proof yet. Up to a minute is normal.",
+      view: "lines",
+      unit: "s",
+      queries: bySeat(`max by (seat) (${of("seal_age_seconds")})`),
+      bad: { from: 300 },
+      runbook: "SealOverdue",
     },
     {
       title: "Archive lag",

@@ -1,0 +1,78 @@
+/** `swarm netting prefund` and `notice`. They need neither the agent nor a gateway. */
+import { setTimeout as delay } from "node:timers/promises";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { executedReason } from "../../protocol/ledger/governance-admission.ts";
+import { buildInstitutionTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { type Failed, failed } from "../cluster/api-error-messages.ts";
+import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
+import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";
+import { formatChange, readChange } from "../governance/change-document.ts";
+import { signWithKeys } from "../governance/sign-with-keys.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import type { Output } from "../output/output.ts";
+import { callOptions, printGroups, readGroups } from "./status.ts";
+
+export interface OrderOptions extends ValidatorOptions {
+  readonly as: string;
+  readonly sign: string;
+  /** Seconds. */
+  readonly timeout: number;
+}
+
+export async function sendOrder(
+  open: OpenAccess,
+  { verb, group, amount }: { readonly verb: "prefund" | "notice"; readonly group: string; readonly amount: string },
+  options: OrderOptions,
+  output: Output,
+): Promise<ExitCode> {
+  const fail = ({ code, reason }: Failed) => output.fail(code, reason);
+  const found = await connectValidators(open, options);
+  if (found.kind === "failed") return fail(found);
+  const read = await readGroups(found.validators, group);
+  if (read.kind === "failed") return fail(read);
+  const { currency, members } = read.groups[0]!;
+  const index = members.findIndex(({ bic }) => bic === options.as.padEnd(11, "X"));
+  if (index < 0) return output.fail(exitCodes.refused, `${options.as} is not a member of ${group}.`);
+  const { bic, sequence } = members[index]!;
+  const order = { group, currency, bic, sequence, expiresAt: Date.now() + Math.ceil(1_000 * options.timeout) };
+  const notice = { kind: "give-netting-notice", ...order, withdraw: Number.MAX_SAFE_INTEGER } as const;
+  const change =
+    verb === "notice" && amount === "all"
+      ? ({ kind: "change", action: notice } as const)
+      : readChange(verb === "notice" ? { ...notice, withdraw: amount } : { kind: "prefund-netting", ...order, amount });
+  if (change.kind === "failed") return fail(change);
+  output.error(formatChange(change.action));
+  // Devices sign asynchronously, so the bytes to sign come from a draft.
+  let digest: Uint8Array;
+  buildInstitutionTransaction(read.chainId, change.action, (bytes) => {
+    digest = bytes;
+    return bytes;
+  });
+  const signed = await signWithKeys([options.sign], () => digest);
+  if (signed.kind === "failed") return fail(signed);
+  const { bytes } = buildInstitutionTransaction(read.chainId, change.action, signed.signers[0]!.sign);
+  for (; Date.now() < order.expiresAt; await delay(500)) {
+    const outcome = await submit(found.validators, bytes);
+    if (typeof outcome !== "string") return fail(outcome);
+    const now = outcome === "granted" ? await readGroups(found.validators, group) : undefined;
+    if (now?.kind === "read" && now.groups[0]!.members[index]!.sequence > sequence)
+      return printGroups(now.groups, output);
+  }
+  return output.fail(exitCodes.timeout, "The outcome is unknown. Check `swarm netting status` before you order again.");
+}
+
+/** Only a receipt shows that this order took the sequence number, and not one of the bank's gateway. */
+async function submit(
+  validators: readonly ValidatorClient[],
+  transaction: Uint8Array,
+): Promise<"granted" | "pending" | Failed> {
+  const results = await Promise.allSettled(
+    validators.map(({ settlement }) => settlement.submitNetting({ transaction }, callOptions)),
+  );
+  const errors = results.flatMap((result) => (result.status === "rejected" ? [ConnectError.from(result.reason)] : []));
+  const refusals = errors.filter(({ code }) => code === Code.InvalidArgument).map(({ rawMessage }) => rawMessage);
+  if (refusals.some((reason) => reason.endsWith(executedReason))) return "granted";
+  return errors.length === results.length && refusals[0]
+    ? failed(exitCodes.refused, `The validators refuse the ${refusals[0]}.`)
+    : "pending";
+}

@@ -1,0 +1,56 @@
+/** `swarm holds` */
+import { DeskError, describeParticipants, readDesk, requestDecision } from "../client/desk-client.ts";
+import type { GatewayAddress } from "../client/gateway-http.ts";
+import { groupThousands, table } from "../client/terminal-formatting.ts";
+import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find-swarm-endpoints.ts";
+import { exitCodes } from "../output/exit-codes.ts";
+import { type Output, writeJson } from "../output/output.ts";
+
+export type DeskOptions = GatewayOptions & { readonly as?: string };
+
+const withDesk = (
+  open: OpenAccess,
+  options: DeskOptions,
+  output: Output,
+  use: (gateway: GatewayAddress) => Promise<void>,
+) =>
+  withGateway(open, options, output, async (gateway) => {
+    try {
+      await use(gateway);
+      return exitCodes.ok;
+    } catch (error) {
+      if (!(error instanceof DeskError)) throw error;
+      return output.fail(error.isRefusal ? exitCodes.refused : exitCodes.unreachable, error.message);
+    }
+  });
+
+export const listHolds = (open: OpenAccess, options: DeskOptions, output: Output) =>
+  withDesk(open, options, output, async (gateway) => {
+    const desk = await readDesk({ gateway, bic: options.as });
+    if (output.json) return writeJson(output, desk);
+    const columns = ["id", "UETR", "to", "amount", "verdict now", "case", "deadline"].map((title) => ({
+      title,
+      right: title === "amount",
+    }));
+    const rows = desk.holds.map(({ pendingId, uetr, to, amount, currency, screening, deadline }) => [
+      pendingId,
+      uetr,
+      to,
+      `${groupThousands(amount)} ${currency}`,
+      screening?.verdict ?? "unknown",
+      screening?.caseReference ?? "–",
+      deadline,
+    ]);
+    for (const line of rows.length > 0 ? table(columns, rows) : ["No payment waits for the desk."]) output.line(line);
+    output.line(describeParticipants(desk.participants));
+  });
+
+export const actOnHold = (open: OpenAccess, id: string, action: string, options: DeskOptions, output: Output) =>
+  withDesk(open, options, output, async (gateway) => {
+    const decision = await requestDecision({ gateway, bic: options.as }, id, action);
+    if (output.json) return writeJson(output, decision);
+    const { officer, time, height, outcome = "no longer known" } = decision;
+    output.line(
+      `${decision.action === "release" ? "Released" : "Rejected"} by ${officer} at ${time}, in block ${height}. Outcome: ${outcome}.`,
+    );
+  });

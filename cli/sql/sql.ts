@@ -1,0 +1,121 @@
+/** `swarm sql QUERY` */
+
+import { readFileSync } from "node:fs";
+import { isSea } from "node:sea";
+import type { PGlite } from "@electric-sql/pglite";
+import { type ExportedChain, exportedChainOf } from "../../exporter/chain.ts";
+import { createExport } from "../../exporter/export.ts";
+import { createPostgresSink } from "../../exporter/postgres/sink.ts";
+import type { Source } from "../../exporter/sources.ts";
+import { ExportStoppedError, messageOf } from "../../exporter/status.ts";
+import { sleep } from "../../lib/async/sleep.ts";
+import { maxRangeBytes } from "../../protocol/ledger/block-range-codec.ts";
+import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
+import { failed } from "../cluster/api-error-messages.ts";
+import { findGenesis, type OpenAccess, type ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
+import { remedies } from "../cluster/trusted-chain.ts";
+import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import type { Output } from "../output/output.ts";
+import { withLocalBooks } from "./local-books.ts";
+import { printQuery } from "./print-query.ts";
+
+export interface SqlOptions extends ValidatorOptions {
+  readonly archive?: string;
+  /** Files. */
+  readonly genesis?: string;
+  readonly anchor?: string;
+  readonly csv: boolean;
+  readonly rebuild: boolean;
+  readonly startFromBalances: boolean;
+}
+
+/** A settled block becomes provable with a later header. These bound the wait for it. */
+const pollMs = 250;
+const maxPolls = 40;
+const progressMs = 2_000;
+
+async function loadChain(open: OpenAccess, { swarm, genesis, anchor, startFromBalances }: SqlOptions) {
+  const found = genesis === undefined ? await findGenesis(open, swarm) : undefined;
+  if (found?.kind === "failed") return found;
+  const read = (file: string | undefined, published = "") => (file ? readFileSync(file, "utf8") : published);
+  try {
+    const chain = exportedChainOf({
+      genesis: read(genesis, found?.document),
+      anchor: read(anchor, found?.anchor),
+      startFromBalances,
+    });
+    const expired = checkExpiry(chain.anchor, { now: Date.now() });
+    if (expired) return failed(exitCodes.refused, `Cannot verify: ${expired.reason}. ${remedies["anchor-expired"]}`);
+    return { kind: "loaded", chain } as const;
+  } catch (error) {
+    return failed(exitCodes.usage, `The genesis document or anchor cannot be used: ${messageOf(error)}.`);
+  }
+}
+
+/** Returns 0 if no validator shows its status to this caller. */
+async function settledHeightOf(validators: readonly ValidatorClient[]): Promise<number> {
+  const asked = validators.map(({ admin }) => admin.getStatus({}, { timeoutMs: 2_000 }).catch(() => undefined));
+  return Math.max(0, ...(await Promise.all(asked)).map((status) => Number(status?.settledHeight ?? 0)));
+}
+
+/** Exports at least up to `settled`, so that the query sees a payment that was just made. */
+async function update(database: PGlite, chain: ExportedChain, sources: Source[], settled: number, output: Output) {
+  const connection = { query: database.query.bind(database), exec: database.exec.bind(database), async close() {} };
+  const reached = new AbortController();
+  let [target, exported, reportedAt] = [settled, 0, performance.now()];
+  const noteStart = (height: number) => output.error(`The books begin with the balances of block ${height}.`);
+  const awaitsBalances = () => chain.startFromBalances && exported === 0;
+  const { catchUp } = createExport({
+    chain,
+    restoredChainId: chain.chainId,
+    sources,
+    signal: reached.signal,
+    sink: createPostgresSink(async () => connection, "public"),
+    onRefused: (source, reason) => output.error(`Refused a block range of ${source}: ${reason}.`),
+    onOpened: (cursor) => cursor?.startHeight && noteStart(cursor.startHeight),
+    onStartedFromBalances: noteStart,
+    onProgress({ height, head }) {
+      [target, exported] = [target || head, height];
+      if (awaitsBalances()) return;
+      if (height >= target) return reached.abort();
+      if (performance.now() < reportedAt + progressMs) return;
+      reportedAt = performance.now();
+      output.error(`Read ${height} of ${target} blocks.`);
+    },
+  });
+  for (let polls = 0; polls < maxPolls && !reached.signal.aborted; polls++) {
+    await catchUp();
+    await sleep(pollMs, reached.signal);
+  }
+  if (awaitsBalances()) throw new ExportStoppedError("SourcesUnavailable", "no validator has proven its balances yet");
+  if (exported < target) output.error(`The books end at block ${exported}; block ${target} cannot be proven yet.`);
+}
+
+export async function runSql(open: OpenAccess, query: string, options: SqlOptions, output: Output): Promise<ExitCode> {
+  if (isSea()) return output.fail(exitCodes.usage, "The plugin has no database. Run npx swarm sql in a checkout.");
+  const loaded = await loadChain(open, options);
+  if (loaded.kind === "failed") return output.fail(loaded.code, loaded.reason);
+  const found = await connectValidators(open, options, maxRangeBytes);
+  if (found.kind === "failed") return output.fail(found.code, found.reason);
+  const { validators, archives } = found;
+  const sources = [...validators, ...archives].map(
+    (each): Source => ({ name: each.url, client: each.settlement, archive: archives.includes(each) }),
+  );
+  const settled = await settledHeightOf(validators);
+  try {
+    return await withLocalBooks(loaded.chain, { ...options, progress: output.error }, async (database) => {
+      await update(database, loaded.chain, sources, settled, output);
+      return printQuery(database, query, options.csv, output).then(
+        () => exitCodes.ok,
+        (error) => output.fail(exitCodes.usage, `The query failed: ${messageOf(error)}. --help lists the views.`),
+      );
+    });
+  } catch (error) {
+    if (!(error instanceof ExportStoppedError))
+      return output.fail(exitCodes.failed, `The local database failed: ${messageOf(error)}. Try --rebuild.`);
+    const code = error.reason === "SourcesUnavailable" ? exitCodes.unreachable : exitCodes.failed;
+    const remedy = error.reason === "RangeMissing" ? " Try --rebuild --start-from-balances." : "";
+    return output.fail(code, `The books cannot be brought up to date: ${error.message}.${remedy}`);
+  }
+}

@@ -1,0 +1,31 @@
+/** Acts for the banks' compliance desks at the devnet's gateway, which asks for no certificate. */
+import { describeParticipants, readDesk, requestDecision } from "../../cli/client/desk-client.ts";
+import type { ConsoleDesk, ConsoleSource } from "../console/data-source.ts";
+import type { SwarmView } from "../live-swarm-state.ts";
+
+export function createDeskView(view: SwarmView): Pick<ConsoleSource, "desks" | "decide"> {
+  const deskOf = (bic: string) => ({ gateway: view.endpoints.gateway, bic });
+  async function describe(bic: string): Promise<ConsoleDesk> {
+    const { holds, participants } = await readDesk(deskOf(bic), 1);
+    const rows = holds.map(({ pendingId: id, uetr, to, amount, currency, deadline, screening }) => {
+      const verdict = `${screening?.verdict ?? "unknown"} ${screening?.caseReference ?? ""}`.trim();
+      return { id, uetr, to, amount, currency, deadline, verdict };
+    });
+    return { bic, note: describeParticipants(participants), holds: rows };
+  }
+  return {
+    desks: () =>
+      Promise.all(
+        view.swarm.spec.gateway.institutions
+          .filter(({ screening }) => screening)
+          .map(({ bic }) =>
+            describe(bic).catch(({ message }: Error) => ({ bic, note: `Unknown. ${message}`, holds: [] })),
+          ),
+      ),
+    decide: (bic, id, action) =>
+      requestDecision(deskOf(bic), id, action).then(
+        ({ height, outcome }) => `Decided in block ${height}: ${outcome}.`,
+        ({ message }: Error) => message,
+      ),
+  };
+}

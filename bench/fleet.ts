@@ -1,7 +1,9 @@
 /** Starts this project for the benchmark: a new chain of four validator processes. */
+
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type Devnet, startDevnet } from "../devnet/devnet.ts";
+import { createSecondKeys } from "../devnet/second-keys.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { delegateKey } from "../operator/objects/names.ts";
 import { currencyOf } from "../protocol/ledger/currencies.ts";
@@ -23,6 +25,8 @@ export interface BenchFleetOptions extends StartOptions {
   readonly linked?: boolean;
   /** Program to run instead of the validator's. */
   readonly program?: string;
+  /** Gives all banks and their delegate ML-DSA keys. */
+  readonly secondKeys?: boolean;
 }
 
 /** Entry point of the shipped validator with benchmark instrumentation. */
@@ -36,7 +40,15 @@ export async function startBenchFleet(options: BenchFleetOptions): Promise<Bench
   const chainDirectory = mkdtempSync(join(directory, "chain-"));
   const validator = program ?? (profile === undefined ? undefined : instrumentedValidator);
   const programs = validator === undefined ? {} : { validator };
-  const started = await startDevnet(swarm, { portBase, directory: chainDirectory, direct: !linked, programs, signal });
+  const bics = swarm.spec.genesis.institutions.map(({ bic }) => bic);
+  const started = await startDevnet(swarm, {
+    portBase,
+    directory: chainDirectory,
+    direct: !linked,
+    programs,
+    signal,
+    ...(options.secondKeys && { prepare: (cluster) => createSecondKeys(cluster, swarm.metadata.name, bics) }),
+  });
   if (started.kind === "failed") throw new Error(`${started.reason} Logs: ${started.logs}`);
   const { devnet } = started;
   const { seats, layout, links } = devnet.view;

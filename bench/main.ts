@@ -7,6 +7,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { compareAges } from "./age/compare-ages.ts";
 import { measureDocuments } from "./documents/figure.ts";
+import { measureExports } from "./exports/figure.ts";
 import { trailCost } from "./figures/audit-trail-cost.ts";
 import { fixedRate } from "./figures/cpu-per-payment.ts";
 import type { Figure, RunContext, Saturation } from "./figures/figure.ts";
@@ -18,15 +19,32 @@ import { overload } from "./figures/overload.ts";
 import { fileSaturation, screenSaturation, singlePaymentSaturation } from "./figures/saturation.ts";
 import { resources, singlePaymentResources } from "./figures/validator-resource-usage.ts";
 import { describeHost, isInMemory, loadAverage } from "./host-info.ts";
+import { measureInstant } from "./instant/figure.ts";
 import { formatNumber } from "./markdown-result-table.ts";
+import { measureNetting } from "./netting/figure.ts";
 import { type BenchOptions, otherSystemsIn, parseOptions, usage } from "./options.ts";
 import { prepareBuilds } from "./peers/build/prepare-compared-builds.ts";
 import { prepareCometBft } from "./peers/cometbft/network.ts";
 import { preparePostgres } from "./peers/postgresql/cluster.ts";
 import { collectRows, type Report, type RunRecord, renderReport, replaceTable } from "./report.ts";
+import { measureScale } from "./scale/figure.ts";
+import { measureScreening } from "./screening/figure.ts";
+import { measureSeals } from "./seals/figure.ts";
+import { measureSecondKeys } from "./second-keys/figure.ts";
 import { measureSites } from "./sites/figure.ts";
 import { validatorSwarmSystem } from "./swarm-under-test.ts";
 import type { System } from "./system-under-test.ts";
+
+const standaloneFigures = new Map([
+  ["second-keys", measureSecondKeys],
+  ["sites", measureSites],
+  ["exports", measureExports],
+  ["instant", measureInstant],
+  ["screening", measureScreening],
+  ["netting", measureNetting],
+  ["scale", measureScale],
+  ["seals", measureSeals],
+]);
 
 const figures: readonly Figure[] = [
   fileSaturation,
@@ -63,7 +81,11 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
   const isDocuments = options.figures.includes("documents");
   // Fails on an invalid target document before measuring, not after.
   if (options.write !== undefined)
-    replaceTable(readFileSync(options.write, "utf8"), "", isDocuments ? "documents" : options.peer);
+    replaceTable(
+      readFileSync(options.write, "utf8"),
+      "",
+      options.figures.find((name) => name === "documents" || name === "scale") ?? options.peer,
+    );
   const stop = new AbortController();
   process.once("SIGINT", () => stop.abort());
   process.once("SIGTERM", () => stop.abort());
@@ -73,8 +95,8 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
   try {
     if (options.age)
       return await compareAges({ ...options, ...options.age, signal: stop.signal, progress }).then(() => 0);
-    if (options.figures.includes("sites"))
-      return await measureSites({ ...options, signal: stop.signal, progress }).then(() => 0);
+    const measure = standaloneFigures.get(options.figures.join());
+    if (measure) return await measure({ ...options, signal: stop.signal, progress }).then(() => 0);
     if (isDocuments) return await measureDocuments({ ...options, signal: stop.signal, progress }, cache);
     systems = prepareSystems(options.peer, progress);
   } catch (error) {

@@ -67,10 +67,44 @@ npm run bench -- --figure documents [options]
   --sweep FILE      plots latency against load as SVG instead (default: post and grpc, 3 s a step)
   --profile DIR     CPU profiles of a gateway, a validator and an archiver in the last run
 
+npm run bench -- --figure exports [options]
+
+  A swarm settles documents (defaults: 3 runs of 10 s, after 20 s), and then an exporter writes them all to an empty
+  PostgreSQL database, once for each run. Needs Debian. --profile DIR profiles the exporter.
+
+npm run bench -- --figure netting [options]
+
+  Proving and verifying cycles of 16 and 256 payments, in turns (default: 3 runs). Needs Go.
+
+npm run bench -- --figure scale [options]
+
+  Cost and latency of a block from 4 to 150 simulated members under worldwide delays, with aggregators and all-to-all
+  (default: 3 runs of some minutes each). --write FILE also puts the plots beside that file.
+
+npm run bench -- --figure second-keys [options]
+
+  Files and bundles at saturation, signed with Ed25519 alone and also with ML-DSA-65, in turns
+  (defaults: 3 runs of 4 s for each, after 5 s).
+
 npm run bench -- --figure sites [options]
 
   Four sites against one site with four seats, with 400 documents in flight (--window N) and at 20 a second
-  (defaults: 3 runs of 20 s for each, after 40 s).`;
+  (defaults: 3 runs of 20 s for each, after 40 s).
+
+npm run bench -- --figure seals [options]
+
+  CPU time of four validators with and without post-quantum seals, and the size of a seal
+  (defaults: 2 runs of 60 s, after 20 s).
+
+npm run bench -- --figure screening [options]
+
+  A swarm whose banks screen every payment against one without a hook, with 1,000 documents in flight (--window N)
+  and at 100 a second (defaults: 3 runs of 15 s for each, after 20 s). --profile DIR profiles the last run of each.
+
+npm run bench -- --figure instant [options]
+
+  Payments that the creditor's bank decides against one-step payments, at 100 a second and with 1,200 in flight
+  (--window N; defaults: 3 runs of 8 s for each, after 20 s). --profile DIR profiles the last run of each.`;
 
 /** Settings that apply unless options change them. */
 interface Defaults {
@@ -86,8 +120,15 @@ const withOtherSystems: Defaults = { ...withoutPeer, figures: ["files", "singles
 const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, warmup: 4 };
 
 const withDocuments: Defaults = { figures: ["documents"], runs: 3, seconds: 5, warmup: 20 };
+const withExports: Defaults = { ...withDocuments, figures: ["exports"], seconds: 10 };
+const withSecondKeys: Defaults = { figures: ["second-keys"], runs: 3, seconds: 4, warmup: 5 };
 const withSweep: Defaults = { ...withDocuments, seconds: 3 };
 const withSites: Defaults = { ...withDocuments, figures: ["sites"], seconds: 20, warmup: 40 };
+const withSeals: Defaults = { ...withDocuments, figures: ["seals"], runs: 2, seconds: 60, warmup: 20 };
+const withInstant: Defaults = { ...withDocuments, figures: ["instant"], seconds: 8 };
+const withScreening: Defaults = { ...withDocuments, figures: ["screening"], seconds: 15 };
+const withScale: Defaults = { ...withDocuments, figures: ["scale"] };
+const withNetting: Defaults = { ...withDocuments, figures: ["netting"] };
 const withAge: Defaults = { figures: [], runs: 3, seconds: 5, warmup: 2 };
 const unitSeconds: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400 };
 
@@ -128,12 +169,26 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (typeof age === "string") return { kind: "wrong", reason: age };
   const documents = parseDocumentsOptions(values);
   if (typeof documents === "string") return { kind: "wrong", reason: documents };
-  if (values.figure === "sites" && (peer ?? values.write ?? values.profile) !== undefined)
-    return { kind: "wrong", reason: "--figure sites excludes --peer, --write and --profile" };
-  const own =
-    values.figure === "sites"
-      ? withSites
-      : values.figure === "documents" && (documents.sweep === undefined ? withDocuments : withSweep);
+  if (["sites", "netting"].includes(values.figure ?? "") && (peer ?? values.write ?? values.profile) !== undefined)
+    return { kind: "wrong", reason: `--figure ${values.figure} excludes --peer, --write and --profile` };
+  if (values.figure === "scale" && (peer ?? values.profile) !== undefined)
+    return { kind: "wrong", reason: "--figure scale excludes --peer and --profile" };
+  if (
+    ["instant", "second-keys", "seals", "screening", "exports"].includes(values.figure ?? "") &&
+    (peer ?? values.write) !== undefined
+  )
+    return { kind: "wrong", reason: `--figure ${values.figure} excludes --peer and --write` };
+  const own = [
+    withScale,
+    withNetting,
+    withSites,
+    withSecondKeys,
+    withExports,
+    withSeals,
+    withInstant,
+    withScreening,
+    documents.sweep === undefined ? withDocuments : withSweep,
+  ].find(({ figures }) => figures[0] === values.figure);
   const alone = age ? withAge : withoutPeer;
   const defaults = own || (peer === undefined ? alone : otherSystemsIn(peer) ? withOtherSystems : withCommit);
   const figures = values.figure?.split(",").map((name) => name.trim()) ?? defaults.figures;

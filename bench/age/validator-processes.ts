@@ -17,9 +17,15 @@ import { setTimeout } from "node:timers/promises";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { mlDsaSigner } from "../../lib/keys/ml-dsa.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
-import { AdminService, type GetStatusResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  AdminService,
+  type GetStatusResponse,
+  SettlementService,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import { possessionOf } from "../../protocol/seals/seal.ts";
 import { exitCodes } from "../../validator/config.ts";
 import { baseHeight } from "../../validator/driver/execution/open-ledger.ts";
 import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";
@@ -44,33 +50,47 @@ const seats = ["eu-west", "us-east", "ap-south", "eu-north", "learner"];
 const pollMs = 100;
 const maxWaitMs = 20 * 60_000;
 
-async function createIdentity(dataDir: string, id: string) {
+/** Creates the keys that the volume lacks, and returns its member. */
+export async function createIdentity(dataDir: string, id: string, hasSeals = true) {
   mkdirSync(dataDir, { recursive: true });
   const disk = createNodeDisk(dataDir);
   await checkVolumeFormat(disk, dataDir);
   const opened = await openIdentity(disk, dataDir);
   if (opened.kind !== "ok") throw new Error(opened.fault.message);
   const bls = blsSigner(opened.identity.blsSecret);
-  const peer = ed25519Signer(opened.identity.peerSecret).publicKey;
-  const proofOfPossession = toHex(bls.provePossession(peer));
-  return { id, region: id, power: 1, blsKey: toHex(bls.publicKey), peerKey: toHex(peer), proofOfPossession };
+  const peer = ed25519Signer(opened.identity.peerSecret);
+  const seal = hasSeals ? mlDsaSigner(opened.identity.sealSecret) : undefined;
+  const proofOfPossession = toHex(possessionOf({ bls, peer, seal }));
+  return { id, region: id, power: 1, blsKey: toHex(bls.publicKey), peerKey: toHex(peer.publicKey), proofOfPossession };
 }
 
-function createValidator({ directory, portBase, program, signal }: ChainOptions, seat: string, paymentsPerDay: number) {
+/** `names`: all processes. One named `SEAT-next` may take over that seat. */
+export function createValidator(
+  { directory, portBase, program, signal }: Pick<ChainOptions, "directory" | "portBase" | "program" | "signal">,
+  seat: string,
+  paymentsPerDay: number | undefined,
+  names = seats,
+) {
   const dataDir = join(directory, seat);
-  const portOf = (name: string) => portBase + 3 * seats.indexOf(name);
+  const portOf = (name: string) => portBase + 3 * names.indexOf(name);
   const addresses = (name: string) => [`/ip4/${host}/tcp/${portOf(name)}`];
   const config = {
     ...{ seat, region: seat, dataDir, paymentsPerDay, genesis: join(directory, "genesis.json") },
     p2p: { listen: addresses(seat) },
-    peers: seats.filter((name) => name !== seat).map((name) => ({ seat: name, addresses: addresses(name) })),
+    peers: names
+      .filter((name) => name !== seat)
+      .map((name) => ({
+        seat: name,
+        addresses: names.filter((each) => [name, `${name}-next`].includes(each)).flatMap(addresses),
+      })),
     rpc: { host, port: portOf(seat) + 1 },
     metrics: { host, port: portOf(seat) + 2 },
   };
   writeFileSync(`${dataDir}.json`, JSON.stringify(config));
   const url = `http://${host}:${config.rpc.port}`;
   const sessionManager = new Http2SessionManager(url);
-  const admin = createClient(AdminService, createConnectTransport({ baseUrl: url, httpVersion: "2", sessionManager }));
+  const transport = createConnectTransport({ baseUrl: url, httpVersion: "2", sessionManager });
+  const [admin, settlement] = [createClient(AdminService, transport), createClient(SettlementService, transport)];
   let child: ChildProcess | undefined;
   const isRunning = () => child?.exitCode === null && child.signalCode === null;
 
@@ -96,7 +116,7 @@ function createValidator({ directory, portBase, program, signal }: ChainOptions,
     sessionManager.abort();
     if (child && isRunning() && child.kill("SIGKILL")) await once(child, "exit");
   }
-  return { url, dataDir, start, until, kill, pid: () => child?.pid ?? 0 };
+  return { url, dataDir, admin, settlement, start, until, kill, pid: () => child?.pid ?? 0 };
 }
 
 /** Writes the volumes and starts nothing. The members share their files of old keys as hard links. */

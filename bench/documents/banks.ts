@@ -22,14 +22,14 @@ export interface Banks {
 interface Payment {
   readonly xml: string;
   readonly done: () => void;
-  /** For each of the three events, the bank that still waits for it. */
-  readonly awaited: Record<Feed | "answer", string | undefined>;
+  /** For each event, the bank that still waits for it. `outcome`: the final report to the bank that decided. */
+  readonly awaited: Record<Feed | "answer" | "outcome", string | undefined>;
 }
 
 const retryAfterMs = 1_000;
 
 /** Returns a function that writes documents of 1.8 kB, each with references and remittance information of its own. */
-function createTemplate() {
+function createTemplate(isHeld: boolean) {
   const pieces = Buffer.from(benchmarkFile(1, "|id|"))
     .toString()
     .replace(/<(InstrId|EndToEndId|TxId)>[^<]*/g, "<$1>|id|")
@@ -38,24 +38,34 @@ function createTemplate() {
     .replaceAll(BANKS[0], "|from|")
     .replaceAll(BANKS[2], "|to|")
     .replaceAll('"EUR">123.45', '"|currency|">1.23')
+    .replace("</SvcLvl>", isHeld ? "</SvcLvl><LclInstrm><Cd>INST</Cd></LclInstrm>" : "$&")
+    .replace(/<CreDtTm>[^<]*/, "<CreDtTm>|now|")
     .split("|");
   return (values: Readonly<Record<string, string>>) =>
     pieces.reduce((text, piece, at) => text + (at % 2 === 1 ? values[piece] : piece), "");
 }
 
-export function connectBanks(banks: readonly BankState[], transport: Transport): Banks {
-  const documentOf = createTemplate();
+const acceptanceOf = (messageId: string, uetr: string) =>
+  '<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.002.001.10"><FIToFIPmtStsRpt>' +
+  `<GrpHdr><MsgId>${uetr.slice(3)}</MsgId><CreDtTm>${new Date().toISOString()}</CreDtTm></GrpHdr>` +
+  `<OrgnlGrpInfAndSts><OrgnlMsgId>${messageId}</OrgnlMsgId><OrgnlMsgNmId>pacs.008.001.08</OrgnlMsgNmId></OrgnlGrpInfAndSts>` +
+  `<TxInfAndSts><OrgnlUETR>${uetr}</OrgnlUETR><TxSts>ACCP</TxSts></TxInfAndSts></FIToFIPmtStsRpt></Document>`;
+
+/** `isHeld`: the payments are instant ones, which their creditors' banks accept at once. */
+export function connectBanks(banks: readonly BankState[], transport: Transport, isHeld = false): Banks {
+  const documentOf = createTemplate(isHeld);
   const payments = new Map<string, Payment>();
   const failure = new AbortController();
   const failed = (reason: string) => failure.abort(new Error(reason.slice(0, 2_000)));
   let [sent, throttled] = [0, 0];
 
-  function record(bic: string, event: Feed | "answer", uetr: string): void {
+  function record(bic: string, seen: Feed | "answer", uetr: string): void {
     const payment = payments.get(uetr);
+    const event = seen === "reports" && payment?.awaited.outcome === bic ? "outcome" : seen;
     if (payment?.awaited[event] !== bic) return void failed(`${bic} did not expect ${uetr} in its ${event}`);
     const { awaited, done } = payment;
     awaited[event] = undefined;
-    if (awaited.answer ?? awaited.reports ?? awaited.deliveries) return;
+    if (awaited.answer ?? awaited.reports ?? awaited.deliveries ?? awaited.outcome) return;
     payments.delete(uetr);
     done();
   }
@@ -63,7 +73,11 @@ export function connectBanks(banks: readonly BankState[], transport: Transport):
   const listenerOf = ({ bic, cursors }: BankState, at: number): Listener => ({
     failed,
     accepted: (uetr) => record(bic, "answer", uetr),
+    request: isHeld
+      ? (messageId, uetr) => connections[at]?.answer?.(messageId, acceptanceOf(messageId, uetr))
+      : undefined,
     throttled(uetr) {
+      if (!payments.has(uetr)) return failed(`the answer to ${uetr} was throttled`);
       throttled += 1;
       const resend = () => failure.signal.aborted || connections[at]?.submit(uetr, payments.get(uetr)?.xml ?? "");
       setTimeout(resend, retryAfterMs);
@@ -86,8 +100,12 @@ export function connectBanks(banks: readonly BankState[], transport: Transport):
       const { bic: from, currency } = banks[at]!;
       const to = creditors[at]![sent++ % creditors[at]!.length]!.bic;
       const uetr = randomUUID();
-      const xml = documentOf({ id: uetr.slice(4), uetr, from, to, currency });
-      payments.set(uetr, { xml, done, awaited: { answer: from, reports: from, deliveries: to } });
+      const xml = documentOf({ id: uetr.slice(4), uetr, from, to, currency, now: new Date().toISOString() });
+      payments.set(uetr, {
+        xml,
+        done,
+        awaited: { answer: from, reports: from, deliveries: to, outcome: isHeld ? to : undefined },
+      });
       connections[at]!.submit(uetr, xml);
     },
     inFlight: () => payments.size,

@@ -3,17 +3,19 @@
  * certificates, so that banks, gateways, validators and archivers all use mTLS.
  */
 import { generateKeyPairSync, randomUUID } from "node:crypto";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { V1Pod } from "@kubernetes/client-node";
 import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
 import { createMtlsPlatform } from "../../devnet/mtls-platform.ts";
+import { trailPublicKey } from "../../lib/keys/trail-key.ts";
 import { toMillionths } from "../../operator/api/rules/quantities.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { type JsonRecord, type Kind, pathOf } from "../../operator/kube/object-types-and-accessors.ts";
+import { startClearingService } from "../screening/service.ts";
 import { isEarlyBuild, loadBuild } from "./build-modules.ts";
 import { readManifest, type Setup } from "./manifests.ts";
 
@@ -38,9 +40,13 @@ export interface Pod {
 const preload = join(import.meta.dirname, "pod-preload.js");
 await import(preload);
 const { root, setup, directory, portBase, tls }: ClusterOptions = JSON.parse(process.env["CLUSTER_OPTIONS"] ?? "");
-const { manifest } = readManifest(root, setup);
+const { manifest, banks } = readManifest(root, setup);
 const build = await loadBuild(root);
 const { signal } = new AbortController();
+/** Older builds, measured as peers, take an RSA key. */
+const auditorKey = existsSync(join(root, "lib/keys/trail-key.ts"))
+  ? await trailPublicKey(Buffer.alloc(32, 1))
+  : String(generateKeyPairSync("rsa", { modulusLength: 3_072 }).publicKey.export({ type: "spki", format: "pem" }));
 
 /**
  * Makes the kubelet start pods through a script. Node sizes its heap by a container's memory limit, which a process
@@ -74,8 +80,6 @@ async function openCluster(): Promise<EmbeddedCluster> {
 function startOperator(): void {
   const common = { api: cluster.api("validator-swarm-operator"), clock: systemClock, random: Math.random, signal };
   const certificates = build.createCertificates({ ...common, secret: { namespace, name: "authority" } });
-  const { publicKey } = generateKeyPairSync("rsa", { modulusLength: 3_072 });
-  const auditorKey = publicKey.export({ type: "spki", format: "pem" }).toString();
   const times = { leaseDurationMs: 140_000, renewDeadlineMs: 60_000, retryMs: 5_000, stopMs: 60_000 };
   const validators = build.createValidatorClients({
     ...common,
@@ -143,5 +147,10 @@ const { namespace } = cluster;
 startOperator();
 await createSecret(manifest.spec.gateway.tls.secretName, { "tls.crt": tls.cert, "tls.key": tls.key });
 await createSecret(`${manifest.metadata.name}-institutions`, { "clients-ca.crt": tls.ca });
+if (setup === "screened") {
+  const screening = { url: await startClearingService(tls), secretName: "screening" };
+  await createSecret(screening.secretName, { "tls.crt": tls.cert, "tls.key": tls.key, "ca.crt": tls.ca });
+  manifest.spec.gateway.institutions = banks.map(({ bic }) => ({ bic, screening }));
+}
 await request(validatorSwarms, manifest);
 process.send?.(await awaitPods());

@@ -4,8 +4,7 @@ import { describeHost, loadAverage } from "../host-info.ts";
 import { checkOut, describeWorkingTree, resolveCommit, workingTree } from "../peers/build/checkout.ts";
 import { replaceTable } from "../report.ts";
 import { type Context, measureScenarios, ownBuild } from "./measure.ts";
-import { drawPlot } from "./plot.ts";
-import { sweepLoad } from "./sweep.ts";
+import { drawSweep, sweepLoad } from "./sweep.ts";
 import { formatDetails, formatHeadline } from "./tables.ts";
 
 /** Returns the exit code. `cache` is the directory of installed commits. */
@@ -22,7 +21,7 @@ export async function measureDocuments(context: Context, cache: string): Promise
   if (sweep !== undefined) {
     const curves = await sweepLoad(context, own);
     save({ curves });
-    writeFileSync(sweep, drawPlot(curves, caption));
+    writeFileSync(sweep, drawSweep(curves, caption));
     return 0;
   }
   const { series, failures } = await measureScenarios(context, [own, ...others]);

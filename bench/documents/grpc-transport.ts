@@ -1,10 +1,11 @@
 /** `gateway.v1.DocumentService` on one HTTP/2 connection: a stream for documents, and one for each feed. */
 import { type ClientHttp2Session, connect } from "node:http2";
-import type { Listener, Transport } from "./transport.ts";
+import type { Connection, Listener, Transport } from "./transport.ts";
 
 const documentsPerMessage = 64;
 const windowBytes = 4 << 20;
-const [outcomeAccepted, outcomeBusy] = [1, 7];
+const [outcomeAccepted, outcomeReported, outcomeBusy] = [1, 3, 7];
+const requestsFeed = 3;
 
 export const grpcTransport: Transport = ({ ports, secureContext }, cursors, listener) => {
   const settings = { initialWindowSize: windowBytes };
@@ -15,22 +16,31 @@ export const grpcTransport: Transport = ({ ports, secureContext }, cursors, list
     call(session, "WatchFeed", listener, ([, cursor, uetrs = [], xml]) =>
       listener.entry(feed, String(cursor?.[0]), uetrs.map(String), String(xml?.[0])),
     ).end(frame(varint(1 << 3) + varint(at + 1) + field(2, cursors[feed])));
+  const { request } = listener;
+  if (request)
+    call(session, "WatchFeed", listener, (entry) => request(String(entry[6]?.[0]), String(entry[2]?.[0]))).end(
+      frame(varint(1 << 3) + varint(requestsFeed)),
+    );
+  // Answers have a stream of their own, so that they do not queue behind new payments.
+  const [submit, answer] = [openSubmissions(session, listener), request && openSubmissions(session, listener)];
+  return { submit, answer, close: () => session.destroy() };
+};
+
+function openSubmissions(session: ClientHttp2Session, listener: Listener): Connection["submit"] {
   const documents = call(session, "SubmitDocuments", listener, (result) => {
     if (result[2]?.[0] === outcomeAccepted) listener.accepted(String(result[1]?.[0]));
     else if (result[2]?.[0] === outcomeBusy) listener.throttled(String(result[1]?.[0]));
-    else listener.failed(`a document was not accepted: ${JSON.stringify(result)}`);
+    else if (result[2]?.[0] !== outcomeReported)
+      listener.failed(`a document was not accepted: ${JSON.stringify(result)}`);
   });
   const waiting: string[] = [];
   function flush(): void {
     while (waiting.length > 0) documents.write(frame(waiting.splice(0, documentsPerMessage).join("")));
   }
-  return {
-    submit(uetr, xml) {
-      if (waiting.push(field(1, field(1, uetr) + field(2, xml))) === 1) setImmediate(flush);
-    },
-    close: () => session.destroy(),
+  return (id, xml) => {
+    if (waiting.push(field(1, field(1, id) + field(2, xml))) === 1) setImmediate(flush);
   };
-};
+}
 
 /** Values of a protobuf message by field number. Bytes are held as Latin-1 text throughout. */
 type Fields = ((string | number)[] | undefined)[];

@@ -1,11 +1,14 @@
-/** The measured swarms, derived from a build's own quickstart and this build's production sample. */
-import { readFileSync } from "node:fs";
+/** The measured swarms, derived from a build's own sample manifests. */
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { readSample } from "../../operator/api/testing/samples.ts";
 
-/** `replicated` is the quickstart with a second gateway. */
-export type Setup = "quickstart" | "replicated" | "production";
+/**
+ * `replicated` is the quickstart with a second gateway. In `confirming`, every bank decides on instant payments, and
+ * in `screened` it has a screening hook.
+ */
+export type Setup = "quickstart" | "replicated" | "confirming" | "screened" | "production";
 
 export interface Bank {
   readonly bic: string;
@@ -20,7 +23,9 @@ export const archiveIntervalSeconds = 2;
 /** Returns the sample with the departures that docs/internals/benchmarks.md lists, and no others. */
 export function readManifest(root: string, setup: Setup) {
   const read = (name: string) => parse(readFileSync(join(root, `manifests/${name}.yaml`), "utf8"));
-  const production = parse(readSample("production"));
+  // Early builds have one file, and refuse today's fields.
+  const isOneFile = existsSync(join(root, "manifests/production.yaml"));
+  const production = isOneFile ? read("production") : parse(readSample("production", join(root, "manifests")));
   const sample = setup === "production" ? production : read("quickstart");
   const { image: _, monitoring: __, autoscaling: ___, checkpoints: ____, ...spec } = sample.spec;
   const { resources, tls } = production.spec.gateway;
@@ -34,6 +39,7 @@ export function readManifest(root: string, setup: Setup) {
   const { institutions, delegate } = spec.genesis;
   if (delegate) delegate.key = undefined;
   const accounts: { institution: string; currency: string }[] = spec.genesis.accounts;
+  if (setup === "confirming") for (const account of accounts) Object.assign(account, { confirmInstant: true });
   const banks: Bank[] = [];
   for (const institution of institutions) {
     const { bic } = institution;

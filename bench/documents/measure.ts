@@ -8,7 +8,7 @@ import { grpcTransport } from "./grpc-transport.ts";
 import { httpTransport } from "./http-transport.ts";
 import { archiveIntervalSeconds, type Setup } from "./manifests.ts";
 import { type Round, type RoundOptions, runRound } from "./round.ts";
-import { type Scenario, type ScenarioName, scenarios } from "./scenarios.ts";
+import { type ScenarioName, scenarios } from "./scenarios.ts";
 import { type Swarm, startSwarm } from "./swarm.ts";
 
 export interface Context extends BenchOptions {
@@ -29,11 +29,12 @@ export interface Series {
   readonly rounds: Round[];
 }
 
-export type RunLoad = (transport: Scenario["transport"], options: RoundOptions) => Promise<Round>;
+/** `held`: instant payments over gRPC, with the decision of the creditor's bank. */
+export type RunLoad = (transport: keyof typeof transports, options: RoundOptions) => Promise<Round>;
 
 export const ownBuild = "this build";
 
-const transports = { http: httpTransport, grpc: grpcTransport };
+const transports = { http: httpTransport, grpc: grpcTransport, held: grpcTransport };
 const portsPerSwarm = 200;
 const rampMs = 2_000;
 
@@ -42,7 +43,7 @@ export async function withSwarms<T>(
   context: Context,
   builds: readonly Build[],
   setup: Setup,
-  use: (loads: readonly RunLoad[]) => Promise<T>,
+  use: (loads: readonly RunLoad[], swarms: readonly Swarm[]) => Promise<T>,
 ): Promise<T> {
   context.progress(`starting ${setup}: ${builds.map(({ name }) => name).join(", ")}`);
   const starts = builds.map(({ root }, at) =>
@@ -53,7 +54,10 @@ export async function withSwarms<T>(
   let keepData = false;
   try {
     await Promise.all(starts);
-    return await use(loads.map(({ run }) => run));
+    return await use(
+      loads.map(({ run }) => run),
+      swarms,
+    );
   } catch (error) {
     keepData = !context.signal.aborted;
     if (keepData) for (const { directory } of swarms) context.progress(`logs are in ${directory}`);
@@ -73,7 +77,10 @@ function createLoad({ banks, pods }: Swarm, setup: Setup) {
     ports: gateways[at % used]!.ports,
     cursors: { deliveries: "", reports: "" },
   }));
-  const connect = (transport: Scenario["transport"]) => ({ transport, ...connectBanks(states, transports[transport]) });
+  const connect = (transport: keyof typeof transports) => ({
+    transport,
+    ...connectBanks(states, transports[transport], transport === "held"),
+  });
   let connected: ReturnType<typeof connect> | undefined;
   const run: RunLoad = (transport, options) => {
     if (connected?.transport !== transport) {

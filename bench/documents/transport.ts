@@ -18,12 +18,16 @@ export interface Listener {
   readonly throttled: (uetr: string) => void;
   /** `text` contains the entry's XML. */
   readonly entry: (feed: Feed, cursor: string, uetrs: readonly string[], text: string) => void;
+  /** Present if the bank decides on payments to it. `messageId` is that of the request. gRPC only. */
+  readonly request?: ((messageId: string, uetr: string) => void) | undefined;
   readonly failed: (reason: string) => void;
 }
 
 export interface Connection {
   /** `xml` is ASCII. */
   readonly submit: (uetr: string, xml: string) => void;
+  /** Sends the pacs.002 that answers a request. */
+  readonly answer?: Connection["submit"] | undefined;
   readonly close: () => void;
 }
 

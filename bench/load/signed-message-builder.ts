@@ -1,7 +1,8 @@
 /** Builds signed messages as request bodies, and bundle entries. */
+
 import { randomFillSync, randomInt } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
-import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { keyFileSigner } from "../../lib/keys/hybrid.ts";
 import { viewOf, writeU64 } from "../../protocol/codec/binary-reader-writer.ts";
 import { buildBundle, entryOffset } from "../../protocol/codec/payment-bundle.ts";
 import {
@@ -53,7 +54,7 @@ export function createMessageMaker(target: Workload, encode = toSubmitRequest): 
     const own = target.accounts.filter(({ institution }) => institution === index);
     return {
       index,
-      signer: ed25519Signer(Buffer.from(seed, "hex")),
+      signer: keyFileSigner(seed),
       debtors: own.map((account) => ({
         ...account,
         creditors: target.accounts.filter(({ institution, code }) => institution !== index && code === account.code),
@@ -77,7 +78,7 @@ export function createMessageMaker(target: Workload, encode = toSubmitRequest): 
     view.setUint32(start + recordOffset.creditor, creditor.index, true);
     writeU64(view, start + recordOffset.amount, 1);
     view.setUint16(start + recordOffset.currency, debtor.code, true);
-    view.setUint16(start + recordOffset.purpose, 0, true);
+    view.setUint16(start + recordOffset.flags, 0, true);
     view.setUint32(start + recordOffset.valueDate, today, true);
     for (let at = recordOffset.commitment; at < recordOffset.reference; at += 4) view.setUint32(start + at, 0);
   }
@@ -130,7 +131,7 @@ function createRandomBytes() {
 
 /** Returns a function that makes and signs a bundle's request body at the time of sending. */
 export function createBundleMaker(target: Workload, encode = toSubmitRequest): (entries: Uint8Array) => Uint8Array {
-  const { publicKey, sign } = ed25519Signer(Buffer.from(target.delegate ?? "00".repeat(32), "hex"));
+  const { publicKey, sign } = keyFileSigner(target.delegate ?? "00".repeat(32));
   const fields = { chainId: digest(target.chainId), zone: 0, delegate: publicKey, privateRoot: new Uint8Array(32) };
   return (entries) => encode(buildBundle({ ...fields, signedAt: Date.now() }, entries, sign));
 }

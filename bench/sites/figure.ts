@@ -15,10 +15,8 @@ import { connectBanks } from "../documents/banks.ts";
 import type { Pod } from "../documents/cluster-process.ts";
 import { httpTransport } from "../documents/http-transport.ts";
 import type { Context } from "../documents/measure.ts";
-import { type Round, runRound, sum } from "../documents/round.ts";
-import { describeHost, loadAverage } from "../host-info.ts";
-import { describeWorkingTree } from "../peers/build/checkout.ts";
-import { spread } from "../statistics.ts";
+import { type Round, runRound } from "../documents/round.ts";
+import { describeRun, printSides } from "../documents/side-by-side.ts";
 
 /** Saturation comes first, and warms the processes up. At rates in between, ever smaller blocks use up the CPU anyway. */
 const loadsOf = ({ window = 400 }: Context) => [{ window }, { rate: 20 }];
@@ -100,41 +98,20 @@ async function measure(context: Context, root: string): Promise<readonly Round[]
   return sides.map(({ rounds }) => rounds);
 }
 
-const measures: Readonly<Record<string, (round: Round) => number>> = {
-  "documents/s": (round) => round.rate,
-  "latency p50, ms": ({ p50 }) => p50,
-  "latency p99, ms": ({ p99 }) => p99,
-  "CPU per payment, µs": ({ validators, gateways, archivers }) => validators + sum(gateways) + archivers,
-  "… of validators": ({ validators }) => validators,
-  "… of gateways": ({ gateways }) => sum(gateways),
-  "… of archivers (one archive against four)": ({ archivers }) => archivers,
-};
-
 /** Prints the medians with their ranges. After a failure the sites' logs are kept. */
 export async function measureSites(context: Context): Promise<void> {
-  const { directory, json, runs, measureMs } = context;
-  const { cores, cpu } = describeHost(directory);
-  const caption = `Build ${describeWorkingTree()}; all processes on ${cores} cores (${cpu}); load average ${loadAverage().toFixed(1)} at the start; ${runs} × ${measureMs / 1000} s in turns.`;
+  const { directory, json, runs } = context;
+  const caption = describeRun(context);
   const root = mkdtempSync(resolve(directory, "sites-"));
   context.progress(`starting five sites in ${root}`);
   const sides = await measure(context, root);
   rmSync(root, { recursive: true, force: true });
   if (json) writeFileSync(json, JSON.stringify({ caption, oneSite: sides[0], fourSites: sides[1] }, undefined, 2));
-  for (const [at, { window, rate }] of loadsOf(context).entries())
-    printTable(
-      rate ? `${rate} a second` : `${window} in flight`,
+  for (const [at, load] of loadsOf(context).entries())
+    printSides(
+      load,
+      ["one site, four seats", "four sites"],
       sides.map((rounds) => rounds.slice(at * runs, (at + 1) * runs)),
     );
   console.log(`\n${caption}`);
-}
-
-function printTable(load: string, sides: readonly Round[][]): void {
-  console.log(`\n| ${load} | one site, four seats | four sites | ratio |\n|---|---|---|---|`);
-  for (const [name, of] of Object.entries(measures)) {
-    const spreads = sides.map((rounds) => spread(rounds.map(of)));
-    const cells = spreads.map(
-      ({ median, runs }) => `${median.toFixed(0)} (${Math.min(...runs).toFixed(0)}–${Math.max(...runs).toFixed(0)})`,
-    );
-    console.log(`| ${name} | ${cells.join(" | ")} | ${(spreads[1]!.median / spreads[0]!.median).toFixed(2)} |`);
-  }
 }

@@ -126,7 +126,7 @@ async function liveUntil(lastDay: number): Promise<void> {
 }
 
 const questions = {
-  status: async (gateway: number) => ({ ...(await banks.statusOf(first, gateway)), time: 0 }),
+  status: async (gateway: number) => ({ ...(await banks.statusOf(first, gateway)), time: 0, timeline: [] }),
   "file's status": async (gateway: number) => ({
     ...(await banks.get(frankfurt, gateway, `/messages/${messageIdOf(first)}`)),
     time: 0,
@@ -319,7 +319,7 @@ scenario("the archived trails of former and present validators have no gap", asy
     for (const [file = ""] of cursors) expect(realNow() - statSync(file).mtimeMs).toBeLessThan(20_000);
   }, 90_000);
   await promisify(execFile)("cp", ["-alfT", pathTo(trails), pathTo("trails")]);
-  const report = JSON.parse(await swarmCommand(`audit verify trails --key auditor/trail.pem ${trust} --json`));
+  const report = JSON.parse(await swarmCommand(`audit verify trails --key auditor/trail.key ${trust} --json`));
   expect(report.trails).toMatchObject(Array(8).fill({ verdict: "intact", from: 0, gaps: [] }));
 });
 

@@ -10,7 +10,7 @@ import { createConnectTransport } from "@connectrpc/connect-node";
 import { seedSigner } from "../../lib/keys/signer.ts";
 import { type Authority, type Issued, issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
-import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { canonicalJson, genesisSchema } from "../../protocol/ledger/genesis.ts";
 import { AdminService, SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { bundleInto } from "../../tools/image/bundle.ts";
 
@@ -40,11 +40,25 @@ export interface GatewayProcess {
   readonly replaceVolume: () => Promise<void>;
 }
 
-export interface Swarm {
+/** Validators that have their genesis document. */
+export interface Founded {
+  /** Canonical JSON. */
+  readonly genesis: string;
+  readonly urls: readonly string[];
+  /** PEM files of a certificate with every role. */
+  readonly tls: { readonly cert: string; readonly key: string; readonly ca: string };
+}
+
+export interface Swarm extends Founded {
+  readonly admins: readonly Client<typeof AdminService>[];
   /** Names the first gateway. */
   readonly target: Target;
   readonly gateways: readonly GatewayProcess[];
   readonly validators: readonly Client<typeof SettlementService>[];
+  /** Returns the index of the current view's leader. */
+  readonly leader: () => Promise<number>;
+  /** Ends a validator with SIGKILL. Returns the function that starts it again. */
+  readonly killValidator: (index: number) => Promise<() => Promise<void>>;
   /** Resolves when every process has ended. */
   readonly close: () => Promise<void>;
 }
@@ -52,7 +66,7 @@ export interface Swarm {
 const seats = ["eu-west-0", "us-east-0", "ap-south-0", "eu-north-0"];
 const startTimeoutMs = 60_000;
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
-const seedOf = (bic: string) => createHash("sha256").update(bic).digest();
+export const seedOf = (bic: string) => createHash("sha256").update(bic).digest();
 
 /** Resolves when the process is gone: at once, if an attack has already ended it. */
 export async function stopProcess(process: ChildProcess, signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
@@ -66,10 +80,25 @@ export async function stopProcess(process: ChildProcess, signal: NodeJS.Signals 
 type Signing = "banks" | "delegate";
 
 interface Overrides {
+  /** Fields of every validator's configuration, and of genesis. */
+  readonly validator?: object;
+  readonly genesis?: object;
+  /** Runs before the validators have to be ready. */
+  readonly onFounded?: (swarm: Founded) => Promise<void>;
   /** Additional environment variables of every process. */
   readonly env?: Readonly<Record<string, string>>;
   /** Local and rolling consensus parameters of every validator. */
   readonly parameters?: object;
+  /** Fields of the accounts in genesis, by BIC. */
+  readonly accounts?: Readonly<Record<string, object>>;
+  /** Returns the URLs of a bank's webhook at the gateway with this index. */
+  readonly webhook?: (bic: string, gateway: number) => object | undefined;
+  /** Returns a bank's screening hook at the gateway with this index. */
+  readonly screening?: Overrides["webhook"];
+  /** Returns the configuration of the gateway with this index, given the default one. */
+  readonly gateway?: (config: { readonly institutions: readonly { bic: string }[] }, index: number) => object;
+  /** Issues all certificates. Default: a new one. */
+  readonly authority?: Authority;
 }
 
 /** Resolves when payments can be sent; when it rejects, it has ended every process. */
@@ -97,10 +126,10 @@ async function launchProcesses(
   directory: string,
   portBase: number,
   signing: readonly Signing[],
-  { env, parameters }: Overrides,
+  { env, parameters, accounts: settings, webhook, screening, authority: given, ...more }: Overrides,
 ): Promise<Omit<Swarm, "close">> {
   await bundleInto(directory, ["validator", "gateway"]);
-  const authority = await makeAuthority();
+  const authority = given ?? (await makeAuthority());
   const validators = seats.map((_, i) => ({
     p2p: portBase + 3 * i,
     rpc: portBase + 3 * i + 1,
@@ -120,7 +149,12 @@ async function launchProcesses(
     () => `the validators do not answer: ${directory}`,
     Promise.all(admins.map((admin) => retryUntilSuccess(() => admin.getIdentity({})))),
   );
-  const accounts = Object.values(banks).map((institution) => ({ institution, currency: "EUR", openingBalance }));
+  const accounts = Object.values(banks).map((institution) => ({
+    institution,
+    currency: "EUR",
+    openingBalance,
+    ...settings?.[institution],
+  }));
   const genesis = {
     chainName: "attacks",
     time: Date.now(),
@@ -142,11 +176,17 @@ async function launchProcesses(
       delegate: {
         key: hex(seedSigner(seedOf("delegate")).publicKey),
         limits: [{ currency: "EUR", perPaymentLimit: 100_000 }],
+        decides: true,
       },
     })),
     accounts,
+    ...more.genesis,
   };
   await Promise.all(admins.map((admin) => admin.provideGenesis({ genesis: Buffer.from(canonicalJson(genesis)) })));
+
+  const urls = validators.map(({ rpc }) => `https://127.0.0.1:${rpc}`);
+  const founded = { genesis: canonicalJson(genesisSchema.parse(genesis)), urls, tls };
+  await more.onFounded?.(founded);
 
   const gateways = gatewayPorts.map(gatewayOf);
   await Promise.all([...validators.map(waitUntilReady), ...gateways.map(({ start }) => start())]);
@@ -155,6 +195,8 @@ async function launchProcesses(
     [...Object.values(banks), "stranger"].map((name) => issueCertificate(authority, `CN=${name}`)),
   );
   return {
+    ...founded,
+    admins,
     target: {
       validators,
       gateway: gatewayPorts[0]!,
@@ -162,6 +204,14 @@ async function launchProcesses(
       certificates: { payer: payer!, payee: payee!, attacker: attacker!, stranger: stranger! },
     },
     gateways,
+    leader: async () => seats.indexOf((await admins[0]!.getStatus({})).leader),
+    async killValidator(i) {
+      await stopProcess(processes[i]!, "SIGKILL");
+      return () => {
+        processes[i] = spawnProgram(directory, "validator", seats[i]!, validatorConfig(seats[i]!, i), env);
+        return waitUntilReady(validators[i]!);
+      };
+    },
     validators: validators.map(({ rpc }) => createClient(SettlementService, transportTo(rpc))),
   };
 
@@ -190,7 +240,8 @@ async function launchProcesses(
         await this.start();
       },
       start() {
-        process = spawnProgram(directory, "gateway", name, gatewayConfig(name, ports, signing[i]!), env);
+        const config = gatewayConfig(name, ports, i);
+        process = spawnProgram(directory, "gateway", name, more.gateway?.(config, i) ?? config, env);
         processes.push(process);
         return waitUntilReady(ports);
       },
@@ -202,6 +253,7 @@ async function launchProcesses(
     const { rpc, metrics } = validators[i]!;
     const { ca: clientCa, ...serverTls } = tls;
     return {
+      ...more.validator,
       seat,
       parameters,
       dataDir: join(directory, seat),
@@ -210,19 +262,21 @@ async function launchProcesses(
       rpc: {
         host: "127.0.0.1",
         port: rpc,
-        tls: { ...serverTls, clientCa, operators: ["CN=swarm"], gateways: ["CN=swarm"] },
+        tls: { ...serverTls, clientCa, operators: ["CN=swarm"], gateways: ["CN=swarm"], archivers: ["CN=swarm"] },
       },
       metrics: { host: "127.0.0.1", port: metrics },
     };
   }
 
-  function gatewayConfig(name: string, { clients, grpc, metrics }: Target["gateway"], signs: Signing): object {
+  function gatewayConfig(name: string, { clients, grpc, metrics }: Target["gateway"], index: number) {
     const delegateKeyFile = join(directory, "delegate.hex");
     writeFileSync(delegateKeyFile, hex(seedOf("delegate")));
     const institutions = Object.values(banks).map((bic) => {
       const keyFile = join(directory, `${bic}.hex`);
       writeFileSync(keyFile, hex(seedOf(bic)));
-      return { bic, keyFile };
+      const [urls, secretFile] = [webhook?.(bic, index), join(directory, `${bic}.webhook`)];
+      writeFileSync(secretFile, `whsec_${seedOf(secretFile).toString("base64")}`);
+      return { bic, keyFile, webhook: urls && { ...urls, secretFile }, screening: screening?.(bic, index) };
     });
     return {
       listen: { port: clients, grpcPort: grpc, tls },
@@ -230,7 +284,7 @@ async function launchProcesses(
       validators: seats.map((seat, i) => ({ seat, url: `https://127.0.0.1:${validators[i]!.rpc}` })),
       validatorTls: tls,
       institutions,
-      ...(signs === "delegate" && { delegateKeyFile }),
+      ...(signing[index] === "delegate" && { delegateKeyFile }),
       dataDir: join(directory, name),
     };
   }
@@ -249,11 +303,18 @@ function writeTls(directory: string, authority: Authority, own: Issued) {
   return files;
 }
 
-function spawnProgram(directory: string, program: string, name: string, config: object, env = {}): ChildProcess {
+export function spawnProgram(
+  directory: string,
+  program: string,
+  name: string,
+  config: object,
+  env = {},
+  args: readonly string[] = [],
+): ChildProcess {
   const file = join(directory, `${name}.json`);
   writeFileSync(file, JSON.stringify(config));
   const log = openSync(join(directory, `${name}.log`), "a");
-  return spawn(process.execPath, [join(directory, `${program}.mjs`), "--config", file], {
+  return spawn(process.execPath, [join(directory, `${program}.mjs`), ...args, "--config", file], {
     stdio: ["ignore", log, log],
     env: { ...process.env, ...env },
   });

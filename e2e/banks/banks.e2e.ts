@@ -218,7 +218,16 @@ describe("the same sites", () => {
     const secrets = await Promise.all(sites.map(secretsOf));
     await close();
     for (const [at, own] of secrets.entries()) {
-      for (const kind of ["ca.key", "tls.key", "bls.key", "peer.key", "owner.hex", `${banks[at]!.bic}.hex`, "/key"])
+      for (const kind of [
+        "ca.key",
+        "tls.key",
+        "bls.key",
+        "peer.key",
+        "seal.key",
+        "owner.hex",
+        `${banks[at]!.bic}.hex`,
+        "/key",
+      ])
         expect(
           [...findSecrets(sites[at]!.directory, new Map([...own].filter(([name]) => name.endsWith(kind))))],
           kind,

@@ -29,7 +29,7 @@ async function quickstart(): Promise<void> {
   const devnet = await startDevnetProcess(join(directory, ".swarm"), portBase, directory);
   let code: number | null = null;
   try {
-    await devnet.waitForLine(/delivered as pacs\.008/);
+    await devnet.waitForLine(/the sample banks have stopped/);
     await runDocCommands("../README.md#settle-a-payment-in-five-minutes", { directory, env });
     await runShell(quickstartCommands);
   } finally {

@@ -11,6 +11,7 @@ npm run coverage -- lib/async --coverage.include='lib/async/*.ts'
 grep -q '^LH:[1-9]' .cache/coverage/lcov.info`,
   simulate: `
 npm run simulate -- --seeds 1 --from 5000 --workers 1 --strategy twins --strategy equivocating-leader --members 7
+npm run simulate -- --large --seed 4
 npm run simulate -- --minutes 0.01
 npm run simulate -- --seed 42 --everything`,
   explore: "npm run explore -- --scenario repair --max-states 500 --walks 1",
@@ -31,6 +32,8 @@ ls out.json .bench/profiles/*.cpuprofile`,
 export const quickstartCommands = `
 npx swarm --version
 npx swarm check --today manifests/samples/pacs.008.001.02.xml
+npx swarm submit --today manifests/samples/camt.056.xml
+npx swarm submit --today manifests/samples/pacs.004.xml
 npx swarm status quickstart | grep "tolerates 1 of 4 validators"
 npx swarm scale quickstart --replicas 7 --wait
 npx swarm explain quickstart
@@ -65,17 +68,29 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.test.ts",
   "npx node e2e/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",
   "npx node validator/main.ts --config": "every devnet",
+  "swarm calendar": "e2e/schemes/statements.e2e.ts",
+  "swarm sql": "e2e/exports/postgres.e2e.ts",
+  "swarm statement": "e2e/schemes/statements.e2e.ts",
   "swarm audit --auditor --genesis": "cli/audit/sign-and-verify-day.slow.test.ts",
   "swarm audit --keys --genesis --anchor -o": "cli/audit/sign-and-verify-day.slow.test.ts",
   "swarm audit --html": "cli/audit/verify-trail-anchors.slow.test.ts",
   "swarm audit --zone": "cli/audit/verify-trail-anchors.slow.test.ts",
   "swarm anchor --genesis --fingerprint --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
   "swarm anchor --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
+  "swarm anchor --sealed --genesis --validator": "e2e/post-quantum/seals.e2e.ts",
+  "swarm refresh-proof --sealed": "e2e/post-quantum/seals.e2e.ts",
+  "swarm verify-proof --sealed": "e2e/post-quantum/seals.e2e.ts",
   "swarm archive": "e2e/age/age.e2e.ts",
   "swarm card": "e2e/sites/sites.e2e.ts",
   "swarm card -f --sign": "cli/sites/sites.slow.test.ts",
   "swarm found --context --sign": "cli/sites/sites.slow.test.ts",
+  "swarm holds": "e2e/exports/screening-desk.e2e.ts",
   "swarm invite": "e2e/sites/sites.e2e.ts",
+  "swarm keygen": "e2e/post-quantum/second-keys.e2e.ts",
+  "swarm netting": "e2e/netting/commands.e2e.ts",
+  "swarm netting --genesis": "e2e/netting/commands.e2e.ts",
+  "swarm netting --as --sign": "e2e/netting/commands.e2e.ts",
+  "swarm netting --currency --agent --agent-key --auditor-key --member --verifying-key": "e2e/netting/commands.e2e.ts",
   "swarm pause": "cli/swarms/rollout.test.ts",
   "swarm promote": "cli/swarms/rollout.test.ts",
   "swarm propose --account": "e2e/sites/sites.e2e.ts",

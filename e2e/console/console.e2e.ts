@@ -1,9 +1,14 @@
 /** `npm run e2e:console`: the console page of a real swarm in a real browser. */
+import { randomUUID } from "node:crypto";
 import { mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import type { Browser, Page } from "playwright-core";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { creditor, debtor } from "../../devnet/view/send-instant-payments.ts";
+import { decideRequests } from "../../examples/bank/bank.ts";
+import { connect } from "../../examples/bank/gateway.ts";
+import { instantPayment } from "../../examples/bank/messages.ts";
 import { useCleanup, useLogDirectory } from "../vitest-helpers.ts";
 import { browserTimeoutMs, openBrowser } from "./browser.ts";
 import { type DevnetProcess, startDevnetProcess } from "./devnet-process.ts";
@@ -39,7 +44,7 @@ beforeAll(async () => {
   defer(() => browser.close());
   devnet = await startDevnetProcess(directory, portBase);
   defer(() => devnet.stop());
-  await devnet.waitForLine(/settled \d+ payments/);
+  await devnet.waitForLine(/the sample banks have stopped/);
 });
 
 describe("a rollout", () => {
@@ -52,12 +57,32 @@ describe("a rollout", () => {
   inspectRollout();
 });
 
+test("a swarm of 256 seats shows every seat, and details only of what is broken", async () => {
+  const names = Array.from({ length: 256 }, (_, n) => `quickstart-${regions[n >> 6]}-${n % 64}`);
+  const large = await startRolloutPage(devnet.url, (real) => ({
+    ...real,
+    seats: names.map((name, n) => ({
+      ...real.seats[0]!,
+      ...{ name, region: regions[n >> 6]!, leader: n === 0, state: n === 70 ? "down" : "voting" },
+      links: names.map((seat, to) => ({ seat, rttMs: 80, connected: to !== 70 && !(n === 200 && to === 30) })),
+    })),
+  }));
+  onTestFinished(() => large.close());
+  const { page, errors } = await openPage(browser, large.url);
+  const shown = [".seat", "#topology .node", ".seat dl:visible", "#topology line"];
+  expect(await Promise.all(shown.map((selector) => page.locator(selector).count()))).toEqual([256, 256, 1, 1]);
+  await page.screenshot({ path: join(output, "console-256-seats.png"), fullPage: true });
+  expect(errors).toEqual([]);
+  await page.close();
+});
+
 describe("a running swarm", () => {
   beforeAll(async () => {
     ({ page, errors } = await openPage(browser, devnet.url));
   });
 
   inspectTrails();
+  inspectPendingPayments();
   inspectPage();
   inspectAccessibility();
   inspectOutages();
@@ -155,6 +180,56 @@ function inspectTrails(): void {
       .waitFor();
     expect(await texts(page, "#trails th")).toEqual(regions.map((region) => `${region}-0`));
     expect(await texts(page, "#signed-day")).toEqual(["no day is signed by an auditor yet"]);
+  });
+}
+
+function inspectPendingPayments(): void {
+  const url = `http://127.0.0.1:${portBase}`;
+  const stepsOf = (text: string) => page.locator("#payments tr", { hasText: text }).locator(".status");
+  const euros = (bic: string) => page.locator("#accounts tr", { hasText: `${bic}EUR` }).locator("td");
+  const withoutScheme = (xml: string) => xml.replace(/<PmtTpInf>.*<\/PmtTpInf>/, "");
+
+  test.each([
+    ["accepted", "settled"],
+    ["refused", "AC04 refused by creditor"],
+    ["timed out", "AB05 timed out"],
+  ])("shows the timeline of the sample payment that was %s", async (outcome, last) => {
+    const [, uetr = ""] = await devnet.waitForLine(new RegExp(`(\\S{36}) .* EUR +${outcome} `));
+    await stepsOf(uetr).getByText(last).waitFor();
+    await page.locator("#proof-input").fill(uetr);
+    await page.keyboard.press("Enter");
+    await page.locator("#attempts").getByText(last).waitFor();
+    expect(await texts(page, "#attempts .status")).toEqual(["held", last]);
+  });
+
+  test("shows money as held until the creditor's bank accepts the payment", async () => {
+    const finished = new AbortController();
+    onTestFinished(() => finished.abort());
+    const connectAs = (bic: string) => connect({ url, bic, log: () => {}, signal: finished.signal });
+    const uetr = randomUUID();
+    // FedNow has the longest time limit.
+    const xml = withoutScheme(instantPayment(uetr, debtor, creditor, "4321.00"));
+    const outcome = connectAs(debtor.bic).send(xml.replace("</SttlmMtd>", "$&<ClrSys><Cd>FDN</Cd></ClrSys>"));
+    await Promise.all([euros(debtor.bic).nth(2).getByText("4,321.00").waitFor(), stepsOf(uetr).waitFor()]);
+    const cells = await euros(debtor.bic).allTextContents();
+    const [, balance = 0, , , available = 0] = cells.map((cell) => Number(cell.replace(/[,.]/g, "")));
+    expect([balance - available, cells[5]]).toEqual([432_100, expect.stringMatching(/^\d{4}-\d\d-\d\d$/)]);
+    decideRequests(connectAs(creditor.bic)).catch(() => {});
+    expect(await outcome).toMatchObject({ status: "ACSC" });
+    await stepsOf(uetr).getByText("settled").waitFor();
+    expect(await stepsOf(uetr).allTextContents()).toEqual(["held", "settled"]);
+    await euros(debtor.bic).nth(2).getByText("0.00", { exact: true }).waitFor();
+  });
+
+  test("shows a payment that waits for funds", async () => {
+    const pay = (uetr: string) => withoutScheme(instantPayment(uetr, creditor, debtor, "99000000.00"));
+    const signal = AbortSignal.timeout(browserTimeoutMs);
+    const { send } = connect({ url, bic: creditor.bic, log: () => {}, signal });
+    const uetr = randomUUID();
+    await send(pay(randomUUID()));
+    expect(await send(pay(uetr))).toMatchObject({ status: "PDNG" });
+    await stepsOf(uetr).getByText("queued").waitFor();
+    await euros(creditor.bic).nth(3).getByText("99,000,000.00").waitFor();
   });
 }
 

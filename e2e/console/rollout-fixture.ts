@@ -32,11 +32,14 @@ export function rolloutStatus(stage: string, moved: number, fields: object = {})
   };
 }
 
-/** `consoleUrl` is the address of a real swarm's console. */
-export async function startRolloutPage(consoleUrl: string): Promise<RolloutPage> {
+/** `consoleUrl` is the address of a real swarm's console. `change` edits its snapshot. */
+export async function startRolloutPage(
+  consoleUrl: string,
+  change = (real: ConsoleSnapshot) => real,
+): Promise<RolloutPage> {
   const manifest = parseValidatorSwarm(readFileSync(quickstart, "utf8"));
   if (manifest.kind === "invalid") throw new Error("the quickstart is not valid");
-  const snapshot = await fetchSnapshot(consoleUrl);
+  const snapshot = change(await fetchSnapshot(consoleUrl));
   const listeners = new Set<(event: ConsoleEvent) => void>();
   let rollout: ConsoleRollout | null = null;
   const source = {
@@ -47,6 +50,8 @@ export async function startRolloutPage(consoleUrl: string): Promise<RolloutPage>
     },
     proof: async () => ({ kind: "none", reason: "It is not asked for." }) as const,
     proofBytes: async () => undefined,
+    desks: async () => [],
+    decide: async () => "",
   };
   const server = await startConsole(source, 0);
   return {

@@ -109,7 +109,7 @@ scenario("memory stays flat and below 400 MB, and each payment is delivered and 
     Math.round(
       Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${child.pid}/status`, "utf8"))?.[1]) * 1.024e-3,
     );
-  const readers = [follow(receiver, "feed", debtorName), follow(sender, "reports", "<GrpSts>ACSC")];
+  const readers = [follow(receiver, "feed", debtorName), follow(sender, "reports", "<TxSts>ACSC")];
   const resident: number[] = [];
   for (let sent = 0; sent < total; sent += round.payments) {
     await Promise.race([payRound(), ...readers]);

@@ -47,7 +47,15 @@ export function defineImageScenarios(): void {
   });
   scenario("every program runs from its files alone, read-only and unprivileged", async () => {
     if (!unpacked) throw new Error("there is no image");
-    const expectedOutput = { operator: "--image", validator: "--config", checkpoint: "verify", gateway: "--config" };
+    const expectedOutput = {
+      operator: "--image",
+      validator: "--config",
+      checkpoint: "verify",
+      gateway: "--config",
+      exporter: "--config",
+      netting: "--config",
+      chaincode: "--genesis",
+    };
     for (const [program, word] of Object.entries(expectedOutput)) {
       // The gateway has no `--help`: without arguments it names what it needs.
       const args = program === "gateway" ? [] : ["--help"];

@@ -271,6 +271,51 @@ tests:
         eval_time: 10m
         exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "5% of its capacity is free. A gateway with a full volume takes no payments.", runbook_url: /d/swarm-runbooks#gatewayvolumefillingup } }]
 
+  - name: screening fails, finds a participant, and a hold grows old
+    interval: 30s
+    input_series:
+      - { series: 'gateway_screened_payments_total{swarm="b/q",bic="B",result="outage"}', values: 0x9 1+1x100 }
+      - { series: 'gateway_review_deadline_timestamp_seconds{swarm="b/q",bic="B"}', values: 600000x49 200000x60 }
+      - { series: 'gateway_screening_directory_hits{swarm="b/q",bic="B"}', values: 0x49 1x60 }
+      - { series: 'gateway_screening_directory_timestamp_seconds{swarm="b/q",bic="B"}', values: 1x49 0x60 }
+    alert_rule_test:
+      - { alertname: ScreeningUnavailable, eval_time: 9m }
+      - alertname: ScreeningUnavailable
+        eval_time: 45m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: critical }, exp_annotations: { summary: The screening service of B at b/q gives no verdicts, description: "Its payments are refused or held.", runbook_url: /d/swarm-runbooks#screeningunavailable } }]
+      - { alertname: HeldPaymentExpiring, eval_time: 20m }
+      - alertname: HeldPaymentExpiring
+        eval_time: 45m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: A payment that waits for the desk of B at b/q expires within three days, description: "Without a decision it is rejected.", runbook_url: /d/swarm-runbooks#heldpaymentexpiring } }]
+      - { alertname: ParticipantScreeningHit, eval_time: 20m }
+      - alertname: ParticipantScreeningHit
+        eval_time: 45m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: critical }, exp_annotations: { summary: The screening service of B at b/q does not clear a participant, description: "Nothing is suspended automatically.", runbook_url: /d/swarm-runbooks#participantscreeninghit } }]
+      - { alertname: ParticipantScreeningOverdue, eval_time: 20m }
+      - alertname: ParticipantScreeningOverdue
+        eval_time: 45m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: The service of B at b/q has not screened the participants, description: "No run has succeeded for six hours, or since the gateways started.", runbook_url: /d/swarm-runbooks#participantscreeningoverdue } }]
+
+  - name: a netting writer is not ready, waits, and fills its store
+    interval: 30s
+    input_series:
+      - { series: 'gateway_netting_writer_ready{swarm="b/q",bic="B"}', values: 1x9 0x30 }
+      - { series: 'gateway_netting_wait_seconds{swarm="b/q",bic="B",group="g",awaited="cycle"}', values: 0x9 700x30 }
+      - { series: 'gateway_netting_store_used_ratio{swarm="b/q",bic="B"}', values: 0.1x9 0.5x30 }
+    alert_rule_test:
+      - { alertname: NettingWriterNotReady, eval_time: 6m }
+      - alertname: NettingWriterNotReady
+        eval_time: 11m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: critical }, exp_annotations: { summary: The netting writer of B at b/q is not ready, description: "The bank's netted and ordinary pacs.008 get 503.", runbook_url: /d/swarm-runbooks#nettingwriternotready } }]
+      - { alertname: NettedPaymentsWaiting, eval_time: 6m }
+      - alertname: NettedPaymentsWaiting
+        eval_time: 11m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, group: g, awaited: cycle, severity: warning }, exp_annotations: { summary: Netted payments of B at b/q wait for a cycle, description: "The agent of g does not settle or serve them.", runbook_url: /d/swarm-runbooks#nettedpaymentswaiting } }]
+      - { alertname: NettingStoreFillingUp, eval_time: 6m }
+      - alertname: NettingStoreFillingUp
+        eval_time: 11m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: B, severity: warning }, exp_annotations: { summary: The netting store of B at b/q fills up, description: "Above 60 %, the writer takes no netted payments.", runbook_url: /d/swarm-runbooks#nettingstorefillingup } }]
+
   - name: a gateway cannot record files, and webhooks stall
     interval: 30s
     input_series:
@@ -291,6 +336,34 @@ tests:
       - alertname: WebhookSenderMissing
         eval_time: 11m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: No gateway of b/q sends webhooks, description: "The gateways cannot use their Lease.", runbook_url: /d/swarm-runbooks#webhooksendermissing } }]
+
+  - name: a calendar that ends, and payloads that stay missing
+    interval: 1m
+    input_series:
+      - { series: 'ledger_calendar_end_timestamp_seconds{swarm="b/q",seat="ann",currency="EUR"}', values: 2500000x70 }
+      - { series: 'ledger_calendar_end_timestamp_seconds{swarm="b/q",seat="ann",currency="USD"}', values: 2700000x70 }
+      - { series: 'storage_missing_payloads{swarm="b/q",seat="ann"}', values: 2x70 }
+    alert_rule_test:
+      - { alertname: CalendarEnding, eval_time: 59m }
+      - alertname: CalendarEnding
+        eval_time: 61m
+        exp_alerts: [{ exp_labels: { swarm: b/q, currency: EUR, severity: warning }, exp_annotations: { summary: The EUR calendar of b/q ends within 30 days, description: "After that, every day is a business day and closes at midnight UTC.", runbook_url: /d/swarm-runbooks#calendarending } }]
+      - { alertname: PendingPayloadsMissing, eval_time: 29m }
+      - alertname: PendingPayloadsMissing
+        eval_time: 31m
+        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: ann of b/q lacks payloads of pending payments, description: "It may be unable to deliver these payments when they settle.", runbook_url: /d/swarm-runbooks#pendingpayloadsmissing } }]
+
+  - name: one bank stops deciding instant payments, and another misses a few
+    interval: 30s
+    input_series:
+      - { series: 'gateway_holds_total{swarm="b/q",bic="QSWADEFFXXX",result="timed-out"}', values: 0x9 0+30x30 }
+      - { series: 'gateway_holds_total{swarm="b/q",bic="QSWDSESSXXX",result="timed-out"}', values: 0+1x40 }
+      - { series: 'gateway_holds_total{swarm="b/q",bic="QSWDSESSXXX",result="settled"}', values: 0+100x40 }
+    alert_rule_test:
+      - { alertname: InstantPaymentsTimingOut, eval_time: 9m }
+      - alertname: InstantPaymentsTimingOut
+        eval_time: 12m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, severity: critical }, exp_annotations: { summary: Instant payments to QSWADEFFXXX at b/q time out, description: "More than 5 % get no decision by their deadline, and are rejected with AB05.", runbook_url: /d/swarm-runbooks#instantpaymentstimingout } }]
 
   - name: payments or keys near the declared capacity, and a spec that is too small for it
     interval: 1m
@@ -424,3 +497,37 @@ tests:
       - alertname: ProposalExpiring
         eval_time: 27m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: A proposal on the chain of b/q expires within a day, description: "It lacks approvals. `swarm proposals` shows it.", runbook_url: /d/swarm-runbooks#proposalexpiring } }]
+
+  - name: an export stops and then loses its pod, beside one that is current
+    interval: 1m
+    input_series:
+      - { series: 'operator_export_state{swarm="b/q",export="books",state="Stopped"}', values: 1x5 stale }
+      - { series: 'operator_export_state{swarm="b/q",export="books",state="Unknown"}', values: _x6 1x10 }
+      - { series: 'operator_export_state{swarm="b/q",export="events",state="Current"}', values: 1x20 }
+    alert_rule_test:
+      - { alertname: ExportNotCurrent, eval_time: 9m }
+      - alertname: ExportNotCurrent
+        eval_time: 11m
+        exp_alerts: [{ exp_labels: { swarm: b/q, export: books, severity: warning }, exp_annotations: { summary: "Export books of b/q is stopped, behind or does not answer", description: "Its sink may lack recent bookings. The swarm's status.exports says why.", runbook_url: /d/swarm-runbooks#exportnotcurrent } }]
+
+  - name: one netting agent has no pod, and another waits for a silent member on a filling volume
+    interval: 1m
+    input_series:
+      - { series: 'operator_netting_agent{swarm="b/q",group="retail"}', values: 1x20 }
+      - { series: 'operator_netting_agent{swarm="b/q",group="cards"}', values: 1x20 }
+      - { series: 'swarm_netting_following{swarm="b/q",group="cards"}', values: 1x20 }
+      - { series: 'swarm_netting_overdue_seconds{swarm="b/q",group="cards"}', values: 0+60x20 }
+      - { series: 'swarm_netting_member_silent{swarm="b/q",group="cards",bic="A"}', values: 1x20 }
+      - { series: 'swarm_netting_free_bytes{swarm="b/q",group="cards"}', values: 1000x20 }
+    alert_rule_test:
+      - { alertname: NettingAgentDown, eval_time: 4m }
+      - alertname: NettingAgentDown
+        eval_time: 6m
+        exp_alerts: [{ exp_labels: { swarm: b/q, group: retail, severity: critical }, exp_annotations: { summary: The agent of netting group retail of b/q is down or cannot follow its group, description: No netted payment settles. Other payments and prefunding are safe., runbook_url: /d/swarm-runbooks#nettingagentdown } }]
+      - { alertname: NettingCycleOverdue, eval_time: 9m }
+      - alertname: NettingCycleOverdue
+        eval_time: 12m
+        exp_alerts: [{ exp_labels: { swarm: b/q, group: cards, severity: critical }, exp_annotations: { summary: Accepted payments of netting group cards of b/q do not settle, description: "A member does not sign, or the prover fails or is too slow.", runbook_url: /d/swarm-runbooks#nettingcycleoverdue } }]
+      - alertname: NettingAgentAtRisk
+        eval_time: 16m
+        exp_alerts: [{ exp_labels: { swarm: b/q, group: cards, severity: warning }, exp_annotations: { summary: Netting group cards of b/q may soon stop settling, description: "A member is silent, or the agent lacks its proving key or disk space.", runbook_url: /d/swarm-runbooks#nettingagentatrisk } }]

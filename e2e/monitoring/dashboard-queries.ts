@@ -9,7 +9,7 @@ const timeoutMs = 60_000;
 const scrapeIntervalMs = 1_000;
 /** Replaces the variables as Grafana does. */
 const interpolateVariables = (expr: string) =>
-  expr.replaceAll("$swarm", "default/quickstart").replaceAll("$__rate_interval", "10s");
+  expr.replaceAll("$swarm", "default/quickstart").replaceAll("$seat", ".*").replaceAll("$__rate_interval", "10s");
 
 /**
  * Waits until each panel with this `during` has had data; undefined selects the panels that always have some. Audits are

@@ -13,9 +13,9 @@ import { startLoad } from "../../devnet/load/load-generator.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
+import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
 import { createBlobReader, createPack, uniqueKey } from "../../validator/archive/blobs.ts";
-import { timelessClock } from "../../validator/archive/config.ts";
 import { commitHead, loadHead } from "../../validator/archive/head.ts";
 import { extendIndex } from "../../validator/archive/key-index.ts";
 import {

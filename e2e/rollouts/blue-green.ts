@@ -1,6 +1,7 @@
 /** Rolls a new release out to seven seats under load with a green fleet, and rolls it back on request. */
 
 import assert from "node:assert/strict";
+import { vi } from "vitest";
 import { findDoubleVotes } from "../../chaos/runner/vote-log.ts";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
@@ -8,6 +9,9 @@ import { startLoad } from "../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
+import { trustGenesis } from "../../operator/settlement-proof-verification.ts";
+import { verifySeals } from "../../protocol/seals/seal.ts";
+import { decodeSealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import {
   findCondition,
   inStage,
@@ -20,6 +24,7 @@ import {
   waitForStatus,
 } from "./harness.ts";
 import { buildReleaseImage, nextRelease } from "./release-builds.ts";
+import { genesisOf } from "./restore-from-checkpoint.ts";
 
 /** Few large files: on two cores 14 validators spend their time on messages, not on payments. */
 const loadIntervalMs = 800;
@@ -47,6 +52,7 @@ async function run(workspace: Workspace): Promise<string> {
     assert(updatedSeats === seats, `${updatedSeats} of ${seats} seats have moved`);
     const forward = gaps.commit();
     const forwardEpochs = epochs();
+    await assertSealedFromGenesis(devnet);
     await sendRolloutOrder(devnet, "rollback", revision);
     const back = await waitForStatus(devnet, "every seat is blue's again", isRolledBack, rolloutTimeoutMs);
     const commit = gaps.commit();
@@ -54,6 +60,7 @@ async function run(workspace: Workspace): Promise<string> {
     await load.stop();
     const rate = (load.acknowledged.size * paymentsPerMessage) / ((scaledNow() - began) / 1_000);
     await assertAllSettled(devnet, load);
+    await assertSealedFromGenesis(devnet);
     const conflicts = findDoubleVotes(readValidatorLogs(workspace));
     const changes = epochs() - forwardEpochs;
     const summary = [
@@ -71,6 +78,23 @@ async function run(workspace: Workspace): Promise<string> {
   } finally {
     await devnet.close();
   }
+}
+
+/** Waits until as many validators as there are seats have seals from genesis to the present epoch. */
+async function assertSealedFromGenesis(devnet: Devnet): Promise<void> {
+  const trusted = trustGenesis(Buffer.from(await genesisOf(devnet.cluster)).toString("utf8"));
+  assert(trusted.kind === "trusted");
+  const epoch = devnet.status()?.epoch ?? 0;
+  const check = async () => {
+    const responses = await Promise.allSettled(devnet.view.links.map(({ settlement }) => settlement.getSeal({})));
+    const { length } = responses.filter((response) => {
+      const root = response.status === "fulfilled" ? decodeSealedRoot(response.value.sealedRoot) : undefined;
+      const reached = verifySeals(trusted.genesis.anchor, root?.seals ?? []);
+      return reached.kind === "trusted" && reached.set.epoch >= epoch;
+    });
+    assert(length >= seats, `only ${length} validators have seals from genesis to epoch ${epoch}`);
+  };
+  await vi.waitFor(check, { timeout: 150_000, interval: 1_000 });
 }
 
 const isRolledBack = (status: ValidatorSwarmStatus) =>

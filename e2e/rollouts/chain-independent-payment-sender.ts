@@ -55,7 +55,6 @@ export async function openPayer(devnet: Devnet, seed: string): Promise<Payer> {
         creditor: creditors[(n + i) % creditors.length]?.index ?? 0,
         amount: 1,
         currency: eur,
-        purpose: 0,
         valueDate: dateAt(Date.now()),
         commitment: new Uint8Array(24),
       });

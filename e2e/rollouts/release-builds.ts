@@ -29,7 +29,7 @@ export interface BuiltRelease {
   readonly durationMs: number;
 }
 
-const ledger = "protocol/ledger/transfers.ts";
+const ledger = "protocol/ledger/payment-rules.ts";
 const execution = "validator/driver/execution/execution.ts";
 const nextEpoch = "validator/driver/epoch-transition.ts";
 const status = "validator/driver/queries/validator-status.ts";
@@ -86,8 +86,8 @@ export const laterRelease: Release = {
     },
     {
       file: "validator/storage/volume-format.ts",
-      search: "reads: 2,",
-      replace: "reads: 3,",
+      search: "reads: 3,",
+      replace: "reads: 4,",
     },
   ],
 };

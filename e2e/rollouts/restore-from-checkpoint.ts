@@ -356,7 +356,7 @@ async function waitForVerifiedCheckpoint(devnet: Devnet): Promise<SwarmCheckpoin
   throw new Error(`not verified after ${verifyTimeoutMs} ms: ${JSON.stringify(last)}`);
 }
 
-async function genesisOf(cluster: EmbeddedCluster): Promise<Uint8Array> {
+export async function genesisOf(cluster: EmbeddedCluster): Promise<Uint8Array> {
   const path = pathOf(configMaps, cluster.namespace, genesisName(swarm));
   const answer = await cluster.api("e2e").request({ method: "GET", path, signal, deadlineMs });
   if (answer.kind === "failed") throw new Error(answer.failure.message);

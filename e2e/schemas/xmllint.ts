@@ -8,10 +8,14 @@ import { findRuleViolations } from "./iso20022-cross-element-rules.ts";
 import { loadSchema } from "./official-schemas.ts";
 
 /** Returns each document's first schema error; undefined for a valid one. */
-export function validateWithXmllint(message: string, documents: readonly string[]): readonly (string | undefined)[] {
+export function validateWithXmllint(
+  message: string,
+  documents: readonly string[],
+  schema = loadSchema(message),
+): readonly (string | undefined)[] {
   const folder = mkdtempSync(join(tmpdir(), "schemas-"));
   try {
-    writeFileSync(join(folder, "schema.xsd"), loadSchema(message));
+    writeFileSync(join(folder, "schema.xsd"), schema);
     const names = documents.map((_, at) => `${at}.xml`);
     for (const [at, document] of documents.entries()) writeFileSync(join(folder, names[at]!), document);
     const options = { cwd: folder, encoding: "utf8", maxBuffer: 1 << 30 } as const;

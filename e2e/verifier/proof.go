@@ -22,13 +22,16 @@ type payment struct {
 func readReceipt(r *reader) (paid payment, record, blockLeaf []byte) {
 	require(string(r.take(4)) == "VSP1" && r.uint(2) == 1, "not a proof of version 1")
 	kind := r.uint(2)
-	require(kind == 1 || kind == 2, "unknown kind of message")
+	require(kind >= 1 && kind <= 3, "unknown kind of message")
 	record = r.take(80)
 	leaf := hash(hash(record[:64]), record[64:], zeros(16))
 	if kind == 2 {
 		rest := r.take(48)
 		same(rest[36:40], zeros(4), "a reserved field is not zero")
 		leaf = hash(hash(record[:64]), hash(record[64:], rest))
+	}
+	if kind == 3 {
+		leaf = hash(record, r.take(112))
 	}
 	institution, zone := r.take(4), r.take(2)
 	require(r.uint(2) == 0, "a reserved field is not zero")
@@ -40,14 +43,14 @@ func readReceipt(r *reader) (paid payment, record, blockLeaf []byte) {
 	recordsRoot := mixedRoot(leaf, i, payments, r.path())
 	same(recordsRoot, r.take(32), "the record is not in the message")
 	messageHash, codes := r.take(32), r.take(32)
-	require(codes[i%32] == 0, "the payment was rejected")
+	require(codes[i%32] == 0, "the receipt is not that of a settled payment")
 	codesRoot := mixedRoot(codes, i/32, (payments+31)/32, r.path())
 	place := hash(codesRoot, institution, le(kind, 2), zone, le(first, 4), le(ofBlock, 4), le(height, 8), le(blockTime, 8))
 	receiptsRoot := mixedRoot(hash(hash(recordsRoot, messageHash), place), number, leaves, r.path())
 	same(receiptsRoot, r.take(32), "the message is not in the block")
 
 	paid = payment{UETR: hex.EncodeToString(record[:16]), Height: height, Time: blockTime}
-	paid.Amount, paid.Currency = uintAt(record, 24, 8), uintAt(record, 32, 2)
+	paid.Amount, paid.Currency = uintAt(record, 24, 7), uintAt(record, 32, 2)
 	return paid, record, hash(receiptsRoot, r.take(32))
 }
 
@@ -71,7 +74,7 @@ func readOwners(r *reader, record []byte) (debtor, creditor string, component []
 	accounts := r.uint(4)
 	owner := func(offset uint64) (string, []byte) {
 		bic := r.take(11)
-		return string(bic), mixedRoot(append(bic, zeros(21)...), uintAt(record, offset, 4), accounts, r.path())
+		return string(bic), mixedRoot(append(bic, zeros(21)...), uintAt(record, offset, 4)&0xfffff, accounts, r.path())
 	}
 	debtor, root := owner(16)
 	creditor, again := owner(20)

@@ -83,7 +83,7 @@ func readHandover(r *reader) (h handover) {
 	document, path := r.sized(4), r.take(96)
 	h.header = r.take(392)
 	require(string(h.header[:4]) == "VSH1" && uintAt(h.header, 4, 2) == 1, "not a header of version 1")
-	same(h.header[340:], zeros(52), "a reserved field is not zero")
+	same(h.header[344:], zeros(48), "a reserved field is not zero")
 	h.requireComponent(4, hash(document), path)
 	require(json.Unmarshal(document, &h.set) == nil && len(h.set.Possession) == len(h.set.Members), "malformed set")
 	seen := map[string]bool{}
@@ -135,8 +135,10 @@ func (h handover) requireFinal(trusted anchor) {
 	require(signed >= total-voters.faulty(), fmt.Sprintf("no quorum: %d of %d", signed, total))
 	for _, signer := range h.signersIn(h.set) {
 		if _, known := trusted.Set.find(signer); !known {
-			digest := hash([]byte(domain+"possession"), unhex(signer.BlsKey), unhex(signer.PeerKey))
-			require(signedBy([]member{signer}, digest, unhex(signer.ProofOfPossession)), "invalid proof of possession")
+			proof := unhex(signer.ProofOfPossession)
+			require(len(proof) >= 96, "invalid proof of possession")
+			digest := hash([]byte(domain+"possession"), unhex(signer.BlsKey), unhex(signer.PeerKey), proof[96:])
+			require(signedBy([]member{signer}, digest, proof[:96]), "invalid proof of possession")
 		}
 	}
 }

@@ -1,4 +1,5 @@
 /** `npm run e2e:verifier`: the Go verifier and the swarm's own must agree on proofs from the real ledger. */
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
@@ -17,6 +18,7 @@ import {
   verifyProof,
 } from "../../protocol/ledger/settlement-proof.ts";
 import { bundle, delegating, message, testGenesis } from "../../protocol/ledger/testing/chain.ts";
+import { createDecidedChain } from "../../protocol/ledger/testing/pending-samples.ts";
 import { createSignedChain, memberNamed, signerOf } from "../../protocol/ledger/testing/signed-chain.ts";
 import { encodeAnchor } from "../../protocol/ledger/trust-anchor.ts";
 import { parseHandoverSet, type TrustedSet, trustedSetOf } from "../../protocol/ledger/validator-set-handover.ts";
@@ -90,11 +92,8 @@ function startChain() {
 
   /** Replaces the members one by one, and returns a handover for each epoch. */
   const replaceMembers = (next = membersOf("next")): Handover[] =>
-    next.map((_, seat) => {
-      chain.execute(
-        [],
-        [{ kind: "set-members", members: [...next.slice(0, seat + 1), ...membersOf("seat").slice(seat + 1)] }],
-      );
+    next.map((member, seat) => {
+      chain.execute([], [{ kind: "set-members", members: [member], remove: [`seat-${seat}`] }]);
       expect(chain.ledger().epochConfig.members[seat]?.id).toBe(`next-${seat}`);
       return prove(0);
     });
@@ -113,6 +112,18 @@ test("accepts payments of a file and of a bundle, in an open and in a closed era
   }
   proofs.push(pay(message(chain, "later", [{ id: 3 }], { zone: 1 })));
   expect(verify(proofs)).toEqual(Array(19).fill("valid"));
+});
+
+test("accepts the resolution that settled a hold, and never the hold, a decision or a rejection", () => {
+  const { chain, settled, others } = createDecidedChain();
+  const forged = others.map((proof) => ({ ...proof, codes: new Uint8Array(32) }));
+  const files = [settled, ...others, ...forged].map((proof) => save(encodeProof(proof)));
+  const trust = ["-genesis", save(canonicalJson(chain.genesis)), "-now", String(chain.now())];
+  expect(runVerifier(program, [...trust, ...files])).toMatchObject([
+    { payment: { amount: "100", debtor: "QSWADEFFXXX", creditor: "QSWBUS33XXX", height: 2 } },
+    ...others.map(() => ({ refused: "the receipt is not that of a settled payment" })),
+    ...others.map(() => ({ refused: "the message is not in the block" })),
+  ]);
 });
 
 test("names a bank that was admitted later", () => {

@@ -126,7 +126,7 @@ scenario("no document blocks the gateway's event loop", () => {
 
 /** Writes the same number of documents for each version. */
 function generateDocuments(count: number): readonly TestDocument[] {
-  const messages = supportedMessages.filter((name) => name.startsWith("pacs."));
+  const messages = supportedMessages.filter((name) => name.startsWith("pacs.008."));
   const day = new Date().toISOString().slice(0, 10);
   return messages.flatMap((message, version) => {
     const random = createSeededRandom(version + 1);

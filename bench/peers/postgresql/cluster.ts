@@ -1,14 +1,13 @@
 /** A PostgreSQL primary and a synchronous standby on loopback, with the fastest settings that lose no commit. */
-import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
-import { randomUUID } from "node:crypto";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { chownSync, cpSync, globSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { openSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "pg";
 import type { Chain, StartOptions, System } from "../../system-under-test.ts";
 import { createWorkload, openingBalance } from "../workload.ts";
-import { findPrograms, obtainPostgres } from "./install.ts";
+import { canEnter, environmentOf, findPrograms, obtainPostgres, prepareServerFolder } from "./install.ts";
 
 /** Tables and indexes stay in memory, and no checkpoint falls into a run. */
 const settings = {
@@ -43,10 +42,6 @@ const variants = [
 ];
 type ClientOptions = (typeof variants)[number]["client"];
 
-/** PostgreSQL refuses to run as root, which therefore runs it as `nobody`. */
-const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
-const canEnter = (directory: string) => spawnSync("test", ["-x", directory], { ...user }).status === 0;
-const environmentOf = (root: string) => ({ LD_LIBRARY_PATH: globSync(`${root}/{usr/,}lib/*-linux-gnu*`).join(":") });
 const startMs = 60_000;
 
 /** Variants of the PostgreSQL ledger. Downloads the server first if necessary. */
@@ -66,14 +61,7 @@ export function preparePostgres(directory: string, progress: (line: string) => v
 }
 
 async function startCluster(installed: string, client: ClientOptions, options: StartOptions): Promise<Chain> {
-  const own = mkdtempSync(join(resolve(options.directory), "postgresql-"));
-  if (user) chownSync(own, user.uid, user.gid);
-  const root = canEnter(installed) ? installed : join(own, "root");
-  if (root !== installed) cpSync(installed, root, { recursive: true, verbatimSymlinks: true });
-  const password = randomUUID();
-  const programs = findPrograms(root);
-  const asUser = { ...user, cwd: own, env: { ...environmentOf(root), PGPASSWORD: password } };
-  const run = (name: string, args: string) => execFileSync(`${programs}/${name}`, args.split(" "), asUser);
+  const { own, password, programs, asUser, run } = prepareServerFolder(installed, options.directory);
   const signal = AbortSignal.any([options.signal, AbortSignal.timeout(startMs)]);
   const logFile = join(own, "log");
   const log = openSync(logFile, "a");
@@ -99,7 +87,6 @@ async function startCluster(installed: string, client: ClientOptions, options: S
   };
 
   try {
-    writeFileSync(join(own, "password"), password);
     run("initdb", "-D primary -U bench --pwfile password --auth scram-sha-256 --no-locale --no-sync");
     const primary = await startServer("primary", options.portBase);
     run("pg_basebackup", `-D standby -U bench -h 127.0.0.1 -p ${options.portBase} -R --checkpoint fast --no-sync`);

@@ -1,6 +1,8 @@
 /** Finds Debian's PostgreSQL server, or unpacks it into a directory without changing the system. */
-import { spawnSync } from "node:child_process";
-import { globSync, mkdirSync, renameSync, rmSync } from "node:fs";
+
+import { execFileSync, spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { chownSync, cpSync, globSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
 /** Returns the directory of the newest server's programs below a file system root. */
@@ -31,8 +33,29 @@ export function obtainPostgres(directory: string, progress: (line: string) => vo
   return root;
 }
 
+/** PostgreSQL refuses to run as root, so under root the server runs as the user `nobody`. */
+const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
+export const canEnter = (directory: string) => spawnSync("test", ["-x", directory], { ...user }).status === 0;
+export const environmentOf = (root: string) => ({
+  LD_LIBRARY_PATH: globSync(`${root}/{usr/,}lib/*-linux-gnu*`).join(":"),
+});
+
+/** Creates a folder of the server's user, with a new password in the file `password`. `run` runs a program there. */
+export function prepareServerFolder(installed: string, directory: string) {
+  const own = mkdtempSync(join(resolve(directory), "postgresql-"));
+  if (user) chownSync(own, user.uid, user.gid);
+  const root = canEnter(installed) ? installed : join(own, "root");
+  if (root !== installed) cpSync(installed, root, { recursive: true, verbatimSymlinks: true });
+  const password = randomUUID();
+  const programs = findPrograms(root);
+  const asUser = { ...user, cwd: own, env: { ...environmentOf(root), PGPASSWORD: password } };
+  const run = (name: string, args: string) => execFileSync(`${programs}/${name}`, args.split(" "), asUser);
+  writeFileSync(join(own, "password"), password);
+  return { own, password, programs, asUser, run };
+}
+
 function run(command: string, ...args: readonly string[]): void {
   const { error, status, stderr } = spawnSync(command, args, { encoding: "utf8" });
-  if (error) throw new Error(`--peer postgresql needs Debian or a derivative: ${error.message}`);
+  if (error) throw new Error(`Downloading PostgreSQL needs Debian or a derivative: ${error.message}`);
   if (status !== 0) throw new Error(`${command} ${args.join(" ")} failed:\n${stderr}`);
 }

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Devnet } from "../../../devnet/devnet.ts";
 import { createProcessRuntime } from "../../../devnet/process-runtime.ts";
+import { hybridSigner } from "../../../lib/keys/hybrid.ts";
 import { createGovernanceClient, type GovernanceClient } from "../../../operator/observe/governance-client.ts";
 import type { ReportTarget } from "../../../operator/observe/reports/connection.ts";
 import { createReportCollector, type ReportCollector } from "../../../operator/observe/reports/report-collector.ts";
@@ -55,7 +56,7 @@ export async function startReportedFleet(portBase: number): Promise<ReportedFlee
     for (const check of [...waiting]) check();
   };
   const reporters = createReportCollector({ site: "quickstart", onChange, statusEveryMs: 200, roundEveryMs: 400 });
-  const governor = createGovernanceClient("quickstart", seed, reporters);
+  const governor = createGovernanceClient("quickstart", hybridSigner(seed), reporters);
   const targets: ReportTarget[] = endpoints.seats.map(({ identity, rpc }) => {
     return { identity, podUid: `uid of ${identity}`, url: rpc };
   });

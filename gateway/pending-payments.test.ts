@@ -193,16 +193,17 @@ test("the payment of a forgotten request is no longer known, rather than not fou
     expect((await it.post(writeStatusRequest(original), { "x-institution": payee })).status).toBe(410);
 });
 
+/** At any hour, the date at UTC+14 is open for settlement, and its 11:00 UTC is at least an hour away. */
 const timed = (name: string, time: string, index: number) => ({
   uetr: uetrAt(index),
-  date: utcDayOf(Date.now() + 86_400_000),
+  date: utcDayOf(Date.now() + 14 * 3_600_000),
   before: `<SttlmTmReq><${name}>${time}</${name}></SttlmTmReq>`,
 });
 const writeTimed = (...payments: ReturnType<typeof timed>[]) =>
   writeFile({ payments }).replace(/(<ChrgBr>\w+<\/ChrgBr>)\s*(<SttlmTmReq>.*?<\/SttlmTmReq>)/g, "$2$1");
 
 test("a report on some of a file's payments has no group status, at any gateway", async () => {
-  await it.post(writeTimed(timed("RjctTm", "10:00:00Z", 1), timed("RjctTm", "11:00:00Z", 2)));
+  await it.post(writeTimed(timed("RjctTm", "11:00:00Z", 1), timed("RjctTm", "12:00:00Z", 2)));
   await it.settle((_, message) => (message === 0 ? receiptCode("insufficient-funds") : HELD));
   await resolve(0);
   const reports = await it.feedOf(payer, "", "reports");
@@ -212,12 +213,12 @@ test("a report on some of a file's payments has no group status, at any gateway"
 });
 
 test("a file that is resent with another time is the same file at another gateway", async () => {
-  await it.post(writeTimed(timed("FrTm", "10:00:00Z", 1)));
+  await it.post(writeTimed(timed("FrTm", "11:00:00Z", 1)));
   await it.settle(() => receiptCode("scheduled"));
   await it.restart({ dataDir: join(it.folder, "empty") });
   await until(() => it.settledHeight() === 1);
   it.swarm.scriptAll({ submit: () => ({ outcome: SubmitResponse_Outcome.REFUSED, reasonCode: "DU01" }) });
-  expect((await it.post(writeTimed(timed("FrTm", "11:00:01Z", 1)))).status).toBe(202);
+  expect((await it.post(writeTimed(timed("FrTm", "12:00:01Z", 1)))).status).toBe(202);
 });
 
 test("a request's MsgId has 35 characters, and gives its pending id back", () => {

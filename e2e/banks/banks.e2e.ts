@@ -178,7 +178,10 @@ describe("the same sites", () => {
       },
       { timeout: 120_000 },
     );
-    expect(await swarm("newyork", "status", "newyork")).toContain("a load balancer sends a PROXY header");
+    // That status may precede the last kill, after which the load balancer has no backend for a while.
+    await eventually(async () =>
+      expect(await swarm("newyork", "status", "newyork")).toContain("a load balancer sends a PROXY header"),
+    );
     const processes = () => sites.flatMap(({ name }, at) => [pidOf(at), pidOf(at, `${name}-gateway-0`)]);
     const before = processes();
     expect(before).not.toContain(undefined);

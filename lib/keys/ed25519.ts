@@ -1,6 +1,6 @@
 /** ed25519 with raw keys: seeds and public keys of 32 bytes, signatures of 64 (RFC 8032). */
-import { createPrivateKey, createPublicKey, type KeyObject, sign as nodeSign, verify as nodeVerify } from "node:crypto";
-import { createCache } from "../cache.ts";
+import { createPrivateKey, createPublicKey, sign as nodeSign, verify as nodeVerify } from "node:crypto";
+import { createPublicKeyCache } from "./public-key-cache.ts";
 
 // DER prefixes of PKCS #8 and SubjectPublicKeyInfo for Ed25519 (RFC 8410 §7, §4), without which Node takes no raw keys.
 const privatePrefix = Buffer.from("302e020100300506032b657004220420", "hex");
@@ -20,17 +20,7 @@ export function ed25519Signer(seed: Uint8Array): Ed25519Signer {
 }
 
 /** Holds more keys than the members and institutions in use. */
-const parsedKeys = createCache<string, KeyObject>(4_096);
-
-/** Returns the parsed key from a cache, because parsing costs a tenth of a verification. */
-function publicKeyObject(key: Uint8Array): KeyObject {
-  const name = Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("latin1");
-  const known = parsedKeys.get(name);
-  if (known) return known;
-  const parsed = createPublicKey({ key: Buffer.concat([publicPrefix, key]), format: "der", type: "spki" });
-  parsedKeys.set(name, parsed);
-  return parsed;
-}
+const publicKeyObject = createPublicKeyCache(publicPrefix, 4_096);
 
 /** Returns false also for a key or signature of the wrong length. */
 export function verifyEd25519(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {

@@ -1,7 +1,7 @@
 /** ML-DSA-65 (FIPS 204) with raw keys and an empty context. A private key is its 32-byte seed. */
 
-import { createPrivateKey, createPublicKey, hash, type KeyObject, sign, verify } from "node:crypto";
-import { createCache } from "../cache.ts";
+import { createPrivateKey, createPublicKey, sign, verify } from "node:crypto";
+import { createPublicKeyCache } from "./public-key-cache.ts";
 
 export const mlDsaPublicKeyLength = 1_952;
 export const mlDsaSignatureLength = 3_309;
@@ -23,18 +23,8 @@ export function mlDsaSigner(seed: Uint8Array): MlDsaSigner {
   return { publicKey, sign: (message) => sign(null, message, key) };
 }
 
-/** By the key's hash. Each takes about 10 kB. */
-const parsedKeys = createCache<string, KeyObject>(1_024);
-
-/** Returns the parsed key from a cache, because parsing is a large part of a verification. */
-function publicKeyObject(key: Uint8Array): KeyObject {
-  const name = hash("sha256", key);
-  const known = parsedKeys.get(name);
-  if (known) return known;
-  const parsed = createPublicKey({ key: Buffer.concat([publicPrefix, key]), format: "der", type: "spki" });
-  parsedKeys.set(name, parsed);
-  return parsed;
-}
+/** Each key takes about 12 kB. */
+const publicKeyObject = createPublicKeyCache(publicPrefix, 1_024);
 
 /** Returns false also for a key or signature of the wrong length. */
 export function verifyMlDsa(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {

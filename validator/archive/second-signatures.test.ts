@@ -5,11 +5,12 @@ import { sampleBundle } from "../../protocol/codec/testing/samples.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { zeroDigest } from "../../protocol/consensus/types.ts";
 import { blockLeaf } from "../../protocol/ledger/block-range.ts";
+import { bookBlock } from "../../protocol/ledger/bookings.ts";
 import { noChainReceipts } from "../../protocol/ledger/chain-receipts.ts";
 import { buildSiteTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import { hasAlteredSignature } from "./second-signatures.ts";
 
-test("an altered second signature leaves a block's leaf unchanged, and is found", async () => {
+test("an altered second signature leaves a block's leaf and exported bookings unchanged, and is found", async () => {
   const { sign } = keyFileSigner(generateKeyFile());
   const { header, records } = sampleBundle;
   const message = buildMessage({ ...header, chainId: zeroDigest }, records, sign);
@@ -25,8 +26,10 @@ test("an altered second signature leaves a block's leaf unchanged, and is found"
   const altered = (bytes: Uint8Array) => Uint8Array.from(bytes).fill(0, -500);
   const genuine = blockOf(message, request);
   expect(await hasAlteredSignature([genuine])).toBe(false);
+  expect(bookBlock([], genuine)).toHaveLength(header.count);
   for (const block of [blockOf(altered(message), request), blockOf(message, altered(request))]) {
     expect(blockLeaf(block)).toEqual(blockLeaf(genuine));
+    expect(bookBlock([], block)).toEqual(bookBlock([], genuine));
     expect(await hasAlteredSignature([genuine, block])).toBe(true);
   }
 });

@@ -58,8 +58,7 @@ export interface Advanced {
 /** A booking, or the net of many against `outside`. The amount may then be negative. */
 export type Movement = Pick<Booking, "debit" | "credit" | "amount">;
 
-/** `usedKeys` grows with each change of members, and verification does not read it. */
-const storedSet = ({ set, height, time }: TrustedSet) => ({ set: { ...set, usedKeys: [] }, height, time });
+const storedSet = ({ set, height, time }: TrustedSet) => ({ set, height, time });
 
 /** Returns the newer of the cursor's set and the chain's anchor. */
 function anchorAt(cursor: Cursor | undefined, { anchor, chainId }: ExportedChain): TrustAnchor {

@@ -1,4 +1,4 @@
-import type { ChainState } from "../../protocol/ledger/chain-state.ts";
+import type { ProvableState } from "../../protocol/ledger/chain-state.ts";
 import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { ObjectKey } from "../kube/object-types-and-accessors.ts";
@@ -56,7 +56,7 @@ export type CallResult =
 
 export interface GovernanceResult {
   /** The chain's governance; undefined until it is proven. */
-  readonly proven: Pick<ChainState, "governance" | "set"> | undefined;
+  readonly proven: Pick<ProvableState, "governance" | "set"> | undefined;
   readonly transactions: Readonly<NonNullable<GovernanceStatus["transactions"]>>;
 }
 

@@ -1,7 +1,7 @@
 /** Builds `status.governance`, and has users' transactions relayed. */
 
 import { interleaveRoundRobin } from "../../protocol/consensus/fair-interleaving.ts";
-import type { ChainState } from "../../protocol/ledger/chain-state.ts";
+import type { ProvableState } from "../../protocol/ledger/chain-state.ts";
 import type { OpenProposal } from "../../protocol/ledger/governance-transaction.ts";
 import { summarizeAction } from "../../protocol/ledger/proposal-summary.ts";
 import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/site.ts";
@@ -30,7 +30,7 @@ export async function reconcileGovernance(
   return described && { ...described, transactions: [...ended, ...transactions].slice(-maxOutcomes) };
 }
 
-export function describeGovernance({ governance, set }: Pick<ChainState, "governance" | "set">): GovernanceStatus {
+export function describeGovernance({ governance, set }: Pick<ProvableState, "governance" | "set">): GovernanceStatus {
   const { threshold, keys, sites = [], proposals = [] } = governance;
   const byHand = set.members.filter(({ id }) => !Object.hasOwn(set.siteOf, id));
   const holders = sites.map((site) => describeHolder(site, powerIn(seatsOfSite(set, site.name))));

@@ -1,6 +1,6 @@
 /** The chain's sites, members and governors at one epoch: what the operator must know before any validator answers. */
 import { z } from "zod";
-import type { ChainState } from "../../protocol/ledger/chain-state.ts";
+import type { ProvableState } from "../../protocol/ledger/chain-state.ts";
 import { genesisSchema, memberSchema } from "../../protocol/ledger/genesis.ts";
 import { maxMembers } from "../../protocol/ledger/seat-limits.ts";
 import { maxSites, siteSchema } from "../../protocol/ledger/site.ts";
@@ -21,7 +21,7 @@ export function directoryOf({
   chainId,
   set,
   governance,
-}: Pick<ChainState, "chainId" | "set" | "governance">): Directory {
+}: Pick<ProvableState, "chainId" | "set" | "governance">): Directory {
   const { threshold, keys, sites = [] } = governance;
   const members = set.members.map(({ id, power, region, zones }) => {
     return { id, power, region, zones: [...zones], site: set.siteOf[id] };

@@ -6,7 +6,7 @@ import { epoch, seatIndex, height as toHeight, zeroDigest } from "../consensus/t
 import { type Accounts, createAccounts } from "./accounts.ts";
 import { type Closing, chainSources } from "./chain-receipts.ts";
 import type { CertifiedComponents } from "./chain-report-verification.ts";
-import { type ChainState, changeCoverage, initialChainState } from "./chain-state.ts";
+import { type ChainState, changeCoverage, initialChainState, type ValidatorSet } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import { advanceRetention, nothingForgotten } from "./duplicate-window.ts";
 import { receiptsRootKind } from "./executed-key-kinds.ts";
@@ -316,7 +316,7 @@ function findUnknownRules({ governance }: ChainState, book: RuleBook) {
   return [{ version, height: 0 }, ...(next ? [next] : [])].find((each) => !book.has(each.version));
 }
 
-function closeEpoch(state: ChainState, before: ChainState["set"], header: Block["header"]): ChainState {
+function closeEpoch(state: ChainState, before: ValidatorSet, header: Block["header"]): ChainState {
   const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
   const next = pruneFormerKeys(slashAndTrackRotations(state.set, before, header.height));
   const scored = applyStandings({ ...state, set: { ...next, epoch: before.epoch + 1 } }, header.time);
@@ -327,7 +327,7 @@ function addReceiptsRoot(keys: ExecutedKeys, root: Uint8Array, height: number): 
   for (const half of [0, 1]) keys.add(receiptsRootKind, 0, root, 16 * half, height, half);
 }
 
-function withDeclaration(state: ChainState, header: Block["header"], before: ChainState["set"]): ChainState {
+function withDeclaration(state: ChainState, header: Block["header"], before: ValidatorSet): ChainState {
   const protocol = recordDeclaration(state, header, before);
   return protocol === state.governance.protocol ? state : { ...state, governance: { ...state.governance, protocol } };
 }

@@ -69,8 +69,6 @@ export interface ValidatorSet {
   readonly requiredRegions: Readonly<Record<string, number>>;
   readonly parameters: Parameters;
   readonly epoch: number;
-  /** The newest BLS and peer keys that were in a set. None may return, except to a seat's predecessor. */
-  readonly usedKeys: readonly string[];
   /** Seats proven to have equivocated that still have power (`slashOffenders`). They lead no view. */
   readonly offenders: readonly string[];
   /** Leader reputation when the epoch began. Absent if every seat had the full score. */
@@ -81,14 +79,24 @@ export interface ValidatorSet {
   readonly siteOf: Readonly<Record<string, string>>;
   /** By `owner SITE` or `operator SITE`. A role is absent until it acts or gets another key. */
   readonly requesters?: Readonly<Record<string, Requester>> | undefined;
+}
+
+/** The set as the ledger keeps it. Proofs and seals leave its former keys out, so that they do not grow with history. */
+export interface LedgerSet extends ValidatorSet {
+  /** The newest BLS and peer keys that were in a set. None may return, except to a seat's predecessor. */
+  readonly usedKeys: readonly string[];
   /** Keys that each seat had before its last rotation, to which a rollback may return. */
   readonly predecessors: Readonly<Record<string, { readonly blsKey: string; readonly peerKey: string }>>;
   /** Keys that seats gave up lately, with the epoch's last height. Absent if there are none. */
   readonly rotated?: readonly RotatedKeys[] | undefined;
 }
 
+export function withoutFormerKeys({ usedKeys: _, predecessors: __, rotated: ___, ...set }: LedgerSet): ValidatorSet {
+  return set;
+}
+
 /** Returns the keys that evidence may name: the members', and those that seats recently rotated out. */
-export const accountableKeys = ({ members, rotated = [] }: Pick<ValidatorSet, "members" | "rotated">) => [
+export const accountableKeys = ({ members, rotated = [] }: Pick<LedgerSet, "members" | "rotated">) => [
   ...members,
   ...rotated,
 ];
@@ -99,7 +107,7 @@ export interface ChainState {
   readonly expiryWindow: number;
   readonly duplicateWindow: number;
   readonly institutions: readonly InstitutionState[];
-  readonly set: ValidatorSet;
+  readonly set: LedgerSet;
   readonly governance: Governance;
   readonly coverage: CoverageState;
   readonly beacon: BeaconState;
@@ -119,6 +127,9 @@ export interface ChainState {
   /** Until a restored chain's first block: the time of its checkpoint, ms, whose business days are still open. */
   readonly restoredTime?: number | undefined;
 }
+
+/** The state as readers of proofs know it. */
+export type ProvableState = Omit<ChainState, "set"> & { readonly set: ValidatorSet };
 
 /** Returns the labels of new accounts, the first of which has this index. */
 export const labelsOf = (accounts: Genesis["accounts"], first: number): ChainState["accountLabels"] =>

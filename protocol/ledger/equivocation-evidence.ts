@@ -27,7 +27,7 @@ import type {
   View,
 } from "../consensus/types.ts";
 import { epoch, view, zeroDigest } from "../consensus/types.ts";
-import { accountableKeys, type ValidatorSet } from "./chain-state.ts";
+import { accountableKeys, type LedgerSet } from "./chain-state.ts";
 
 /** A statement without epoch, view and signer, which the whole proof shares. */
 type EvidenceStatement = Pick<Statement, "kind" | "block" | "signature">;
@@ -156,7 +156,7 @@ function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
 /** Returns why the evidence proves nothing against a seat of this set; "" if it does. */
 export function checkEvidence(
   { chainId, epoch: at, view: viewNumber, blsKey, statements }: EquivocationProof,
-  chain: { readonly chainId: Digest } & Pick<ValidatorSet, "epoch" | "members" | "rotated">,
+  chain: { readonly chainId: Digest } & Pick<LedgerSet, "epoch" | "members" | "rotated">,
   crypto: EvidenceCrypto,
 ): string {
   if (chainId !== chain.chainId || at > chain.epoch) return "it is of another chain or of an epoch to come";

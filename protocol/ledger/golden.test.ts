@@ -50,9 +50,9 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
         "504f1d90682e5e5a324c3c0ba47741f7fa15a0f317141c384257bc5cb132894f",
       ],
       "roots": [
-        "2f463e44d6a844bd10f1bab09ae92258a41485cb149f78e086e3f3ba4a52b677",
-        "7dc39dcc7940ad7e902566ab05ea6b58e211e6182d332fed6000f3ce362385a3",
-        "2fbb1fc8cc8964b6381bed1a920910c2f9b6cf13265adc3394fb0382ad10c1ca",
+        "c3f871c3c15b6eaca57f7c6b04bbcdec8bf01b1be2bdc33b198fe94144a2d80f",
+        "c32754addd6b1eda484c35f8a6c1253b9ede29885ebed1b67ba7ce35a7a17faa",
+        "6b15236e884b7e6ee500c50d957ba286651368c897e403095f6bd40986607ba6",
       ],
       "snapshot": [
         "0437f70ca629fb0bbe489a2fc2d15d3e0b419ae25e7f22ece984865f33c68c26",

@@ -1,5 +1,5 @@
 /** Admits a site by its card. Its seats begin as learners, and its operator then takes the granted weight. */
-import type { ChainState, ValidatorSet } from "./chain-state.ts";
+import type { ChainState, LedgerSet } from "./chain-state.ts";
 import type { ActionOf } from "./governance-transaction.ts";
 import { defaultMaxSeats, hasPrefixOf, maxUsedCards, type Site, soleSite } from "./site.ts";
 import { type CardContent, cardId } from "./site-card.ts";
@@ -46,7 +46,7 @@ function formerSites({ governance: { sites = [] }, set, institutions }: ChainSta
  * A card is public before it is approved, so another site may have registered its peer keys. That must not block the
  * admission: a learner gives the key up, and the new site replaces a key that a seat has used.
  */
-function withLearners({ learners, usedKeys }: ValidatorSet, { site, seats }: CardContent): ValidatorSet["learners"] {
+function withLearners({ learners, usedKeys }: LedgerSet, { site, seats }: CardContent): LedgerSet["learners"] {
   const admitted = seats
     .filter(({ peerKey }) => !usedKeys.includes(peerKey))
     .map(({ id, peerKey }) => ({ id, peerKey, seat: id, site: site.name }));

@@ -1,7 +1,7 @@
 /** What a site's keys may ask for. They sign alone, so they must gain no power and leave the chain governable. */
 import { operatorRanges } from "../consensus/parameters.ts";
 import type { Member, Parameters } from "../consensus/types.ts";
-import type { ValidatorSet } from "./chain-state.ts";
+import type { LedgerSet, ValidatorSet } from "./chain-state.ts";
 import { canonicalJson } from "./genesis.ts";
 import type { Action, ActionOf, SiteRole } from "./governance-transaction.ts";
 import { maxLearnersOfSeat, maxMembers } from "./seat-limits.ts";
@@ -20,7 +20,7 @@ import { seatsAfter } from "./site-changes.ts";
 /** Returns why the key in this role of the site may not ask for the action; "" if it may. */
 export function checkSiteLimits(
   sites: readonly Site[],
-  set: ValidatorSet,
+  set: ValidatorSet | LedgerSet,
   site: Site,
   role: SiteRole,
   action: Action,
@@ -111,12 +111,11 @@ function checkZonesKept(set: ValidatorSet, next: readonly Member[]): string {
 
 /**
  * Returns why a seat takes the peer key of another seat's learner, which that seat could then never use; "" if none
- * does. A seat may always return to its predecessor's.
+ * does. A seat may always return to its predecessor's, so a reader of a proven set leaves this check to the chain.
  */
-function checkPeerKeysFree(
-  { learners, predecessors }: ValidatorSet,
-  seats: readonly Pick<Member, "id" | "peerKey">[],
-): string {
+function checkPeerKeysFree(set: ValidatorSet | LedgerSet, seats: readonly Pick<Member, "id" | "peerKey">[]): string {
+  if (!("predecessors" in set)) return "";
+  const { learners, predecessors } = set;
   for (const { id, peerKey } of seats) {
     const holder = learners.find((learner) => learner.peerKey === peerKey)?.seat ?? id;
     if (holder !== id && predecessors[id]?.peerKey !== peerKey) return `${id}: a learner of ${holder} has the peer key`;

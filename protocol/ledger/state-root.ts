@@ -16,7 +16,7 @@ import {
 } from "../codec/merkle.ts";
 import type { Anchor, CoverageState, Digest } from "../consensus/types.ts";
 import { digest, zeroDigest } from "../consensus/types.ts";
-import type { ChainState, ValidatorSet } from "./chain-state.ts";
+import { type ChainState, type LedgerSet, withoutFormerKeys } from "./chain-state.ts";
 import type { RetentionMarks } from "./duplicate-window.ts";
 import { canonicalJson } from "./genesis.ts";
 
@@ -132,8 +132,15 @@ export function encodeAccounts(state: ChainState, accountsRoot: Uint8Array, pend
 }
 
 /** Returns the validator set in the bytes to which its component commits: canonical JSON. */
-export function encodeSet(set: ValidatorSet): Uint8Array {
-  return utf8ToBytes(canonicalJson(set));
+export function encodeSet(set: LedgerSet): Uint8Array {
+  return utf8ToBytes(canonicalJson(withoutFormerKeys(set)));
+}
+
+const setLeaves = new WeakMap<LedgerSet, Uint8Array>();
+
+function setLeaf(set: LedgerSet): Uint8Array {
+  if (!setLeaves.has(set)) setLeaves.set(set, sha256(encodeSet(set)));
+  return setLeaves.get(set)!;
 }
 
 /** Returns the hash of the institutions' table, 32 bytes. */
@@ -157,10 +164,11 @@ export function stateTree(
     accounts,
     history: historyRoot,
     institutions: institutionsLeaf(institutionsDigest(state), ownersRoot),
-    validators: hashOf(state.set),
+    validators: setLeaf(state.set),
     governance: hashOf(state.governance),
     coverage: coverageLeaf(state),
-    beacon: hashChunks(concat(hashOf(state.beacon), hashOf(state.reputation))),
+    // No proof opens this component, so it also covers the set with its former keys.
+    beacon: sha256(concat(hashOf(state.beacon), hashOf(state.reputation), hashOf(state.set))),
   };
   return buildMerkleTree(concat(...components.map((component) => leaves[component])));
 }

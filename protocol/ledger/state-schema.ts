@@ -63,15 +63,12 @@ const validatorSet = z
     parameters: parametersSchema(false),
     epoch: count,
     standings: standings.optional(),
-    usedKeys: z.array(z.string().regex(/^([0-9a-f]{64}|[0-9a-f]{96})$/)),
     offenders: z.array(id).max(maxMembers),
     learners: z.array(learnerSchema).max(maxLearners + (maxMembers + maxSites * maxMembers) * maxLearnersOfSeat),
     siteOf: z.record(id, id),
     requesters: z
       .record(z.string().max(80), z.strictObject({ minEpoch: count, notBefore: count, admitted: z.array(peerKey) }))
       .optional(),
-    predecessors: z.record(id, z.strictObject({ blsKey, peerKey })),
-    rotated: z.array(z.strictObject({ id, blsKey, peerKey, height: count })).optional(),
   })
   .refine(({ members, possession }) => members.length === possession.length);
 
@@ -129,7 +126,11 @@ const chainState = z.strictObject({
       }),
     )
     .max(maxInstitutions),
-  set: validatorSet,
+  set: validatorSet.safeExtend({
+    usedKeys: z.array(z.string().regex(/^([0-9a-f]{64}|[0-9a-f]{96})$/)),
+    predecessors: z.record(id, z.strictObject({ blsKey, peerKey })),
+    rotated: z.array(z.strictObject({ id, blsKey, peerKey, height: count })).optional(),
+  }),
   governance: governanceState,
   coverage: z.strictObject({ modeSeq: count, degraded: z.array(region) }),
   beacon: z.strictObject({

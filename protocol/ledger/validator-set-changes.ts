@@ -6,6 +6,7 @@ import type { AccountFields } from "./accounts.ts";
 import {
   type ChainState,
   type Learner,
+  type LedgerSet,
   memberOf,
   type RotatedKeys,
   sitesBySeat,
@@ -189,7 +190,7 @@ const hasSeat = (members: readonly Member[], seat: string): boolean => members.s
  * if one change would move more than F, or if the rest could not lose a seat: three of four have F = 0. `before`: the
  * set of the ending epoch. An offender keeps its seat, and only `set-members` ends the conviction.
  */
-export function slashOffenders(set: ValidatorSet, before: ValidatorSet): ValidatorSet {
+export function slashOffenders(set: LedgerSet, before: ValidatorSet): LedgerSet {
   let { members } = set;
   const waiting: string[] = [];
   const { fault } = computeThresholds(before.members, before.faultModel);
@@ -212,7 +213,7 @@ const isRecent = (keys: RotatedKeys, height: number) => keys.height > height - a
  * Returns why evidence against a key of `accountableKeys` comes too late for the block of this height; "" if it does
  * not. That block may still carry it, since its leader may have executed less. It ends the epoch, which drops the key.
  */
-export function checkStillAccountable(key: string, { members, rotated = [] }: ValidatorSet, height: number): string {
+export function checkStillAccountable(key: string, { members, rotated = [] }: LedgerSet, height: number): string {
   const counting = [...members, ...rotated.filter((keys) => isRecent(keys, height))];
   return counting.some(({ blsKey }) => blsKey === key) ? "" : "its seat no longer answers for the key";
 }
@@ -221,7 +222,7 @@ export function checkStillAccountable(key: string, { members, rotated = [] }: Va
  * Like `slashOffenders`. Seats answer for the keys that they gave up lately, `height` being the epoch's last:
  * otherwise a member could equivocate in the view of the block that gives it new keys, and go free.
  */
-export function slashAndTrackRotations(set: ValidatorSet, before: ValidatorSet, height: number): ValidatorSet {
+export function slashAndTrackRotations(set: LedgerSet, before: ValidatorSet, height: number): LedgerSet {
   const { rotated: known = [], ...next } = slashOffenders(set, before);
   const given = before.members.filter(({ id, blsKey }) => set.predecessors[id]?.blsKey === blsKey);
   const rotated = [...known, ...given.map(({ id, blsKey, peerKey }) => ({ id, blsKey, peerKey, height }))].filter(
@@ -238,7 +239,7 @@ const maxFormerKeys = 256;
  * Without a bound a seat's owner could rotate keys until the set fits no message. Only a seat's owner or governance can
  * reuse a pruned key, and they could as well choose a new one.
  */
-export function pruneFormerKeys(set: ValidatorSet): ValidatorSet {
+export function pruneFormerKeys(set: LedgerSet): LedgerSet {
   const { members, rotated = [], usedKeys } = set;
   const predecessors = Object.fromEntries(
     Object.entries(set.predecessors).filter(([seat]) => members.some(({ id }) => id === seat)),
@@ -251,7 +252,7 @@ export function pruneFormerKeys(set: ValidatorSet): ValidatorSet {
 }
 
 /** Returns the member that has the BLS key, or whose seat is still accountable for it. */
-export function findAccountableMember(key: string, { members, rotated }: Pick<ValidatorSet, "members" | "rotated">) {
+export function findAccountableMember(key: string, { members, rotated }: Pick<LedgerSet, "members" | "rotated">) {
   const former = rotated?.find(({ blsKey }) => blsKey === key);
   return members.find(({ id, blsKey }) => blsKey === key || id === former?.id);
 }
@@ -263,7 +264,7 @@ function restoredPower(from: readonly Member[], to: readonly Member[]): number {
 }
 
 /** Checks the rules for every new set, whatever action asked for it. `before`: the set of the current epoch. */
-function changeSet(state: ChainState, before: ValidatorSet, set: ValidatorSet): ActionResult {
+function changeSet(state: ChainState, before: ValidatorSet, set: LedgerSet): ActionResult {
   const { members, faultModel, requiredRegions } = set;
   const [was, will] = [computeThresholds(before.members, faultModel), computeThresholds(members, faultModel)];
   // A set that cannot spare a seat, as after an expulsion, may grow by what the next set can spare. Its own F may be 0.
@@ -287,7 +288,7 @@ function changeSet(state: ChainState, before: ValidatorSet, set: ValidatorSet): 
 }
 
 /** Returns the state with this set, and with the coverage and the learners that follow from it. */
-export function withSet(state: ChainState, set: ValidatorSet): ChainState {
+export function withSet(state: ChainState, set: LedgerSet): ChainState {
   const { members, requiredRegions } = set;
   const { modeSeq, degraded } = state.coverage;
   const still = degraded.filter((region) => requiredRegions[region] !== undefined);

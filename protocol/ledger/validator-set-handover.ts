@@ -13,7 +13,7 @@ import { blockHash } from "../codec/block.ts";
 import type { Certificate, Digest, EpochConfig, Header, Member } from "../consensus/types.ts";
 import { epoch, height, zeroDigest } from "../consensus/types.ts";
 import { computeThresholds } from "../consensus/voting-power.ts";
-import { initialChainState, type ValidatorSet } from "./chain-state.ts";
+import { initialChainState, type ValidatorSet, withoutFormerKeys } from "./chain-state.ts";
 import { type Genesis, parseCanonicalJson } from "./genesis.ts";
 import type { Handover } from "./settlement-proof-codec.ts";
 import { provesComponent } from "./state-root.ts";
@@ -71,7 +71,7 @@ export function trustedSetOf(
 
 /** Returns the anchor with the set of epoch 0 from genesis. */
 export function genesisAnchor(genesis: Genesis, chainId: Digest, checks: SignatureChecks): TrustAnchor {
-  const { set } = initialChainState(genesis, chainId);
+  const set = withoutFormerKeys(initialChainState(genesis, chainId).set);
   return { ...checks, ...trustedSetOf(set, { chainId, height: 0, time: genesis.time }) };
 }
 

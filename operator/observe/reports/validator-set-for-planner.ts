@@ -1,11 +1,11 @@
 /** Converts a proven validator set for the planner. */
-import type { ChainState } from "../../../protocol/ledger/chain-state.ts";
+import type { ProvableState } from "../../../protocol/ledger/chain-state.ts";
 import { checkDeclared } from "../../../protocol/ledger/protocol-version.ts";
 import type { TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
 import type { CertifiedSets, ValidatorSet } from "../../plan/observed-state-types.ts";
 
-interface ProvenState extends Pick<ChainState, "set" | "coverage"> {
-  readonly governance: ChainState["governance"] | undefined;
+interface ProvenState extends Pick<ProvableState, "set" | "coverage"> {
+  readonly governance: ProvableState["governance"] | undefined;
 }
 
 interface Prover {

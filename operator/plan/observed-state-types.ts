@@ -194,6 +194,8 @@ export interface Report {
   readonly blockTime?: number;
   /** Why it cannot reach members; absent if it reaches all. */
   readonly dialErrors?: readonly { readonly seat: string; readonly address: string; readonly reason: DialFailure }[];
+  /** True while its chain of seals does not reach the current validator set, but still can. */
+  readonly awaitsSeal?: boolean;
   /** What archivers have reported to it (`ArchiveState` in validator.proto); absent if there are none. */
   readonly archive?: {
     readonly height: number;

@@ -10,6 +10,7 @@ import { type Facts, type Identity, isConvicted, isKept, type Seat } from "./der
 import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
 import type { Pod, Snapshot } from "./observed-state-types.ts";
 import { powerOf } from "./placement.ts";
+import { waitForSeal } from "./seals.ts";
 import { isGoverned } from "./sites.ts";
 import { act, type Decision, wait } from "./sub-planner-decision-types.ts";
 import { formatTime } from "./time.ts";
@@ -192,6 +193,9 @@ function retireIdentity(facts: Facts, identity: Identity): readonly Decision[] {
         `${name} stays until its blocks and its audit trail are archived. If that lasts, see status.archive.`,
       ),
     ];
+  // A former member signs late seals only for as long as its process runs.
+  const unsealed = identity.report && !pod?.deleting && waitForSeal(facts, "Repair", `The removal of ${name}`);
+  if (unsealed) return [unsealed];
   const message = `No validator set contains ${name}, and nothing waits for it.`;
   const reason = "IdentityRetired";
   const dropped: readonly Decision[] =

@@ -2,6 +2,7 @@
  * Plans scale, weights, residency zones and required regions: the next set on the way to the layout, in steps of at
  * most F power.
  */
+
 import { type Chain, convictedIn } from "./chain-state.ts";
 import { type Facts, type Identity, type Seat, unknownZones } from "./derived-facts.ts";
 import { type Desired, splitPower } from "./desired-state.ts";
@@ -11,6 +12,7 @@ import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from
 import { type Change, diffPowers, movedPower, stepTowards } from "./membership-steps.ts";
 import type { SetMember } from "./observed-state-types.ts";
 import { regionPower } from "./placement.ts";
+import { waitForSeal } from "./seals.ts";
 import { isGoverned, ownSite } from "./sites.ts";
 import { type Decision, wait } from "./sub-planner-decision-types.ts";
 
@@ -43,7 +45,10 @@ export function planScale(facts: Facts): readonly Decision[] {
   if (admissions.length > 0) return admissions.slice(0, 1);
   const waits = blockers.flatMap(({ blocker }) => (blocker ? [blocker] : []));
   if (changes.length === 0 && rules) return waits;
-  return [...waits, nextStep(facts, chain, goal, ready)];
+  return [
+    ...waits,
+    waitForSeal(facts, "Membership", "The next change of seats") ?? nextStep(facts, chain, goal, ready),
+  ];
 }
 
 /**

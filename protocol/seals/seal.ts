@@ -61,6 +61,11 @@ const signedPower = (set: ValidatorSet, { shares }: Seal): number =>
 export const hasQuorum = (set: ValidatorSet, seal: Seal): boolean =>
   signedPower(set, seal) >= computeThresholds(set.members, set.faultModel).quorum;
 
+/** Returns whether the members that have seal keys are a quorum. */
+export const canSeal = (set: ValidatorSet): boolean =>
+  sealKeysOf(set).reduce((sum, key, seat) => sum + (key === "" ? 0 : set.members[seat]!.power), 0) >=
+  computeThresholds(set.members, set.faultModel).quorum;
+
 /** Returns whether a correct member of the trusted set is among the signers. It checks no signature. */
 export const vouchesFor = (trusted: ValidatorSet, seal: Seal): boolean =>
   signedPower(trusted, seal) > trustThreshold(trusted);

@@ -62,7 +62,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   });
   const mempool: Mempool = createMempool({ ...context, ...signing, answers: () => answers, catchUp: () => catchUp });
   const sealing = { ...context, ...signing, hasStopped: () => stopped, settled: (): number => settlement.height };
-  const sealer = options.signers.seal && (await createSealer(sealing));
+  const sealer = options.signers.seal && (await createSealer({ ...sealing, onLink: () => answers.status.changed() }));
   const execution: Execution = await createExecution({
     ...context,
     ...signing,

@@ -315,6 +315,8 @@ export interface ValidatorStatus {
   readonly degradedRegions: readonly string[];
   /** Leader reputation of the seats that are demoted or lack the full score. */
   readonly standings: readonly Standing[];
+  /** True while its chain of seals does not reach the current validator set, but still can. */
+  readonly awaitsSeal: boolean;
   /** Each residency zone that has members, with the reason why it cannot sign; "" if it can. */
   readonly zones: readonly { readonly name: string; readonly outage: string }[];
   readonly peers: readonly PeerState[];

@@ -357,6 +357,7 @@ describe("administration", () => {
       finalizedHeight: 5n,
       settledHeight: 4n,
       settledPayments: 1_000n,
+      awaitsSeal: true,
       standings: [{ seat: "two", score: 20, reason: "slow", demoted: true }],
       degradedRegions: ["us-east"],
       peers: [{ seat: "two", connected: false, rttMs: 1.5 }],

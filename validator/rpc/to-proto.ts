@@ -189,6 +189,7 @@ export function statusMessage(
     role: status.role,
     voting: status.voting,
     notReady: status.notReady,
+    awaitsSeal: status.awaitsSeal,
     queuedPayments: status.queuedPayments,
     settledPayments: BigInt(status.settledPayments),
     standings: status.standings.map(({ id, ...standing }) => ({ seat: id, ...standing })),

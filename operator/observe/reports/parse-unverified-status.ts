@@ -12,7 +12,7 @@ import type { PublicKeys } from "../../plan/governance-transaction-types.ts";
 import type { Claim, Report } from "../../plan/observed-state-types.ts";
 
 /** A validator's unproven statements about itself. */
-export interface ClaimedStatus extends Pick<Report, "archive" | "dialErrors"> {
+export interface ClaimedStatus extends Pick<Report, "archive" | "awaitsSeal" | "dialErrors"> {
   readonly role: Report["role"];
   readonly voting: boolean;
   readonly epoch: number;
@@ -49,6 +49,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     .toArray();
   return {
     ...(dialErrors.length > 0 && { dialErrors }),
+    ...(status.awaitsSeal && { awaitsSeal: true }),
     role,
     ...(archive && {
       archive: {

@@ -73,6 +73,7 @@ export function digestOf(report: Report | undefined): string {
     protocol,
     report.duplicateWindowDays,
     archived,
+    report.awaitsSeal,
     report.dialErrors,
   ];
   // The counters are left out, because they grow with every block.

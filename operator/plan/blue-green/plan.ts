@@ -2,10 +2,12 @@
  * Decisions of a blue-green rollout: greens are admitted, and seats are rotated to them in steps, or back. stages.ts
  * decides the stage; every action that takes power or changes the chain claims the disruption lock.
  */
+
 import type { Chain } from "../chain-state.ts";
 import { byName, type Facts, type Identity, isConvicted, isGivenUp } from "../derived-facts.ts";
 import { seatConvicted } from "../equivocator-key-replacement.ts";
 import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../learner-and-parameter-changes.ts";
+import { waitForSeal } from "../seals.ts";
 import { act, type Decision, wait } from "../sub-planner-decision-types.ts";
 import { formatTime } from "../time.ts";
 import { describeGatewayWait } from "./gateways.ts";
@@ -137,6 +139,8 @@ function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
   }
   const { green, seat } = next;
   if (!green) return [];
+  const unsealed = waitForSeal(facts, "BlueGreen", `The move of ${seat.id}`);
+  if (unsealed) return [unsealed];
   const description = `${green.name} takes over ${seat.id} from ${seat.holder?.name ?? "no holder"}, seat ${moved.length + 1} of ${seats.length}.`;
   return [claimRotation(facts, chain, next, green, { reason: "GreenProven", description, keepAs: seat.holder?.name })];
 }

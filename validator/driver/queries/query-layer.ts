@@ -48,6 +48,7 @@ export function createQueryLayer(options: QueryLayerOptions) {
       const names = new Set(options.membership().config.members.flatMap(({ zones }) => zones));
       return [...names].map((name) => ({ name, outage: options.zoneOutage(name) }));
     },
+    awaitsSeal: () => options.sealer?.awaitsSeal() ?? false,
     isStaleCheckPending: () => staleStateCheck.isOverdue,
   });
   const queries = createQueries({ ...options, chain: view });

@@ -45,6 +45,7 @@ export interface StatusOptions extends Pick<DriverContext, "clock" | "network" |
   readonly waitingSince: () => number | undefined;
   /** Returns whether members are slow to report this member's earlier signatures. */
   readonly isStaleCheckPending: () => boolean;
+  readonly awaitsSeal: () => boolean;
   readonly zones: () => ValidatorStatus["zones"];
 }
 
@@ -158,6 +159,7 @@ export function createStatus(options: StatusOptions): Status {
         queuedPayments: submissions.payments,
         settledPayments: settlement.payments,
         degradedRegions: now.executed.at(-1)?.coverage.degraded ?? [],
+        awaitsSeal: options.awaitsSeal(),
         zones: options.zones(),
         peers: others.map(({ peer, member }) => ({
           seat: member.id,

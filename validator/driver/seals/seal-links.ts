@@ -1,7 +1,7 @@
 /** Keeps a seal for each change of the seal keys or powers, and fetches from peers those that this process missed. */
 import { createMutex } from "../../../lib/async/mutex.ts";
 import { createReader, createWriter } from "../../../protocol/codec/binary-reader-writer.ts";
-import { initialChainState } from "../../../protocol/ledger/chain-state.ts";
+import { initialChainState, type ValidatorSet } from "../../../protocol/ledger/chain-state.ts";
 import {
   checkSigners,
   decodeSeals,
@@ -15,7 +15,8 @@ import type { PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";
 import type { Signing } from "../signing/consensus-messaging.ts";
 
-export type SealOptions = DriverContext & Pick<Signing, "guard" | "voting"> & { readonly hasStopped: () => boolean };
+export type SealOptions = DriverContext &
+  Pick<Signing, "guard" | "voting"> & { readonly hasStopped: () => boolean; readonly onLink: () => void };
 export type SealLinks = Awaited<ReturnType<typeof openSealLinks>>;
 type Gap = ReturnType<typeof findGaps>[number];
 
@@ -44,6 +45,7 @@ export async function openSealLinks(options: SealOptions) {
       all.sort((a, b) => a.header.epoch - b.header.epoch);
       links = thinLinks(genesis, all, maxLinkBytes);
       gaps = findGaps(genesis, links);
+      options.onLink();
       for (const old of new Set(all).difference(new Set(links)))
         await guard.retry(() => store.seals.remove(old.header.epoch));
     });
@@ -63,7 +65,7 @@ export async function openSealLinks(options: SealOptions) {
     add,
     setAt,
     gaps: () => gaps,
-    lacks: ({ validators }: Seal) => sealersOf(setAt(validators.epoch)) !== sealersOf(validators),
+    lacks: (set: ValidatorSet) => sealersOf(setAt(set.epoch)) !== sealersOf(set),
     path: (from: number, last: Seal) => sealPath(genesis, links, from, last),
     async repair(): Promise<void> {
       if (isRepairing) return;

@@ -14,6 +14,7 @@ import {
 import { thinLinks } from "../../../protocol/seals/seal-chain.ts";
 import { sealProof, verifySealedProof, withoutSeal } from "../../../protocol/seals/sealed-proof.ts";
 import type { StreamProtocol } from "../io-interfaces.ts";
+import { seatRotation } from "../testing/governance-transactions.ts";
 import { type History, startHistory, startRealHistory } from "../testing/retired-keys.ts";
 import type { SwarmOptions } from "../testing/swarm.ts";
 import { awaitResult } from "../testing/swarm-helpers.ts";
@@ -77,6 +78,13 @@ test("a missing link, a missing signer, a repeated one and another header are re
   expect(thinLinks(anchor.set, seals, bytes.length)).toEqual([last]);
 });
 
+test("a seal carries no former key, and stays below 20 kB after every seat was rotated", () => {
+  const seal = sealsAt(4).newest(0)!.seals.at(-1)!;
+  for (const { blsKey } of anchorOf(real.swarm).set.members)
+    expect(Buffer.from(seal.set).toString()).not.toContain(blsKey);
+  expect(sealLength(seal)).toBeLessThan(20_000);
+});
+
 test("a genuine seal cannot be padded with signatures of other keys", () => {
   const seal = sealsAt(4).newest(0)!.seals.at(-1)!;
   const { publicKey, sign } = mlDsaSigner(new Uint8Array(32));
@@ -86,9 +94,14 @@ test("a genuine seal cannot be padded with signatures of other keys", () => {
 
 test("a validator that missed every change reports the gap, closes it with valid links only, and keeps them", async () => {
   expect(sealsAt(7).newest(0)).toBeUndefined();
+  expect([4, 7].map((node) => real.swarm.status(node).awaitsSeal)).toEqual([false, true]);
   damaged = ["fetch-seals"];
   await real.skip(60_000);
   expect(sealsAt(7).status().gaps).toBe(1);
+  expect(real.swarm.status(7).awaitsSeal).toBe(true);
+  // A gap that stays must not hold the operator back for good.
+  await real.skip(3_600_000);
+  expect([sealsAt(7).status().gaps, real.swarm.status(7).awaitsSeal]).toEqual([1, false]);
   expect(verify(real, await sealedProofOf(real))).toMatchObject({ undecided: "signers-not-trusted" });
   damaged = [];
   await real.skip(60_000);
@@ -115,4 +128,22 @@ test("payments settle without seals, the age shows it, and the next seal covers 
   await history.skip(60_000);
   expect(history.services().seals!.status().age).toBeLessThan(60_000);
   expect(verify(history, await sealedProofOf(history))).toMatchObject({ kind: "settled" });
+});
+
+test("governance revokes a key without a seal, and members report the change as unsealed until it has one", async () => {
+  let isDamaged = true;
+  const { swarm, services, skip } = await startHistory(
+    [0, 1, 2, 4, 3],
+    1,
+    withSeals((_, protocol) => isDamaged && protocol === "fetch-seal-share"),
+  );
+  expect(services().status().awaitsSeal).toBe(false);
+  await services().submitGovernance(swarm.governance(0, seatRotation(swarm, 0, swarm.signersOf(4))).bytes);
+  await swarm.until(() => services().status().epoch === 1, 60_000);
+  expect(services().status().awaitsSeal).toBe(true);
+  await skip(7_200_000);
+  expect(services().status().awaitsSeal).toBe(true);
+  isDamaged = false;
+  await skip(60_000);
+  expect(services().status().awaitsSeal).toBe(false);
 });

@@ -8,7 +8,7 @@ import { type Header, height as toHeight } from "../../../protocol/consensus/typ
 import { decodeDirectory, type ProvenDirectory } from "../../../protocol/ledger/proven-directory.ts";
 import { defaultTrustingPeriod } from "../../../protocol/ledger/trust-anchor.ts";
 import { provenSet } from "../../../protocol/ledger/validator-set-handover.ts";
-import type { Seal } from "../../../protocol/seals/seal.ts";
+import { canSeal, type Seal } from "../../../protocol/seals/seal.ts";
 import type { SealedRoot } from "../../../protocol/seals/sealed-proof.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { SealServices } from "../service-interfaces.ts";
@@ -25,6 +25,8 @@ interface Target extends Omit<SealedRoot, "seals"> {
 
 const sealIntervalMs = 60_000;
 const maxRounds = 32;
+/** Block time after which a gap is taken for permanent, and the operator no longer waits for it, ms. */
+const gapWaitMs = 3_600_000;
 const nothing = new Uint8Array(0);
 
 const slotOf = ({ epoch, time }: Header) => `${epoch} ${Math.floor(time / sealIntervalMs)}`;
@@ -53,7 +55,7 @@ export async function createSealer(options: SealOptions & { readonly settled: ()
     const { header } = target.seal;
     const isNewest = () => header.height >= (sealed?.seal.header.height ?? 0);
     const isLink = () =>
-      links.lacks(target.seal) || links.gaps().some(({ link }) => link.header.epoch === header.epoch);
+      links.lacks(target.seal.validators) || links.gaps().some(({ link }) => link.header.epoch === header.epoch);
     async function onSeal(seal: Seal): Promise<void> {
       if (isLink()) await links.add(seal);
       if (isNewest()) sealed = { ...target, seal };
@@ -85,6 +87,11 @@ export async function createSealer(options: SealOptions & { readonly settled: ()
       if (!target) return;
       latest = target;
       begin(target);
+    },
+    awaitsSeal(): boolean {
+      const { set } = options.ledger().state;
+      const hasGap = links.gaps().some(({ before, link }) => link.header.time + gapWaitMs > time && canSeal(before));
+      return hasGap || (links.lacks(set) && canSeal(set));
     },
     serveShare: (block: Uint8Array) => rounds.find(({ hash }) => hash === toHex(block.subarray(0, 32)))?.share(),
     serveLinks: links.serve,

@@ -88,6 +88,7 @@ export const status: ValidatorStatus = {
   notReady: "",
   queuedPayments: 3,
   settledPayments: 1_000,
+  awaitsSeal: true,
   standings: [{ id: "two", score: 20, reason: "slow", demoted: true }],
   degradedRegions: ["us-east"],
   zones: [],

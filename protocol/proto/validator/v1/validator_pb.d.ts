@@ -2835,6 +2835,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: repeated validator.v1.LeaderStanding standings = 41;
    */
   standings: LeaderStanding[];
+
+  /**
+   * True while its chain of seals does not reach the current validator set, but still can.
+   *
+   * @generated from field: bool awaits_seal = 42;
+   */
+  awaitsSeal: boolean;
 };
 
 /**

@@ -16,6 +16,7 @@ import { type DevnetSite, startSite } from "../../devnet/sites/site.ts";
 import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { secrets, swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
+import { swarmSubject } from "../../operator/objects/names.ts";
 import { keyOf } from "../../operator/sites/testing/cards.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
@@ -62,6 +63,21 @@ async function swarm(site: DevnetSite, line: string): Promise<void> {
   const options = { cwd: directory, env: { ...process.env, KUBECONFIG: join(site.directory, "kubeconfig") } };
   const { stdout } = await promisify(execFile)(process.execPath, ["cli.mjs", ...command.split(" ")], options);
   if (target) write(target, stdout);
+}
+
+/** Returns the options with which a command reaches one of the site's seats. */
+async function accessTo(site: DevnetSite, seat: string): Promise<string> {
+  const tls = await site.issue(swarmSubject(site.name, site.namespace));
+  for (const part of ["cert", "key", "ca"] as const) write(`${part}.pem`, tls[part]);
+  return `--cert cert.pem --key key.pem --ca ca.pem --validator https://localhost:${site.seatPorts(seat).rpc}`;
+}
+
+/** Seals the first payment's proof at the second site, whose only seat needs the other's signatures and links for that. */
+async function expectSealedFromGenesis(site: DevnetSite): Promise<void> {
+  const access = await accessTo(site, `${site.name}-ap-southeast-0`);
+  const proof = "first.proof --sealed --genesis genesis.json";
+  await vi.waitFor(() => swarm(site, `refresh-proof ${proof} ${access}`), patience);
+  await swarm(site, `verify-proof ${proof}`);
 }
 
 async function patch(site: DevnetSite, spec: object): Promise<void> {
@@ -144,7 +160,9 @@ scenario("it becomes a site while it runs, and admits a second, although its gen
   await until(asia, "conditions", { type: "Ready", reason: "AwaitingAdmission" });
   await swarm(pay, "propose pay admit asia.card --account QSWCSGSGXXX:EUR:100 --sign governor.hex");
   await until(pay, "sites", { name: "asia", power: 12, voting: "yes" });
-  await payInAllDirections(sites);
+  const [first] = await payInAllDirections(sites);
+  const access = await accessTo(pay, seats[0]!);
+  await vi.waitFor(() => swarm(pay, `proof ${first!.uetr} -o first.proof ${access}`), patience);
 });
 
 scenario("the second site rolls out its only seat blue-green", async () => {
@@ -158,6 +176,7 @@ scenario("it loses that seat while its operator is down, and returns unaided", a
   const asia = await start(1, "asia", second, () => rmSync(volume, { recursive: true }));
   await until(asia, "seats", { identity: "asia-ap-southeast-0-g3", role: "validator", voting: "yes" });
   await payInAllDirections(sites);
+  await expectSealedFromGenesis(sites[1]!);
 });
 
 scenario("both sites are restored, each from its own checkpoint, and pay each other", async () => {
@@ -182,4 +201,5 @@ scenario("both sites are restored, each from its own checkpoint, and pay each ot
     await swarm(site, `join ${site.name} genesis.json --recovery west.recovery east.recovery --yes`);
   for (const site of sites) await until(site, "conditions", { type: "Ready", status: "True" });
   await payInAllDirections(sites);
+  await expectSealedFromGenesis(sites[1]!);
 });

@@ -84,7 +84,7 @@ npm run bench -- --figure scale [options]
 npm run bench -- --figure second-keys [options]
 
   Files and bundles at saturation, signed with Ed25519 alone and also with ML-DSA-65, in turns
-  (defaults: 3 runs of 4 s for each, after 5 s).
+  (defaults: 8 runs of 6 s for each, after 20 s).
 
 npm run bench -- --figure sites [options]
 
@@ -94,7 +94,7 @@ npm run bench -- --figure sites [options]
 npm run bench -- --figure seals [options]
 
   CPU time of four validators with and without post-quantum seals, and the size of a seal
-  (defaults: 2 runs of 60 s, after 20 s).
+  (defaults: 3 runs of 60 s, after 40 s).
 
 npm run bench -- --figure screening [options]
 
@@ -121,10 +121,10 @@ const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, 
 
 const withDocuments: Defaults = { figures: ["documents"], runs: 3, seconds: 5, warmup: 20 };
 const withExports: Defaults = { ...withDocuments, figures: ["exports"], seconds: 10 };
-const withSecondKeys: Defaults = { figures: ["second-keys"], runs: 3, seconds: 4, warmup: 5 };
+const withSecondKeys: Defaults = { figures: ["second-keys"], runs: 8, seconds: 6, warmup: 20 };
 const withSweep: Defaults = { ...withDocuments, seconds: 3 };
 const withSites: Defaults = { ...withDocuments, figures: ["sites"], seconds: 20, warmup: 40 };
-const withSeals: Defaults = { ...withDocuments, figures: ["seals"], runs: 2, seconds: 60, warmup: 20 };
+const withSeals: Defaults = { ...withDocuments, figures: ["seals"], runs: 3, seconds: 60, warmup: 40 };
 const withInstant: Defaults = { ...withDocuments, figures: ["instant"], seconds: 8 };
 const withScreening: Defaults = { ...withDocuments, figures: ["screening"], seconds: 15 };
 const withScale: Defaults = { ...withDocuments, figures: ["scale"] };

@@ -21,6 +21,7 @@ export const refusals = [
   "above-limit",
   "not-covered",
   "backlog-full",
+  "over-quota",
 ] as const;
 export type Refusal = (typeof refusals)[number];
 

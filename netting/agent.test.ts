@@ -22,9 +22,9 @@ import { fieldFromBytes } from "../protocol/netting/poseidon2.ts";
 import { startAgent } from "./agent.ts";
 import { type AuditRecord, openAuditRecord, sealAuditRecord } from "./audit-record.ts";
 import { agentSchema } from "./config.ts";
-import { openJournals } from "./journals.ts";
+import { openJournals, reservedBytes } from "./journals.ts";
 import { maxCallsPerCaller } from "./server.ts";
-import { openStore } from "./store.ts";
+import { openStore, segmentOverheadBytes } from "./store.ts";
 import { syncUntil, testMember } from "./testing/member.ts";
 
 const keys = banks.map((bic) => keyNamed(bic));
@@ -124,6 +124,28 @@ test("impostors, excess calls and a full volume are refused", async () => {
   await expect(Promise.all(calls)).rejects.toThrow("too many concurrent calls");
   vi.spyOn(store, "freeBytes").mockReturnValue(1 << 20);
   expect((await pay(1, 0, 5)).refusal).toBe("backlog-full");
+});
+
+test("a member takes at most half of the room, settled or not, and the others go on", async () => {
+  const { pay, settle, store, clients, members } = await start(nettingChain());
+  await pay(0, 1, 1);
+  const size = store.segments(null)[0]!.bytes + segmentOverheadBytes;
+  await settle(1n);
+  let room = 4 * size - 1;
+  const used = () => size * [1, 2, null].flatMap(store.segments).length;
+  vi.spyOn(store, "freeBytes").mockImplementation(() => reservedBytes + room - used());
+  const [second, third] = [members[0]!.pay(1, 2), members[0]!.pay(1, 3)];
+  const append = async (...segments: (typeof second)[]) => (await clients[0]!.append({ segments })).refusal;
+  expect(await append(second)).toBe("over-quota");
+  room += 1;
+  expect([await append(second, third), used()]).toEqual(["over-quota", 2 * size]);
+  room += size / 2;
+  expect((await pay(1, 0, 1)).refusal).toBe("");
+  // Signing a held segment again takes no room.
+  expect([await append(second), await append(third)]).toEqual(["", "over-quota"]);
+  await settle(2n);
+  await expect.poll(() => store.cycle(1), patience).toBeUndefined();
+  expect(store.freeBytes() - store.headroom(0)).toBe(size);
 });
 
 test("a cycle from before a restart overtakes the next proposal, and each payment settles once", async () => {

@@ -6,10 +6,10 @@ import { settledCycleDigest } from "../protocol/netting/digests.ts";
 import { fieldToHex, type SettledCycle } from "../protocol/netting/group.ts";
 import { placeSegment, type Refusal, type Summary, sumOf } from "./admission.ts";
 import type { GroupView } from "./chain.ts";
-import type { HeldSegment, Store } from "./store.ts";
+import { type HeldSegment, type Store, segmentOverheadBytes } from "./store.ts";
 
 /** Free space that appends leave, so that cycles can still be recorded and pruned. */
-const reservedBytes = 256 << 20;
+export const reservedBytes = 256 << 20;
 
 const byDebtor = (store: Store) => Map.groupBy(store.segments(null), ({ debtor }) => debtor);
 
@@ -78,11 +78,15 @@ export function openJournals(store: Store) {
       now: number,
     ): Refusal | undefined {
       if (store.freeBytes() < reservedBytes) return "backlog-full";
+      // A member leaves as much free as it takes, so those that have taken less always have room.
+      let allowed = Math.max(0, (store.headroom(member) - reservedBytes) / 2);
       const journal = [...of(member)];
       const refusal = store.transaction(() => {
         for (const { summary, body } of verified) {
           const at = placeSegment(view, journal, summary, now);
           if (typeof at === "string") return at;
+          allowed -= summary.bytes - (journal[at]?.bytes ?? -segmentOverheadBytes);
+          if (allowed < 0) return "over-quota";
           const { id = null, acceptedAt = now } = journal[at] ?? {};
           journal[at] = store.put({ ...summary, acceptedAt }, body, id);
         }

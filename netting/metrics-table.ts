@@ -27,7 +27,7 @@ export const metricTable = {
   swarm_netting_free_bytes: {
     type: "gauge",
     labels: {},
-    help: "Free space for segments. Below 256 MiB they are refused.",
+    help: "Free space, less what the largest member takes. At 256 MiB its segments are refused.",
   },
   swarm_netting_cycles_total: {
     type: "counter",

@@ -25,7 +25,7 @@ export function createMonitor(state: AgentState) {
     set("swarm_netting_prover_missing", view?.group.verifyingKey !== undefined && !state.proverFor(view));
     set("swarm_netting_unsettled_payments", sumOf(held.flat(), "entries"));
     set("swarm_netting_overdue_seconds", Math.max(0, (Date.now() - oldest) / 1_000 - config.cycleSeconds));
-    set("swarm_netting_free_bytes", state.store.freeBytes());
+    set("swarm_netting_free_bytes", state.store.headroom());
     for (const [member, { bic, retired }] of view?.group.members.entries() ?? [])
       set("swarm_netting_member_silent", !retired && state.isSilent(member), { bic });
     return registry.metrics();

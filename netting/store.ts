@@ -14,16 +14,24 @@ export interface HeldSegment extends Summary {
 }
 
 const pageBytes = 4_096;
+/** A segment's summary, and the cycle that it may cause. */
+export const segmentOverheadBytes = 4_096;
 /** Bodies have their own table, so that settling a cycle does not rewrite them. Ids are never reused. */
 const schema = `
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON;
-  PRAGMA temp_store = MEMORY; PRAGMA journal_size_limit = ${32 << 20};
+  PRAGMA temp_store = MEMORY; PRAGMA recursive_triggers = ON; PRAGMA journal_size_limit = ${32 << 20};
   CREATE TABLE IF NOT EXISTS facts (name TEXT PRIMARY KEY, value ANY) STRICT;
   CREATE TABLE IF NOT EXISTS cycles (cycle INTEGER PRIMARY KEY, time INTEGER, json TEXT) STRICT;
   CREATE TABLE IF NOT EXISTS segments (id INTEGER PRIMARY KEY AUTOINCREMENT, debtor INTEGER, json TEXT,
     cycle INTEGER REFERENCES cycles ON DELETE CASCADE) STRICT;
   CREATE INDEX IF NOT EXISTS segments_by_cycle ON segments (cycle, debtor);
-  CREATE TABLE IF NOT EXISTS bodies (id INTEGER PRIMARY KEY REFERENCES segments ON DELETE CASCADE, body BLOB) STRICT;`;
+  CREATE TABLE IF NOT EXISTS bodies (id INTEGER PRIMARY KEY REFERENCES segments ON DELETE CASCADE, body BLOB) STRICT;
+  CREATE TABLE IF NOT EXISTS usage (debtor INTEGER PRIMARY KEY, bytes INTEGER) STRICT;
+  CREATE TRIGGER IF NOT EXISTS added AFTER INSERT ON segments BEGIN
+    INSERT INTO usage VALUES (new.debtor, (new.json ->> 'bytes') + ${segmentOverheadBytes})
+      ON CONFLICT DO UPDATE SET bytes = bytes + excluded.bytes; END;
+  CREATE TRIGGER IF NOT EXISTS removed AFTER DELETE ON segments BEGIN
+    UPDATE usage SET bytes = bytes - (old.json ->> 'bytes') - ${segmentOverheadBytes} WHERE debtor = old.debtor; END;`;
 
 export type Store = ReturnType<typeof openStore>;
 
@@ -87,6 +95,11 @@ export function openStore(folder: string) {
     freeBytes(): number {
       const { bavail, bsize } = statfsSync(folder);
       return bavail * bsize + pageBytes * column<number>("PRAGMA freelist_count")[0]!;
+    },
+    /** Returns the free space less what the member's segments take, settled or not. Default: the largest member. */
+    headroom(member: number | null = null): number {
+      const [used] = column<number | null>("SELECT max(bytes) FROM usage WHERE debtor = coalesce(?, debtor)", member);
+      return this.freeBytes() - (used ?? 0);
     },
     close: () => db.close(),
   };

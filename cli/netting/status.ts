@@ -45,7 +45,6 @@ function describeGroup({ name, currency, agent, cycles, members, change, closedA
       retired ? "retired" : !writer && "no writer yet",
       notice && `notice matures at ${instant(notice.maturesAt)}`,
       notice?.withdraw && `releases ${money(Math.min(notice.withdraw, balance), currency)}`,
-      notice?.writer && "replaces the writer",
     ];
     lines.push(`  ${bic} ${money(balance, currency).padStart(24)}  ${notes.filter(Boolean).join(", ")}`.trimEnd());
   }

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect } from "vitest";
+import { uuidToBytes } from "../../gateway/iso20022/uetr.ts";
 import { type TestPayment, writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
@@ -12,9 +13,18 @@ import type { AgentSettings } from "../../netting/config.ts";
 import type { ProverPaths } from "../../netting/prover-process.ts";
 import { startAgentProcess } from "../../netting/testing/agent-process.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import {
+  buildMessage,
+  creditTransfer,
+  messageKey,
+  recordLength,
+  writeRecord,
+} from "../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { buildInstitutionTransaction, buildProposalTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { receiptOf } from "../../protocol/ledger/receipt-codes.ts";
 import { decodeGroups } from "../../protocol/netting/group.ts";
+import { GetMessageResponse_State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { banks, type Swarm, seedOf, startSwarm } from "../attacks/mtls-swarm-fixture.ts";
 import { type Entry, openBank } from "../gateways/bank-client.ts";
 
@@ -92,6 +102,36 @@ function clientOf({ target, gateways }: Swarm, gateway: number, defer: Defer) {
   };
 }
 
+/** Submits an ordinary payment of the first bank, as a validator that withheld it could. Returns its receipt's name. */
+async function submitWithheld(
+  { validators: [validator] }: Swarm,
+  one: ReturnType<typeof payment>,
+  fencingToken: number,
+) {
+  const { chainId, expiryWindow } = await validator!.getDirectory({});
+  const [uetr, record] = [uuidToBytes(one.uetr), new Uint8Array(recordLength)];
+  const valueDate = Number(new Date().toISOString().slice(0, 10).replaceAll("-", ""));
+  const transfer = {
+    debtor: 0,
+    creditor: bics.indexOf(one.creditorAgent),
+    amount: Number(one.amount.replace(".", "")),
+  };
+  writeRecord(record, 0, { ...transfer, uetr, currency: 978, valueDate, commitment: new Uint8Array(24) });
+  const fields = {
+    ...{ kind: creditTransfer, institution: 0, zone: 0, atomic: false, fencingToken, privateRoot: new Uint8Array(32) },
+    messageKey: messageKey(randomUUID()),
+    chainId: toHex(chainId) as Digest,
+    // The longest that any gateway can be configured for.
+    expiry: Date.now() + Math.floor(0.9 * Number(expiryWindow)),
+  };
+  await validator!.submit({ message: buildMessage(fields, record, ed25519Signer(seedOf(bics[0]!)).sign) });
+  return eventually(async () => {
+    const { state, reason } = await validator!.getPayment({ institution: 0, uetr });
+    expect(state).toBe(GetMessageResponse_State.SETTLED);
+    return receiptOf(reason)?.name;
+  });
+}
+
 async function openGroup({ validators, admins }: Swarm, address: string, prover: ProverPaths | undefined) {
   const validator = validators[0]!;
   const chainId = toHex((await validator.getDirectory({})).chainId) as Digest;
@@ -166,6 +206,7 @@ export async function startNettingSwarm(
     ...swarm,
     ...(await openGroup(swarm, `https://127.0.0.1:${agentPort}`, prover)),
     writerPort,
+    submitWithheld: submitWithheld.bind(undefined, swarm),
     clients: [client(0), client(1), client(2)] as const,
     replica: client(3),
     account: async (institution: number) => (await swarm.validators[0]!.getAccounts({ institution })).accounts[0]!,

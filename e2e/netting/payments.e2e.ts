@@ -1,17 +1,17 @@
 /** Banks pay through a netting group of real processes, under faults. Each scenario builds on those before it. */
 
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:http2";
 import { join } from "node:path";
-import { DatabaseSync } from "node:sqlite";
 import { pino } from "pino";
 import { beforeAll, expect } from "vitest";
 import { createHome } from "../../cli/testing/run-cli-process.ts";
 import { connectWriter } from "../../gateway/netting/replica-link.ts";
-import { LOST_CLAIMS_END } from "../../gateway/netting/tables.ts";
 import { openFeed, openSubmission } from "../../gateway/testing/grpc-client.ts";
 import { startWebhookServer } from "../../gateway/testing/webhook-server.ts";
 import { developmentProver } from "../../netting/testing/development-prover.ts";
+import { newestEpoch } from "../../protocol/ledger/settlement-proof-codec.ts";
+import { tokenOf } from "../../protocol/netting/fence.ts";
 import { Feed } from "../../protocol/proto/gateway/v1/gateway_pb.js";
 import { openingBalance } from "../attacks/mtls-swarm-fixture.ts";
 import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
@@ -39,6 +39,9 @@ const centsOf = ({ amount }: Payment) => BigInt(amount.replace(".", ""));
 const paid: Payment[][] = [[], [], []];
 const first = [payment(B, "48271936.17"), payment(C, "37195428.63")] as const;
 const ordinary = payment(B, "59382714.29");
+/** From the first bank to the second. */
+const paidOpenly = [ordinary];
+const currentToken = async () => tokenOf((await swarm.state()).members[A]!.writer?.fence);
 
 async function pay(from: 0 | 1 | 2, payments: readonly Payment[], client = swarm.clients[from]): Promise<string> {
   const file = fileOf(from, payments);
@@ -63,7 +66,7 @@ const expectExactlyOnce = () =>
     for (const [bank, sent] of paid.entries()) {
       const received = paid.flat().filter(({ creditorAgent }) => creditorAgent === bics[bank]);
       const sum = (all: readonly Payment[]) => all.reduce((total, one) => total + centsOf(one), 0n);
-      const openly = [-centsOf(ordinary), centsOf(ordinary), 0n][bank]!;
+      const openly = [-sum(paidOpenly), sum(paidOpenly), 0n][bank]!;
       expect((await swarm.account(bank)).balance).toBe(BigInt(openingBalance) + sum(received) - sum(sent) + openly);
       for (const [kind, wanted, text] of [
         ["pacs.008", received, "Erika Mustermann"],
@@ -112,6 +115,9 @@ scenario("debtor and creditor get a proof that verifies offline, and only for th
   expect(await verify(received.body)).toMatchObject({ code: 0, out: expect.stringContaining(first[0].uetr) });
   expect((await verify(sent.body.replace(first[0].uetr, first[1].uetr))).code).toBe(1);
   expect((await swarm.clients[C].ask(path)).status).toBe(404);
+  const fromEpoch = (epoch: number) => `${path}?from-epoch=${epoch}`;
+  expect(JSON.parse((await swarm.replica.ask(fromEpoch(newestEpoch))).body).cycle.handovers).toEqual([]);
+  await eventually(async () => expect((await swarm.replica.send(fromEpoch(999))).body).toContain("from epoch 999"));
 });
 
 scenario("duplicates are refused across cycles and routes, and so is what the group cannot settle", async () => {
@@ -127,6 +133,14 @@ scenario("duplicates are refused across cycles and routes, and so is what the gr
   const link = { tls: swarm.tls, tokenOf: () => "0".repeat(64), log: pino(), signal: closed.signal };
   const withoutKey = connectWriter(link, `https://127.0.0.1:${swarm.writerPort}`)(bics[A]!);
   await expect(withoutKey.readFeed({ after: "0" })).rejects.toThrow("another key of the bank");
+});
+
+scenario("an ordinary payment that no writer has seen does not settle beside its netted copy", async () => {
+  const twice = payment(B, "4.00");
+  await pay(A, [twice]);
+  expect(await swarm.submitWithheld(twice, 0)).toBe("fenced");
+  await settle(1);
+  await expectExactlyOnce();
 });
 
 scenario("a proven cycle settles with one bank down", async () => {
@@ -165,22 +179,49 @@ scenario("the agent is killed in mid-cycle, and no payment is lost or repeated",
   }
 });
 
-scenario("a writer with an old copy of its volume pays nothing twice", async () => {
+/** Copies the first writer's volume. Returns the function that starts the writer with that copy. */
+async function backUpWriter() {
   const [writer, volume, copy] = [swarm.gateways[A]!, join(directory, "gateway"), join(directory, "copy")];
   await writer.kill();
   cpSync(volume, copy, { recursive: true });
   await writer.start();
+  return async () => {
+    await writer.kill();
+    rmSync(volume, { recursive: true });
+    renameSync(copy, volume);
+    await writer.start();
+  };
+}
+
+scenario("a writer with an old copy of its volume pays nothing twice", async () => {
+  const restore = await backUpWriter();
   const [settled, open] = [payment(B, "21.00"), payment(C, "22.00")];
   await pay(A, [settled]);
   await settle(1);
   await pay(A, [open]);
   await swarm.agentHolds(1);
-  await writer.kill();
-  rmSync(volume, { recursive: true });
-  cpSync(copy, volume, { recursive: true });
-  await writer.start();
+  await restore();
   expect(await swarm.replica.pay(fileOf(A, [open], "ordinary"))).toBe("422");
   expect(await swarm.replica.pay(fileOf(A, [settled, open]))).toBe("DU03 DUPL");
+  await settle(1);
+  await expectExactlyOnce();
+});
+
+scenario("nor does it if the agent is down, and holds a payment that the copy lacks", async () => {
+  const restore = await backUpWriter();
+  const [forgotten, reserved] = [payment(B, "23.00"), payment(B, "24.00")];
+  expect(await swarm.replica.pay(fileOf(A, [forgotten]))).toBe("ACSP");
+  await swarm.agentHolds(1);
+  const token = await currentToken();
+  await agent.stop();
+  await restore();
+  // This gateway signs as the delegate.
+  expect(await swarm.replica.pay(fileOf(A, [forgotten], "ordinary"))).toBe("ACTC");
+  await swarm.replica.reaches(forgotten, "ACSC");
+  paidOpenly.push(forgotten);
+  agent = await swarm.startAgent(onRequest);
+  await pay(A, [reserved]);
+  expect(await swarm.submitWithheld(reserved, token)).toBe("fenced");
   await settle(1);
   await expectExactlyOnce();
 });
@@ -191,7 +232,7 @@ scenario("a writer without its volume rebuilds more cycles than the chain's stat
     await settle(1);
   }
   const idsOf = async () => (await feedOf(A, "pacs.008")).map(({ messageId }) => messageId).sort();
-  const delivered = await idsOf();
+  const [delivered, token] = [await idsOf(), await currentToken()];
   await agent.stop();
   await swarm.gateways[A]!.replaceVolume();
   await eventually(async () => {
@@ -201,17 +242,9 @@ scenario("a writer without its volume rebuilds more cycles than the chain's stat
   agent = await swarm.startAgent(onRequest);
   for (const route of ["ordinary", "netted"] as const)
     expect(await swarm.replica.pay(fileOf(A, first, route))).toBe("DU03 DU03");
-  expect((await swarm.state()).members[A]!.generation).toBe(1);
-  const early = await swarm.replica.send("/iso20022", fileOf(A, [payment(B, "9.99")]));
-  expect(early).toMatchObject({ status: 503, body: expect.stringContaining("only the previous writer knew") });
-  expect(Date.parse(/until (\S+?Z)/.exec(early.body)![1]!)).toBeGreaterThan(Date.now() + 3_600_000);
-  // Skips the wait.
-  await swarm.gateways[A]!.kill();
-  const database = new DatabaseSync(join(directory, "gateway", `netting-${bics[A]}.db`));
-  database.prepare("UPDATE settings SET value = ? WHERE name = ?").run(`${Date.now()}`, LOST_CLAIMS_END);
-  database.close();
-  await swarm.gateways[A]!.start();
-  await pay(A, [payment(B, "9.99")]);
+  const reserved = payment(B, "9.99");
+  await pay(A, [reserved]);
+  expect(await swarm.submitWithheld(reserved, token)).toBe("fenced");
   await settle(1);
   await expectExactlyOnce();
   expect(await idsOf()).toEqual(delivered);

@@ -66,6 +66,7 @@ export interface BuildOptions {
   readonly directory: Directory;
   readonly zone: string | undefined;
   readonly atomic: boolean;
+  readonly fencingToken?: number | undefined;
   /** ms since the Unix epoch. */
   readonly expiry: number;
   readonly salts: Salts;
@@ -175,6 +176,7 @@ function* buildPart(
     institution: options.institution,
     zone: zoneIndex(options),
     atomic: options.atomic,
+    fencingToken: options.fencingToken,
     messageKey: key,
     chainId: toHex(options.directory.chainId) as Digest,
     expiry: payments.reduce((first, { expiry = first }) => Math.min(first, expiry), latest),

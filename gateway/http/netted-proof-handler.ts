@@ -2,12 +2,12 @@ import type { Exchange } from "../api/exchange.ts";
 import { normalizeUuid } from "../iso20022/uetr.ts";
 import { type HttpResponse, problem, retryLater } from "../runtime/http-responses.ts";
 
-export async function getNettedProof(exchange: Exchange, asked: string): Promise<HttpResponse> {
+export async function getNettedProof(exchange: Exchange, asked: string, fromEpoch: number): Promise<HttpResponse> {
   const uetr = normalizeUuid(asked);
   if (!uetr) return problem(400, "this is not a UETR");
   // Building a cycle's tree costs as much as a large file.
   if (!exchange.takeFile(Number.POSITIVE_INFINITY)) return retryLater(429, 1000, "too many proofs are being built");
-  const proof = await exchange.gateway.netting.of(exchange.caller.institution.bic).prove({ uetr });
+  const proof = await exchange.gateway.netting.of(exchange.caller.institution.bic).prove({ uetr, fromEpoch });
   if (proof === null) return problem(404, "no proof of a netted payment with this UETR is kept: ask for its status");
   return { status: 200, type: "application/json", body: `${proof}\n` };
 }

@@ -159,8 +159,8 @@ function addInstitutionRoutes(scope: FastifyInstance, context: ApiContext, stopp
   app.get("/payments/:uetr", { schema: schemas.getPayment }, ({ params, raw }, reply) =>
     serve(reply, (exchange) => runStatusQuery(exchange, wantsXml(raw), (query) => getTransferStatus(query, params))),
   );
-  app.get("/payments/:uetr/netting-proof", { schema: schemas.getNettedProof }, ({ params }, reply) =>
-    serve(reply, (exchange) => getNettedProof(exchange, params.uetr)),
+  app.get("/payments/:uetr/netting-proof", { schema: schemas.getNettedProof }, ({ params, query }, reply) =>
+    serve(reply, (exchange) => getNettedProof(exchange, params.uetr, query["from-epoch"])),
   );
   app.get("/accounts", { schema: schemas.listAccounts }, (_, reply) =>
     serve(reply, ({ caller }) => getAccountsResponse(gateway, caller.index)),

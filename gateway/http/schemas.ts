@@ -272,6 +272,15 @@ export const getNettedProof = {
   operationId: "getNettedProof",
   summary: "Proof that a netted payment of the caller was in a settled cycle",
   params: getPayment.params,
+  querystring: z.object({
+    "from-epoch": z.coerce
+      .number()
+      .int()
+      .min(0)
+      .max(0xffff_ffff)
+      .default(0)
+      .describe("Epoch of the verifier's trust anchor; 0: genesis"),
+  }),
   response: {
     ...statusErrors,
     200: describeResponse("The file for `swarm netting verify`", { [JSON_TYPE]: z.looseObject({}) }),

@@ -11,7 +11,6 @@ import type { Journal } from "./journal.ts";
 import {
   CLAIM_RETENTION_MS,
   LISTED,
-  LOST_CLAIMS_END,
   type NewPayment,
   type PaymentRow,
   saveFile,
@@ -64,11 +63,11 @@ export const rowsOfFile = (tables: WriterTables, messageId: string) =>
   tables.all<PaymentRow>("SELECT at, state, refs, height, time FROM payments WHERE file = ? ORDER BY at", messageId);
 
 /** See `WriterApi.accept`. A file that was rebuilt in part gets its missing payments. */
-export function admitFile(journal: Journal, offer: FileOffer): Promise<NettedPayments | "other-file"> {
+export function admitFile(journal: Journal, offer: Omit<FileOffer, "token">): Promise<NettedPayments | "other-file"> {
   const { tables, now } = journal.owner;
   const keys = listKeys(offer.offers.flatMap(({ references, order }) => (order ? references : [])));
   return tables.exclusive(async () => {
-    const [[file = offer.file], stored, used, claim, usage, lostClaimsEnd] = await Promise.all([
+    const [[file = offer.file], stored, used, claim, usage] = await Promise.all([
       tables.files([offer.file.messageId]),
       rowsOfFile(tables, offer.file.messageId),
       tables.all<UsedKey>(...selectUsed(keys)),
@@ -78,7 +77,6 @@ export function admitFile(journal: Journal, offer: FileOffer): Promise<NettedPay
         offer.checkedAt,
       ),
       tables.usage(),
-      tables.setting(LOST_CLAIMS_END).then((time) => Number(time ?? 0)),
     ]);
     if (file.digest !== offer.file.digest && file.content !== offer.file.content) return "other-file";
     if (now() - offer.checkedAt > CLAIM_RETENTION_MS) throw new WriterUnavailable("the request took too long");
@@ -91,10 +89,6 @@ export function admitFile(journal: Journal, offer: FileOffer): Promise<NettedPay
       throw new WriterUnavailable("too many netted payments wait for a cycle");
     const rows = await runCooperatively(decideRows(journal, offer, new Set(stored.map(({ at }) => at)), byKey(used)));
     const opened = rows.filter(({ state }) => state === "open");
-    if (opened.length > 0 && offer.checkedAt < lostClaimsEnd)
-      throw new WriterUnavailable(
-        `ordinary payments that only the previous writer knew may settle until ${new Date(lostClaimsEnd).toISOString()}`,
-      );
     // A file without a payment does not use up its message id.
     if (!offer.isDryRun && opened.length + stored.length > 0) {
       await tables.database.runAll([saveFile(file), ...rows.map(savePayment)]);
@@ -110,7 +104,7 @@ export function admitFile(journal: Journal, offer: FileOffer): Promise<NettedPay
 
 function* decideRows(
   journal: Journal,
-  { file, offers }: FileOffer,
+  { file, offers }: Pick<FileOffer, "file" | "offers">,
   stored: ReadonlySet<number | null>,
   used: ReturnType<typeof byKey>,
 ): Generator<void, readonly NewPayment[]> {

@@ -1,10 +1,11 @@
 /** The single writer of one bank's journals. It answers only while it knows every netted payment that can settle. */
 
-import { hash, randomBytes } from "node:crypto";
+import { hash } from "node:crypto";
 import type { Logger } from "pino";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeNettedProof } from "../../protocol/ledger/netting-proof.ts";
+import { newestWriters, tokenOf } from "../../protocol/netting/fence.ts";
 import { fieldFromHex, type NettingGroup } from "../../protocol/netting/group.ts";
 import { appendEntry, buildCycleTree, type CycleTree } from "../../protocol/netting/journal.ts";
 import { fieldToBytes, leavesOf } from "../../protocol/netting/segment.ts";
@@ -23,11 +24,11 @@ import { type MemberBank, Membership } from "./membership.ts";
 import { entryOf, type WriterKey } from "./payloads.ts";
 import { LISTED, type PaymentRow, saveSetting, toNettedPayment } from "./tables.ts";
 import {
-  CLAIM_MARGIN_MS,
   type FileOffer,
   type NettedEntry,
   type NettedPayments,
   type WriterApi,
+  type WriterFence,
   WriterUnavailable,
 } from "./writer-api.ts";
 
@@ -37,7 +38,6 @@ interface BankOptions extends JournalOwner, Pick<MemberBank, "scope" | "log" | "
   readonly bankKey: () => InstitutionKey;
   /** See `netting.reconciledUntil` in the configuration; ms since the Unix epoch. */
   readonly reconciledUntil: number;
-  readonly messageLifetimeMs: number;
 }
 
 /** A writer that has not read the chain for this long may have been replaced. */
@@ -57,8 +57,12 @@ export function refuseOutsider({ file, offers }: FileOffer): NettedPayments {
   return { file, payments: offers.map(({ references }) => ({ ...common, references: { refused, ...references } })) };
 }
 
+/** A request that began under another writer must begin again. */
+export function requireToken(token: number, request: { readonly token: number } | undefined): void {
+  if (request && request.token !== token) throw new WriterUnavailable("the netting writer has changed");
+}
+
 export class BankWriter implements WriterApi, MemberBank {
-  id = "";
   key: WriterKey = { seed: new Uint8Array(0), publicKey: "" };
   seeds: readonly Uint8Array[] = [];
   readonly log: Logger;
@@ -67,6 +71,7 @@ export class BankWriter implements WriterApi, MemberBank {
   private readonly options: BankOptions;
   private readonly memberships = new Map<string, Membership>();
   private readonly running: Promise<void>[] = [];
+  private fence: WriterFence = { token: 0, closesAt: 0 };
   private updatedAt = Number.NEGATIVE_INFINITY;
   private prunedAt = performance.now();
   private tree: { readonly cycle: string; readonly built: Promise<CycleTree> } | undefined;
@@ -88,11 +93,8 @@ export class BankWriter implements WriterApi, MemberBank {
     return Math.min(this.options.reconciledUntil, this.options.now());
   }
 
-  lastClaimEnd(): number {
-    const { messageLifetimeMs, now } = this.options;
-    // A lifetime counts from the file's creation time, which may be a twentieth of it ahead.
-    const lifetime = Math.min(Math.ceil(1.05 * messageLifetimeMs), this.scope().directory.expiryWindow);
-    return now() + MAX_STATE_AGE_MS + lifetime + CLAIM_MARGIN_MS;
+  isReplaced(): boolean {
+    return this.memberships.values().some((membership) => membership.isReplaced);
   }
 
   horizon(): number {
@@ -107,18 +109,17 @@ export class BankWriter implements WriterApi, MemberBank {
   async update(groups: readonly NettingGroup[]): Promise<void> {
     const { tables, bic, now } = this.options;
     await this.loadIdentity();
-    for (const group of groups) {
-      const known = this.memberships.get(journalName(group));
-      if (known) {
-        known.latest = group;
-        continue;
-      }
+    for (const group of groups.filter((each) => !this.memberships.has(journalName(each)))) {
       const journal = new Journal(this.options, group);
       await journal.load();
       const membership = new Membership(this, journal);
       this.memberships.set(journal.name, membership);
       this.running.push(runAsInstitution(`${bic} netting`, () => membership.run()));
     }
+    // No request may see a registration without its fence.
+    for (const group of groups) this.memberships.get(journalName(group))!.latest = group;
+    const fence = newestWriters(groups).get(bic)?.fence;
+    this.fence = { token: tokenOf(fence), closesAt: fence?.closesAt ?? 0 };
     this.updatedAt = performance.now();
     await this.measure();
     if (performance.now() < this.prunedAt + PRUNE_INTERVAL_MS) return;
@@ -133,14 +134,13 @@ export class BankWriter implements WriterApi, MemberBank {
     if (toHex(seed) === toHex(this.key.seed)) return;
     const { chainId, restored } = this.scope().directory;
     await tables.followChain(toHex(chainId), restored && { ...restored, chainId: toHex(restored.chainId) });
-    const id = (await tables.setting("id")) ?? toHex(randomBytes(16));
     const seeds = [...new Set([toHex(seed), ...((await tables.setting("seeds"))?.split(",") ?? [])])].slice(
       0,
       KEPT_SEEDS,
     );
-    await tables.database.run(saveSetting("id", id), saveSetting("seeds", seeds.join()));
+    await tables.database.run(saveSetting("seeds", seeds.join()));
     const key = { seed, publicKey: Buffer.from(await hpkePublicKey(seed)).toString("base64") };
-    Object.assign(this, { id, key, seeds: seeds.map((each) => Buffer.from(each, "hex")) });
+    Object.assign(this, { key, seeds: seeds.map((each) => Buffer.from(each, "hex")) });
   }
 
   private async measure(): Promise<void> {
@@ -171,18 +171,20 @@ export class BankWriter implements WriterApi, MemberBank {
       .values()
       .find(({ journal: { group, member } }) => group.name === offer.group && !group.members[member]!.retired);
     if (!membership) return refuseOutsider(offer);
-    if (this.options.now() < membership.activeFrom) throw new WriterUnavailable("the netting writer is registering");
+    if (!membership.isRegistered) throw new WriterUnavailable("the netting writer is registering");
+    requireToken(this.fence.token, offer);
     return admitFile(membership.journal, offer);
   }
 
-  checkKeys({ keys, claimUntil }: Parameters<WriterApi["checkKeys"]>[0]) {
-    return checkKeys(this.options.tables, keys, claimUntil);
+  checkKeys({ keys, claim }: Parameters<WriterApi["checkKeys"]>[0]) {
+    requireToken(this.fence.token, claim);
+    return checkKeys(this.options.tables, keys, claim?.until);
   }
 
-  async findFile({ messageId }: { messageId: string }): Promise<NettedPayments> {
+  async findFile({ messageId }: { messageId: string }) {
     const { tables } = this.options;
     const [[file], rows] = await Promise.all([tables.files([messageId]), rowsOfFile(tables, messageId)]);
-    return { file, payments: rows.map(toNettedPayment) };
+    return { file, payments: rows.map(toNettedPayment), fence: this.fence };
   }
 
   async findPayment({ uetr, reference = "" }: PaymentKeys): Promise<NettedPayments> {
@@ -224,7 +226,7 @@ export class BankWriter implements WriterApi, MemberBank {
     return { entries, prunedUntil: (await tables.setting("pruned")) ?? "0" };
   }
 
-  async prove({ uetr }: { uetr: string }): Promise<string | null> {
+  async prove({ uetr, fromEpoch }: Parameters<WriterApi["prove"]>[0]): Promise<string | null> {
     const row = await this.options.tables.one<PaymentRow & { json: string; leaves: Uint8Array | null; shares: string }>(
       "SELECT payments.*, json, leaves, shares FROM payments JOIN cycles USING (journal, cycle) WHERE uetr = ? ORDER BY state = 'received' LIMIT 1",
       uetr,
@@ -232,8 +234,9 @@ export class BankWriter implements WriterApi, MemberBank {
     if (!row) return null;
     const { json, leaves, salt, content } = row;
     if (!leaves) throw new WriterUnavailable("the agent has not served the payment's cycle yet");
-    const proof = await readCycleProof(this.scope(), JSON.parse(json));
-    if (!proof) throw new WriterUnavailable("neither a validator nor the archive serves the cycle's block");
+    const proof = await readCycleProof(this.scope(), JSON.parse(json), fromEpoch);
+    if (!proof)
+      throw new WriterUnavailable(`neither a validator nor the archive proves the cycle from epoch ${fromEpoch}`);
     if (this.tree?.cycle !== json)
       this.tree = { cycle: json, built: runCooperatively(buildCycleTree(leavesOf({ leaves }))) };
     const [entry, before] = [entryOf(row), fieldFromHex(row.before!)];

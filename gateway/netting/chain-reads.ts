@@ -2,6 +2,7 @@
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { decodeRange } from "../../protocol/ledger/block-range-codec.ts";
 import { type CycleProof, cyclesIn, proveCycle } from "../../protocol/ledger/netting-proof.ts";
+import { newestEpoch } from "../../protocol/ledger/settlement-proof-codec.ts";
 import { settledCycleDigest } from "../../protocol/netting/digests.ts";
 import { decodeGroups, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
 import { failOver } from "../chain/failover.ts";
@@ -29,7 +30,7 @@ const rangeSources = (scope: LookupScope) => [
 /** Reads the cycle with this digest from its block; undefined if no source serves it. */
 export function readCycle(scope: LookupScope, { digest, height }: NonNullable<SettledCycle["previous"]>) {
   return failOver(rangeSources(scope), height, async ({ client }) => {
-    const request = { fromHeight: BigInt(height) };
+    const request = { fromHeight: BigInt(height), fromEpoch: BigInt(newestEpoch) };
     const response = await client.getBlockRange(request, { timeoutMs: scope.timeoutMs }).catch(() => undefined);
     const range = response && decodeRange(response.range);
     if (!range || range.kind === "refused") return undefined;
@@ -41,9 +42,11 @@ export function readCycle(scope: LookupScope, { digest, height }: NonNullable<Se
 export function readCycleProof(
   scope: LookupScope,
   { group, cycle, height }: SettledCycle,
+  fromEpoch: number,
 ): Promise<CycleProof | undefined> {
+  const request = { fromHeight: BigInt(height), fromEpoch: BigInt(fromEpoch) };
   return failOver(rangeSources(scope), Date.now(), ({ client }) =>
-    client.getBlockRange({ fromHeight: BigInt(height) }, { timeoutMs: scope.timeoutMs }).then(
+    client.getBlockRange(request, { timeoutMs: scope.timeoutMs }).then(
       (response) => proveCycle(response, group, cycle),
       () => undefined,
     ),

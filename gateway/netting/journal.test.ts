@@ -21,14 +21,14 @@ import { WriterTables } from "./tables.ts";
 
 const seed = new Uint8Array(32).fill(1);
 const key = { seed, publicKey: Buffer.from(await hpkePublicKey(seed)).toString("base64") };
-const terms = { paymentLimit: 60, cycleLimit: 70, balance: 100, head: fieldToHex(0n), writer: { key: key.publicKey } };
-const groupIn = (generation: number) =>
+const terms = { paymentLimit: 60, cycleLimit: 70, balance: 100, head: fieldToHex(0n) };
+const groupIn = (generation: number, id = "first") =>
   ({
     name: "g",
     openedAt: 1,
     currency: "EUR",
     cycles: [],
-    members: ["A", "B", "C"].map((bic) => ({ bic, generation, ...terms })),
+    members: ["A", "B", "C"].map((bic) => ({ bic, generation, ...terms, writer: { id, key: key.publicKey } })),
   }) as unknown as NettingGroup;
 const keysAt = (at: number) => ({ uetr: uetrAt(at), reference: `reference-${at}` });
 
@@ -49,7 +49,7 @@ async function openWriter(bic = "A", maxBytes = 1 << 24) {
   onTestFinished(() => tables.database.close().then(() => rmSync(folder, { recursive: true })));
   await tables.followChain("first");
   const clock = { time: 1_000 };
-  const journal = new Journal({ bic, tables, now: () => clock.time, feedStart: BigInt }, groupIn(0));
+  const journal = new Journal({ id: "first", bic, tables, now: () => clock.time, feedStart: BigInt }, groupIn(0));
   await journal.enter(groupIn(0));
   return {
     journal,
@@ -137,6 +137,24 @@ test("only a new generation frees open keys, and pruning spares them", async () 
   expect([await verdicts(2), await count("feed")]).toEqual(["not-settled", 1]);
   await tables.prune(0, 1_001);
   expect(await Promise.all(["payments", "files", "feed", "segments"].map(count))).toEqual([0, 0, 0, 0]);
+});
+
+test.for([
+  ["signs its open payments again", 1, "pending"],
+  ["rejects them if another generation came between", 2, "not-settled"],
+] as const)("a writer that has restarted and registered %s", async ([, generation, verdict]) => {
+  const { pay, cut, verdicts, journal } = await openWriter();
+  await pay("F", [1, 1]);
+  await cut();
+  const before = groupIn(generation - 1, "other");
+  const restarted = new Journal({ ...journal.owner, id: "second" }, before);
+  await restarted.load();
+  await restarted.enter(before);
+  expect(await verdicts(1)).toBe("pending");
+  await restarted.enter(groupIn(generation, "second"));
+  await restarted.cut(key, 16);
+  const segment = await restarted.readSegment(restarted.tip);
+  expect([await verdicts(1), segment?.generation]).toEqual([verdict, verdict === "pending" ? 1 : undefined]);
 });
 
 test.for([

@@ -10,6 +10,8 @@ import { advanceFeed, LISTED, type PaymentRow, saveFile, savePayment, type Write
 
 export interface JournalOwner {
   readonly bic: string;
+  /** Names this run of the writer on the chain. It is never stored, so no copy of a volume has it. */
+  readonly id: string;
   readonly tables: WriterTables;
   readonly now: () => number;
   /** Returns the first feed cursor of the newest block, or of this one if it is later. */
@@ -185,15 +187,30 @@ export class Journal {
     });
   }
 
-  /** Applies the rest of a state whose cycles are all applied. A new generation voids every open payment. */
+  /** Returns whether this state names this run of the writer. */
+  isWriterIn({ members }: NettingGroup): boolean {
+    return members[this.member]!.writer?.id === this.owner.id;
+  }
+
+  /**
+   * Applies the rest of a state whose cycles are all applied. A new generation voids every open payment, unless only
+   * this writer's registration began it: cover and limits are then the same, and the payments are signed again.
+   */
   enter(group: NettingGroup): Promise<void> {
-    const { generation, balance } = group.members[this.member]!;
+    const { generation, balance, retired } = group.members[this.member]!;
     return this.owner.tables.exclusive(async () => {
-      if (generation > this.generation)
+      if (generation > this.generation) {
+        // Another writer may have signed them again, so their outcome is unknown until this one has registered.
+        if (this.open.count > 0 && !retired && !this.isWriterIn(group)) return;
+        const continues = generation === this.generation + 1 && this.isWriterIn(group) && !this.isWriterIn(this.group);
+        const changes: readonly Statement[] = continues
+          ? [[`UPDATE payments SET segment = NULL WHERE ${OPEN}`, this.name]]
+          : this.end([OPEN, this.name], { state: "void", cycle: null, height: 0, time: this.owner.now() });
         await this.commit({ cycle: this.cycle, head: this.head, generation }, [
-          ...this.end([OPEN, this.name], { state: "void", cycle: null, height: 0, time: this.owner.now() }),
+          ...changes,
           ["DELETE FROM segments WHERE journal = ?", this.name],
         ]);
+      }
       Object.assign(this, { group, balance });
     });
   }

@@ -25,11 +25,8 @@ import { type CheckedCycle, checkCycle } from "./cycle-check.ts";
 import { deliverNextCycle } from "./deliveries.ts";
 import type { Journal } from "./journal.ts";
 import { openBackup, type WriterKey } from "./payloads.ts";
-import { LOST_CLAIMS_END, saveSetting } from "./tables.ts";
 
 export interface MemberBank {
-  /** Random id of the writer's volume. */
-  readonly id: string;
   /** The newest HPKE key, and the seeds of all that are kept. */
   readonly key: WriterKey;
   readonly seeds: readonly Uint8Array[];
@@ -42,36 +39,31 @@ export interface MemberBank {
   horizon(): number;
   /** Up to this time the bank does without credits that no source serves, ms since the Unix epoch. */
   reconciledUntil(): number;
-  /** The latest end of a claim at a writer that is replaced now, ms since the Unix epoch. */
-  lastClaimEnd(): number;
+  /** Returns whether another writer has taken over in any group. */
+  isReplaced(): boolean;
 }
 
-const [IDLE_MS, RETRY_MS, NOTICE_RETRY_MS] = [200, 1_000, 3_000];
+const [IDLE_MS, RETRY_MS, ORDER_RETRY_MS] = [200, 1_000, 3_000];
 const [HEAD_LIFETIME_MS, ORDER_LIFETIME_MS] = [86_400_000, 600_000];
 /** The agent is not trusted, so it may delay a starting writer only this long. */
 const FIRST_SYNC_MS = 5_000;
-/** Lets every replica read from the directory that it must claim keys, before the first payment is netted. */
-const ACTIVATION_MS = 15_000;
 const PAST_ALL_SEGMENTS = 0xffff_ffff;
 
 export class Membership {
   readonly journal: Journal;
   /** The newest quorum read. */
   latest: NettingGroup;
-  /** From when payments are accepted, ms since the Unix epoch. */
-  activeFrom = Number.POSITIVE_INFINITY;
   private readonly bank: MemberBank;
   private readonly chainId: Digest;
   private chainFault: string | undefined = "is reading the settled cycles";
   private comparesUntil = Number.POSITIVE_INFINITY;
-  /** The settled head and generation at which the agent showed a signed branch that this volume lacks. */
-  private forkedAt = "";
+  private hasRegistered = false;
   private connection: (AgentConnection & { readonly agent: string }) | undefined;
   private version = "";
   private sentHead = "";
   private proposal = "";
   private checked: { readonly proposal: string; readonly result: CheckedCycle } | undefined;
-  private noticedAt = 0;
+  private orderedAt = 0;
 
   constructor(bank: MemberBank, journal: Journal) {
     this.bank = bank;
@@ -82,18 +74,19 @@ export class Membership {
 
   /** Why the journal may lack a payment that can settle; undefined if it has all. */
   get fault(): string | undefined {
-    const { retired, writer, notice } = this.journal.group.members[this.journal.member]!;
-    if (this.chainFault || retired || !writer) return this.chainFault;
-    if (writer.id !== this.bank.id || this.latest.members[this.journal.member]!.writer?.id !== writer.id)
-      return notice?.writer?.id === this.bank.id
-        ? `takes over at ${new Date(notice.maturesAt).toISOString()}`
-        : "is not the one that the chain names";
-    if (this.forkedAt === this.place) return "has an outdated journal, until the next cycle";
-    return performance.now() < this.comparesUntil ? "is comparing its journal with the agent's" : undefined;
+    if (this.isReplaced) return "has been replaced by another";
+    const states = [this.journal.group, this.latest].map(({ members }) => members[this.journal.member]!);
+    const isFenced = this.isRegistered || states.every(({ retired, writer }) => retired || !writer);
+    return this.chainFault ?? (isFenced ? undefined : "is registering");
   }
 
-  private get place(): string {
-    return `${this.journal.head}/${this.journal.generation}`;
+  get isRegistered(): boolean {
+    return this.journal.isWriterIn(this.journal.group) && this.journal.isWriterIn(this.latest);
+  }
+
+  get isReplaced(): boolean {
+    const { writer } = this.latest.members[this.journal.member]!;
+    return this.hasRegistered && writer !== undefined && writer.id !== this.journal.owner.id;
   }
 
   /** Resolves after the bank's signal has aborted. */
@@ -182,12 +175,14 @@ export class Membership {
   private async followChain(): Promise<void> {
     const { journal, latest: group } = this;
     // A quorum may include a validator that lags.
-    if (lastCycle(group) < journal.cycle || group.members[journal.member]!.generation < journal.generation) return;
+    const { generation, sequence } = group.members[journal.member]!;
+    if (lastCycle(group) < journal.cycle || generation < journal.generation) return;
+    if (sequence < journal.group.members[journal.member]!.sequence) return;
     for (let number = await this.storeCycles(group); number <= lastCycle(group); number++) {
       this.bank.signal.throwIfAborted();
       const cycle = (await journal.storedCycle(number))!;
       const head = cycle.positions[journal.member]?.head ?? journal.head;
-      if (!journal.upTo(head)) await this.rebuild(cycle, head);
+      if (!journal.upTo(head) && group.members[journal.member]!.writer) await this.rebuild(cycle, head);
       await journal.settle(cycle);
     }
     await journal.enter(group);
@@ -246,29 +241,19 @@ export class Membership {
     }
   }
 
-  /** Names this volume and its key on the chain. A writer that was replaced does not, or two would take turns. */
+  /** Names this run and its key on the chain. A writer that was replaced does not, or two would take turns. */
   private async register(): Promise<void> {
     const { journal, bank, latest: group, chainId } = this;
-    const { tables, bic, now } = journal.owner;
-    const { retired, writer, notice, sequence } = group.members[journal.member]!;
-    const [setting, predecessor] = [`in force ${journal.name}`, `predecessor ${journal.name}`];
-    if (!Number.isFinite(this.activeFrom)) {
-      const stored = await tables.setting(setting);
-      if (stored) this.activeFrom = Number(stored) + ACTIVATION_MS;
-      else if (writer?.id === bank.id) {
-        const lost = (await tables.setting(predecessor))
-          ? [saveSetting(LOST_CLAIMS_END, `${bank.lastClaimEnd()}`)]
-          : [];
-        await tables.database.run(...lost, saveSetting(predecessor, ""), saveSetting(setting, `${now()}`));
-      } else if (writer && !(await tables.setting(predecessor)))
-        await tables.database.run(saveSetting(predecessor, writer.id));
-    }
-    const isDue = writer?.id === bank.id ? writer.key !== bank.key.publicKey : !Number.isFinite(this.activeFrom);
-    // Another notice would restart the period of the pending one.
-    if (!isDue || retired || notice || now() < this.noticedAt + NOTICE_RETRY_MS) return;
-    this.noticedAt = now();
+    const { id, bic, now } = journal.owner;
+    const { retired, writer, sequence } = group.members[journal.member]!;
+    this.hasRegistered ||= writer?.id === id;
+    // Registering voids the segments that only the agent has, so the writer first takes them over.
+    const isReady = !writer || (!this.chainFault && performance.now() >= this.comparesUntil);
+    const isDue = writer?.id === id ? writer.key !== bank.key.publicKey : isReady && !bank.isReplaced();
+    if (!isDue || retired || now() < this.orderedAt + ORDER_RETRY_MS) return;
+    this.orderedAt = now();
     const order = { group: group.name, bic, sequence, expiresAt: now() + ORDER_LIFETIME_MS };
-    const action = { kind: "give-netting-notice", ...order, writer: { id: bank.id, key: bank.key.publicKey } } as const;
+    const action = { kind: "register-netting-writer", ...order, writer: { id, key: bank.key.publicKey } } as const;
     // The builder signs synchronously, and a device does not.
     let signing: Promise<Uint8Array> | undefined;
     buildInstitutionTransaction(chainId, action, (digest) => {
@@ -279,7 +264,7 @@ export class Membership {
     const transaction = buildInstitutionTransaction(chainId, action, () => signature).bytes;
     const { validators, timeoutMs } = bank.scope();
     if (!(await failOver(validators, now(), ({ client }) => client.submitNetting({ transaction }, { timeoutMs }))))
-      throw new Error("no validator accepts the notice");
+      throw new Error("no validator accepts the registration");
   }
 
   private async sendJournal(): Promise<boolean> {
@@ -293,7 +278,7 @@ export class Membership {
     const accepted = toHex(state.acceptedHead);
     if (!journal.upTo(accepted)) await this.adoptUnsettled();
     this.comparesUntil = 0;
-    if (this.fault) return false;
+    if (this.fault || !this.isRegistered) return false;
     if (accepted === journal.tip) await journal.cut(bank.key, Math.min(state.maxSegmentEntries, maxSegmentEntries));
     const next = journal.segments[journal.upTo(accepted)?.length ?? -1];
     const segment = next && (await journal.readSegment(next.head));
@@ -322,15 +307,15 @@ export class Membership {
     for await (const segment of this.segmentsOf(0)) {
       if (segment.debtor !== journal.member || !this.isSigned(segment)) return;
       const backup = await openBackup(this.bank.seeds, segment);
-      if (backup && (await journal.adopt(segment, backup, false))) continue;
-      if (segment.generation === journal.generation && journal.upTo(toHex(segment.from))) this.forkedAt = this.place;
+      if (backup) await journal.adopt(segment, backup, false);
     }
   }
 
   private async coSign(): Promise<void> {
     const { journal, proposal, chainId } = this;
     const { group, member } = journal;
-    if (proposal === "" || this.chainFault || lastCycle(group) !== journal.cycle) return;
+    // A replaced writer would make its voided head valid again.
+    if (proposal === "" || this.chainFault || !this.isRegistered || lastCycle(group) !== journal.cycle) return;
     const { root, sharesRoot, positions, cycle: number } = cycleSchema.parse(JSON.parse(proposal));
     if (number !== journal.cycle + 1 || positions.length !== group.members.length) return;
     // Everything but the result comes from the chain.

@@ -1,4 +1,5 @@
 /** A gateway's part in netting: it is the writer of its banks, reaches that writer, or does neither. */
+import { randomBytes } from "node:crypto";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
@@ -10,7 +11,7 @@ import type { Keys } from "../chain/institution-keys.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type GatewayConfig, isNettingWriter, outsideZoneError } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { BankWriter, refuseOutsider, secretOf } from "./bank-writer.ts";
+import { BankWriter, refuseOutsider, requireToken, secretOf } from "./bank-writer.ts";
 import { readGroups } from "./chain-reads.ts";
 import { connectWriter, serveReplicas } from "./replica-link.ts";
 import { WriterTables } from "./tables.ts";
@@ -36,8 +37,11 @@ const VOLUME_SHARE = 0.45;
 /** Answers for a bank that is in no group. */
 const OUTSIDER: WriterApi = {
   accept: async (offer) => refuseOutsider(offer),
-  checkKeys: async ({ keys }) => keys.map(() => "not-settled"),
-  findFile: async () => ({ payments: [] }),
+  checkKeys: async ({ keys, claim }) => {
+    requireToken(0, claim);
+    return keys.map(() => "not-settled");
+  },
+  findFile: async () => ({ payments: [], fence: { token: 0, closesAt: 0 } }),
   findPayment: async () => ({ payments: [] }),
   readFeed: async () => ({ entries: [], prunedUntil: "0" }),
   prove: async () => null,
@@ -69,7 +73,7 @@ export class Netting {
     const { config, scopeOf } = this.options;
     const bank = this.banks.get(bic);
     // What has settled stays true.
-    const fault = method === "readFeed" && bank?.id ? undefined : bank?.fault;
+    const fault = method === "readFeed" && bank?.key.publicKey ? undefined : bank?.fault;
     if (fault) throw new WriterUnavailable(fault);
     if (bank) return bank;
     const mayBeMember = config.netting && this.groupsOf(bic)?.length !== 0;
@@ -143,12 +147,12 @@ export class Netting {
       const writer = new BankWriter({
         ...this.options,
         bic,
+        id: toHex(randomBytes(16)),
         scope,
         log: log.child({ bic }),
         tables: await WriterTables.open(join(config.dataDir, `netting-${bic}.db`), maxBytes),
         bankKey: () => this.bankKey(bic),
         feedStart: (height) => cursorOf({ height: Math.max(height, start + 1, recent.height), position: 0 }),
-        messageLifetimeMs: config.messageLifetimeMs,
         reconciledUntil: Date.parse(config.netting?.reconciledUntil ?? "") || 0,
       });
       this.banks.set(bic, writer);

@@ -92,9 +92,6 @@ export const advanceFeed = (cursor: bigint): readonly Statement[] => [
   ["DELETE FROM feed WHERE cursor = ? AND ids IS NULL", cursor],
 ];
 
-/** The setting with the time at which the last claim on a previous volume ends. */
-export const LOST_CLAIMS_END = "lost claims end";
-
 const PRUNED_ROWS = 2_000;
 /** Outlasts any request that asked the ledger before the claim ended. */
 export const CLAIM_RETENTION_MS = 600_000;
@@ -178,7 +175,6 @@ export class WriterTables {
             ["DELETE FROM cycles WHERE height > ?", restored.height],
             // The journal takes its head from that cycle again, and then voids what is open.
             [`UPDATE journals SET generation = -1, head = NULL, cycle = (SELECT coalesce(max(cycle), 0) ${kept})`],
-            ["DELETE FROM settings WHERE name LIKE 'in force %'"],
           ]
         : ["settings", "journals", "files", "payments", "claims", "segments", "cycles", "feed", "sqlite_sequence"].map(
             (table) => [`DELETE FROM ${table}`],

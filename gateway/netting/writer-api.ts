@@ -49,7 +49,21 @@ export interface NettedEntry extends NettedPayments {
 
 export type KeyVerdict = "settled" | "pending" | "not-settled";
 
+/** Ordinary payments carry `token`. From the block time `closesAt` on, no others of the bank settle. */
+export interface WriterFence {
+  readonly token: number;
+  readonly closesAt: number;
+}
+
+/** Reserves keys for ordinary payments that will carry this token. */
+export interface Claim {
+  readonly until: number;
+  readonly token: number;
+}
+
 export interface FileOffer {
+  /** Of the fence that had closed when the ledger was asked. */
+  readonly token: number;
   readonly group: string;
   readonly file: NettedFile;
   readonly offers: readonly Offer[];
@@ -65,14 +79,14 @@ export const CLAIM_MARGIN_MS = 60_000;
 export interface WriterApi {
   /** Resolves once the payments are durable. `other-file`: the message id is taken. */
   accept(offer: FileOffer): Promise<NettedPayments | "other-file">;
-  /** Returns whether a netted payment has these keys. With `claimUntil`, durably reserves the free ones until then. */
-  checkKeys(request: { keys: readonly PaymentKeys[]; claimUntil?: number | undefined }): Promise<readonly KeyVerdict[]>;
-  findFile(request: { messageId: string }): Promise<NettedPayments>;
+  /** Returns whether a netted payment has these keys. With `claim`, durably reserves the free ones. */
+  checkKeys(request: { keys: readonly PaymentKeys[]; claim?: Claim | undefined }): Promise<readonly KeyVerdict[]>;
+  findFile(request: { messageId: string }): Promise<NettedPayments & { readonly fence: WriterFence }>;
   /** Finds one payment by its UETR, or else its second reference. Prefers one that was sent, and that pays. */
   findPayment(keys: PaymentKeys): Promise<NettedPayments>;
   readFeed(request: { after: string }): Promise<{ entries: readonly NettedEntry[]; prunedUntil: string }>;
-  /** Returns the proof's JSON; null if no such payment has settled. */
-  prove(request: { uetr: string }): Promise<string | null>;
+  /** Returns the proof's JSON for a reader who trusts that epoch's set; null if no such payment has settled. */
+  prove(request: { uetr: string; fromEpoch: number }): Promise<string | null>;
 }
 
 export const WRITER_METHODS = ["accept", "checkKeys", "findFile", "findPayment", "readFeed", "prove"] as const;

@@ -1,8 +1,10 @@
 /** One account's bookings and closing balances, from the archive, which has verified every block range that it serves. */
+
 import { Code, ConnectError } from "@connectrpc/connect";
 import { type BlockRange, decodeRange } from "../../protocol/ledger/block-range-codec.ts";
 import { type BookAccount, type Booking, bookBlock } from "../../protocol/ledger/bookings.ts";
 import { genesisSchema, parseCanonicalJson } from "../../protocol/ledger/genesis.ts";
+import { newestEpoch } from "../../protocol/ledger/settlement-proof-codec.ts";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 
@@ -44,8 +46,7 @@ export function openAccountHistory(scope: LookupScope, account: number, signal: 
   }));
   return async function* (from) {
     for (let height = Math.max(1, from); ; ) {
-      // The greatest epoch asks for no handovers.
-      const request = { fromHeight: BigInt(height), fromEpoch: 0xffff_ffffn };
+      const request = { fromHeight: BigInt(height), fromEpoch: BigInt(newestEpoch) };
       const answer = await client.getBlockRange(request, { timeoutMs, signal }).catch(explainFailure(height));
       if (answer.range.length === 0) return;
       const range = decodeRange(answer.range);

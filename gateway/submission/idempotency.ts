@@ -12,7 +12,7 @@ import { DATE_SPAN_MS } from "../iso20022/field-validation.ts";
 import type { StatusReport } from "../iso20022/pacs002-status-writer.ts";
 import type { PaymentKeys } from "../iso20022/payment-keys.ts";
 import type { Netting } from "../netting/netting.ts";
-import { orUnknown, type WriterApi } from "../netting/writer-api.ts";
+import { type Claim, orUnknown, type WriterApi } from "../netting/writer-api.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import type { FileRecord } from "../store/file-record.ts";
 import { groupStatus, type Outcome, PENDING_COPY } from "./status-report-builder.ts";
@@ -89,11 +89,11 @@ export async function wasSettled(
 const KEYS_PER_CALL = 2_000;
 
 /** Calls `WriterApi.checkKeys` for any number of payments. */
-export async function checkNettedKeys(writer: WriterApi, payments: readonly PaymentKeys[], claimUntil?: number) {
+export async function checkNettedKeys(writer: WriterApi, payments: readonly PaymentKeys[], claim?: Claim) {
   const verdicts: Verdict[] = [];
   for (let at = 0; at < payments.length; at += KEYS_PER_CALL) {
     const keys = payments.slice(at, at + KEYS_PER_CALL).map(({ uetr, reference }) => ({ uetr, reference }));
-    verdicts.push(...(await writer.checkKeys({ keys, claimUntil })));
+    verdicts.push(...(await writer.checkKeys({ keys, claim })));
   }
   return verdicts;
 }

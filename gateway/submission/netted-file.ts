@@ -42,6 +42,8 @@ export async function acceptNettedFile(attempt: SubmissionAttempt, isDryRun: boo
   if (earlier.payments.length === earlier.file?.total) return resultOf(attempt, earlier, true);
   const finding = checkFile(attempt);
   if (finding) return (await reviewRefusals(attempt, { kind: "refused", findings: [finding] })) as FileResult;
+  const { token, closesAt } = earlier.fence;
+  if (options.now() < closesAt) return { kind: "unavailable", reason: "the netting writer has just started" };
   const valid = await prepareFile(attempt);
   if (valid.kind !== "prepared") return valid;
   const isUsed = valid.record !== undefined || (await isMessageKnown(scope, messageKey(messageId, 1, sha256)));
@@ -50,11 +52,13 @@ export async function acceptNettedFile(attempt: SubmissionAttempt, isDryRun: boo
   if (prepared.kind !== "prepared") return prepared;
 
   const checkedAt = options.now();
-  const questions = prepared.checked.payments.map(({ uetr, reference }) => ({ uetr, reference, since: checkedAt }));
+  // Only a ledger that has passed the fence knows all ordinary payments that this writer has not reserved.
+  const times = { since: checkedAt, deadline: closesAt };
+  const questions = prepared.checked.payments.map(({ uetr, reference }) => ({ uetr, reference, ...times }));
   const verdicts = await wasSettled({ ...scope, netting: undefined, awaitsPending: true }, questions);
   if (verdicts === undefined) return UNDECIDED;
   const offered = await runCooperatively(buildOffers(attempt, prepared, verdicts));
-  const accepted = await writer.accept({ ...offered, group: attempt.nettingGroup!, checkedAt, isDryRun });
+  const accepted = await writer.accept({ ...offered, group: attempt.nettingGroup!, token, checkedAt, isDryRun });
   return accepted === "other-file" ? rejectDuplicate(options.now(), transfer) : resultOf(attempt, accepted, false);
 }
 
@@ -130,14 +134,17 @@ export async function claimKeys(
 ): Promise<PreparedFile | FileResult> {
   const { options, messageId, transfer } = attempt;
   const { payments, refused } = prepared.checked;
-  if ((await writer.findFile({ messageId })).file) return rejectDuplicate(options.now(), transfer);
-  const verdicts = await checkNettedKeys(writer, payments, prepared.expiry + CLAIM_MARGIN_MS);
+  const { file, fence } = await writer.findFile({ messageId });
+  if (file) return rejectDuplicate(options.now(), transfer);
+  const claim = { until: prepared.expiry + CLAIM_MARGIN_MS, token: fence.token };
+  const verdicts = await checkNettedKeys(writer, payments, claim);
   const pending = payments[verdicts.indexOf("pending")];
   if (pending) {
     const description = `nothing was executed: transaction ${pending.index + 1} repeats a netted payment that waits for its cycle`;
     return declineFile(options.now(), messageId, { reason: "PENDING", description });
   }
-  if (!verdicts.includes("settled")) return prepared;
+  const claimed = { ...prepared, fencingToken: fence.token };
+  if (!verdicts.includes("settled")) return claimed;
   const finding = { ...DUPLICATE_REASONS.settled, element: "" };
   const netted = payments.flatMap(({ index }, at) => (verdicts[at] === "settled" ? { index, finding } : []));
   const checked = await reviewRefusals(attempt, {
@@ -145,5 +152,5 @@ export async function claimKeys(
     payments: payments.filter((_, at) => verdicts[at] !== "settled"),
     refused: [...refused, ...netted].sort((a, b) => a.index - b.index),
   });
-  return checked.kind === "checked" ? { ...prepared, checked } : checked;
+  return checked.kind === "checked" ? { ...claimed, checked } : checked;
 }

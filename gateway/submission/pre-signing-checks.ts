@@ -169,6 +169,8 @@ export interface PreparedFile {
   readonly checked: ValidationResult & { readonly kind: "checked" };
   /** ms since the Unix epoch. */
   readonly expiry: number;
+  /** Of the netting writer that has reserved the payments' keys. */
+  readonly fencingToken?: number;
   /** Record of an earlier attempt that got no answer. */
   readonly record: FileRecord | undefined;
 }
@@ -372,11 +374,11 @@ export function signingKeysOf({ client, directory, institution }: Omit<Sender, "
 /** Builds a file's messages deterministically: every gateway of the institution gets the same bytes. */
 export function buildUnsignedMessages(
   { client: { zone, profile }, directory, institution, messageId, transfer, file: { atomic } }: SubmissionAttempt,
-  { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
+  { checked, expiry, fencingToken }: Pick<PreparedFile, "checked" | "expiry" | "fencingToken">,
   { salts }: InstitutionKey,
 ): Generator<void, readonly UnsignedMessage[]> {
   const options = { institution, directory, zone, atomic, expiry, salts, withCreationTime: profile !== undefined };
-  return buildMessages(transfer, messageId, checked.payments, options);
+  return buildMessages(transfer, messageId, checked.payments, { ...options, fencingToken });
 }
 
 type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transfer" | "screened"> & {

@@ -182,7 +182,7 @@ async function acceptFile(
 
 /**
  * Signs a file's messages; undefined if the key is unusable. A retry yields the same messages as the first attempt,
- * even after a key rotation. They differ if the institution's residency zone has changed.
+ * even after a key rotation. They differ if the institution's residency zone or netting writer has changed.
  */
 async function signFile(
   attempt: SubmissionAttempt,

@@ -130,7 +130,6 @@ describe("payment messages", () => {
     ["magic", patched(bytes, 0, 0), "malformed: message: magic or version"],
     ["version", patched(bytes, 4, 2), "malformed: message: magic or version"],
     ["kind", patched(bytes, 6, 3), "malformed: message: unknown kind"],
-    ["a reserved flag", patched(bytes, 14, 3), "not-canonical: message: reserved bits set"],
     ["reserved bytes", patched(bytes, 93, 1), "not-canonical: message: reserved bits set"],
     ["expiry above 2^53 − 1", patched(bytes, 87, 1), "malformed: message: expiry out of bounds"],
     ["no payment", patched(bytes, 88, 0), "too-large: message: count of payments out of bounds"],
@@ -148,11 +147,12 @@ describe("payment messages", () => {
   const headless = "not-canonical: message: a bundle's header names an institution or flags";
   test.each<[string, Uint8Array, string]>([
     ["an institution", patched(bundle, 8, 0), headless],
+    ["a fencing token", patched(bundle, 14, 2), headless],
     ["all or none", patched(bundle, 14, 1), headless],
     ["4001 entries", patched(bundle, 88, 0xa1, 0x0f), "too-large: message: count of payments out of bounds"],
     ["an entry more than there is", patched(bundle, 88, 4), "malformed: message: length does not match the count"],
     ["a changed entry", patched(bundle, 300, 0x99), "malformed: message: recordsRoot does not match the records"],
-    ["bytes behind an entry's institution", rewritten(244), "not-canonical: message: reserved bits set in an entry"],
+    ["bytes behind an entry's fencing token", rewritten(246), "not-canonical: message: reserved bits set in an entry"],
     ["bytes before an entry's expiry", rewritten(375), "not-canonical: message: reserved bits set in an entry"],
   ])("a bundle with %s", (_, damaged, reason) => expect(reasonOf(checkMessage(damaged))).toBe(reason));
 

@@ -27,12 +27,13 @@ export interface BundleEntry {
   /** 32 bytes, as in the header of a message. */
   readonly messageKey: Uint8Array;
   readonly institution: number;
+  readonly fencingToken?: number | undefined;
   /** Milliseconds since the Unix epoch. */
   readonly expiry: number;
 }
 
 /** Offsets in an entry of the fields after the record. */
-export const entryOffset = { messageKey: 80, institution: 112, expiry: 120 } as const;
+export const entryOffset = { messageKey: 80, institution: 112, fencingToken: 116, expiry: 120 } as const;
 
 export function writeEntry({ record, ...fields }: BundleEntry): Uint8Array {
   const bytes = new Uint8Array(recordLength);
@@ -42,7 +43,7 @@ export function writeEntry({ record, ...fields }: BundleEntry): Uint8Array {
 
 /** Builds the entry of an encoded record, in `bytes` if given: 128 zeros. */
 export function recordToEntry(
-  { messageKey, institution, expiry }: Omit<BundleEntry, "record">,
+  { messageKey, institution, fencingToken = 0, expiry }: Omit<BundleEntry, "record">,
   record: Uint8Array,
   bytes: Uint8Array = new Uint8Array(entryLength),
 ): Uint8Array {
@@ -50,6 +51,7 @@ export function recordToEntry(
   bytes.set(messageKey, entryOffset.messageKey);
   const view = viewOf(bytes);
   view.setUint32(entryOffset.institution, institution, true);
+  view.setUint32(entryOffset.fencingToken, fencingToken, true);
   writeU64(view, entryOffset.expiry, expiry);
   return bytes;
 }
@@ -65,6 +67,7 @@ export function readEntryFields(entry: Uint8Array): Omit<BundleEntry, "record"> 
   return {
     messageKey: entry.slice(entryOffset.messageKey, entryOffset.institution),
     institution: view.getUint32(entryOffset.institution, true),
+    fencingToken: view.getUint32(entryOffset.fencingToken, true) || undefined,
     expiry: readU64(view, entryOffset.expiry) ?? Number.POSITIVE_INFINITY,
   };
 }
@@ -90,7 +93,7 @@ export function messageToEntry({ header, records }: Pick<PaymentMessage, "header
 
 /** Converts an entry to its message, without the bundle's fields: zone, signature and private root. */
 export function entryToMessage(entry: Uint8Array): PaymentMessage {
-  const { messageKey, institution, expiry } = readEntry(entry, 0);
+  const { messageKey, institution, fencingToken, expiry } = readEntry(entry, 0);
   const none = new Uint8Array(32);
   const common = {
     kind: creditTransfer,
@@ -104,6 +107,7 @@ export function entryToMessage(entry: Uint8Array): PaymentMessage {
   const header = {
     ...common,
     institution,
+    fencingToken,
     messageKey,
     expiry,
     count: 1,

@@ -36,6 +36,8 @@ export const maxBundleEntries = 4_000;
 export const multipleInstitutions = 0xffff_ffff;
 /** Flag for executing all payments of the message or none. */
 const atomicFlag = 1;
+/** A fencing token has the 15 bits above that flag. */
+export const maxFencingToken = 0x7fff;
 const signedLength = 160;
 /** Offset of the number of bytes that follow the records: the rest of a hybrid signature. */
 const secondLengthOffset = 92;
@@ -52,6 +54,8 @@ export interface MessageHeader {
   readonly institution: number;
   readonly zone: number;
   readonly atomic: boolean;
+  /** Names the netting writer that checked the payments (`netting/fence.ts`). Absent, or 0: none. */
+  readonly fencingToken?: number | undefined;
   readonly messageKey: Uint8Array;
   readonly chainId: Uint8Array;
   /** Milliseconds since the Unix epoch. In a bundle this is the time of signing. */
@@ -209,6 +213,7 @@ export interface MessageFields {
   readonly institution: number;
   readonly zone: number;
   readonly atomic: boolean;
+  readonly fencingToken?: number | undefined;
   readonly messageKey: Uint8Array;
   readonly chainId: Digest;
   readonly expiry: number;
@@ -235,7 +240,7 @@ export function buildUnsigned(fields: MessageFields, records: Uint8Array): Uint8
   view.setUint16(6, fields.kind, true);
   view.setUint32(8, fields.institution, true);
   view.setUint16(12, fields.zone, true);
-  view.setUint16(14, fields.atomic ? atomicFlag : 0, true);
+  view.setUint16(14, (fields.atomic ? atomicFlag : 0) | ((fields.fencingToken ?? 0) << 1), true);
   bytes.set(fields.messageKey, 16);
   bytes.set(hexToBytes(fields.chainId), 48);
   writeU64(view, 80, fields.expiry);
@@ -304,10 +309,11 @@ export function checkMessage(bytes: Uint8Array): Decoded<PaymentMessage> {
     : decoded({ ...parsed.value, entryHashes });
 }
 
-/** Returns whether any reserved byte of an entry is set: 116 to 119. */
+/** Returns whether any bit above an entry's fencing token is set, in bytes 116 to 119. */
 function hasReservedBits(entries: Uint8Array): boolean {
   const view = viewOf(entries);
-  for (let at = 0; at < entries.length; at += entryLength) if (view.getUint32(at + 116, true) !== 0) return true;
+  for (let at = 0; at < entries.length; at += entryLength)
+    if (view.getUint32(at + 116, true) > maxFencingToken) return true;
   return false;
 }
 
@@ -333,7 +339,7 @@ export function parseHeader(bytes: Uint8Array, length: number): Decoded<MessageH
     return refused("message: count of payments out of bounds", "too-large");
   const flags = view.getUint16(14, true);
   const secondLength = view.getUint32(secondLengthOffset, true);
-  if (flags & ~atomicFlag || (secondLength !== 0 && secondLength !== secondPartLength))
+  if (secondLength !== 0 && secondLength !== secondPartLength)
     return refused("message: reserved bits set", "not-canonical");
   const missing = messageLengthAt(view, 0) - length;
   if (missing !== 0)
@@ -349,7 +355,8 @@ export function parseHeader(bytes: Uint8Array, length: number): Decoded<MessageH
     kind,
     institution: view.getUint32(8, true),
     zone: view.getUint16(12, true),
-    atomic: flags === atomicFlag,
+    atomic: (flags & atomicFlag) !== 0,
+    fencingToken: flags >> 1 || undefined,
     messageKey: bytes.subarray(16, 48),
     chainId: bytes.subarray(48, 80),
     expiry,

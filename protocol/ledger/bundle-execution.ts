@@ -13,6 +13,7 @@ import {
   multipleInstitutions,
   type PaymentMessage,
 } from "../codec/payment-message.ts";
+import { type Fence, isFenced } from "../netting/fence.ts";
 import type { InstitutionState } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import { messageHashKind, messageKeyKind } from "./executed-key-kinds.ts";
@@ -24,6 +25,7 @@ import {
   currencyAt,
   debtorAt,
   decodeAt,
+  isCustomerTransferAt,
   isDecisionAt,
   type ValidationInputs,
   validatePayment,
@@ -39,6 +41,7 @@ const repeatedMessage = receiptCode("repeated-message");
 const badSignature = receiptCode("bad-signature");
 const expired = receiptCode("expired");
 const delegateLimit = receiptCode("delegate-limit");
+const fenced = receiptCode("fenced");
 const held = receiptCode("held");
 const applied = receiptCode("applied");
 
@@ -76,10 +79,13 @@ export interface EntriesContext extends TransferContext {
   /** How long after the block's time an entry may expire, ms. */
   readonly expiryWindow: number;
   readonly delegations: Delegations;
+  /** By the institution's index; undefined if it has no netting writer. */
+  readonly fences: readonly (Fence | undefined)[];
 }
 
 const words = entryLength / 4;
 const institutionWord = entryOffset.institution / 4;
+const tokenWord = entryOffset.fencingToken / 4;
 const expiryWord = entryOffset.expiry / 4;
 /** Entries in one step, about a millisecond. */
 const entriesPerStep = 256;
@@ -177,7 +183,7 @@ function validateEntry(
   entry: Uint32Array,
   at: number,
 ): number {
-  const { delegations, expiryWindow } = context;
+  const { delegations, expiryWindow, fences } = context;
   const { time } = rules;
   const institution = entry[at + institutionWord] as number;
   if (institution >= delegations.length) return unknownInstitution;
@@ -186,6 +192,8 @@ function validateEntry(
   const expiry = (entry[at + expiryWord + 1] as number) * 0x1_0000_0000 + (entry[at + expiryWord] as number);
   if (expiry <= time || expiry > time + expiryWindow) return expired;
   if (isDecisionAt(entry, at)) return delegation.decides ? applied : delegateLimit;
+  if (isFenced(fences[institution], entry[at + tokenWord] as number, time) && isCustomerTransferAt(entry, at))
+    return fenced;
   const code = validatePayment(rules, institution, entry, at, false);
   return (code === settled || isPending(code)) && isAboveLimits(delegation, rules, entry, at) ? delegateLimit : code;
 }

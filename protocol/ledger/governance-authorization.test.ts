@@ -13,7 +13,7 @@ import {
 } from "./governance-transaction.ts";
 import { ruleBook } from "./rules-by-version.ts";
 import { decisionOf, type TestChain, testChain, testGenesis } from "./testing/chain.ts";
-import { nettingChain, opening } from "./testing/netting.ts";
+import { hpkeKey, nettingChain, opening } from "./testing/netting.ts";
 import { inSites } from "./testing/sites.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
@@ -90,6 +90,7 @@ describe("the operator of the only site", () => {
       { kind: "close-netting-group", group: "retail" },
       { kind: "prefund-netting", ...netting.orderOf(0), amount: 1 },
       { kind: "give-netting-notice", ...netting.orderOf(0) },
+      { kind: "register-netting-writer", ...netting.orderOf(0), writer: { id: "a".repeat(32), key: hpkeKey } },
       netting.cosign(),
     ];
     const { state } = chain.ledger;

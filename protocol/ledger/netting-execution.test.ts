@@ -3,18 +3,19 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { SettleCycle } from "../netting/actions.ts";
 import { settledCycleDigest } from "../netting/digests.ts";
+import { fenceGraceMs, newestWriters, tokenOf } from "../netting/fence.ts";
 import { loadProofVerifier } from "../netting/groth16.ts";
 import { maxGroups, recentCycles } from "../netting/group.ts";
 import { bookBlock } from "./bookings.ts";
 import { noChainReceipts } from "./chain-receipts.ts";
 import { supersededReason } from "./governance-admission.ts";
 import { buildAgentTransaction } from "./governance-transaction.ts";
-import { batchOf, message } from "./testing/chain.ts";
+import { receiptOf } from "./receipt-codes.ts";
+import { batchOf, bundle, delegating, message } from "./testing/chain.ts";
 import {
   agent,
   banks,
   entry,
-  hpkeKey,
   keyNamed,
   memberTerms,
   type NettingChain,
@@ -127,25 +128,88 @@ test("prefunding executes once, counts against the day limit, and cannot be spen
   expect([on.prefund(1, 1), on.prefund(1, 1)]).toEqual(["", "the account's day limit would be exceeded"]);
 });
 
-test("money returns, and a new writer starts, in the block that voids the earlier signatures", async () => {
+test("money returns in the block that voids the earlier signatures", async () => {
   await loadProofVerifier();
   const on = nettingChain({ verifyingKey });
-  const [first, second] = ["a", "b"].map((digit) => ({ id: digit.repeat(32), key: hpkeKey }));
-  on.notice(0, { writer: first });
   on.notice(0, { withdraw: 9_999 });
-  on.notice(0, { writer: second });
+  on.notice(0, {});
   expect(on.settle(on.cosign(entry(0, 1, 500)), 9)).toBe("");
-  expect(on.group().members[0]).toMatchObject({ balance: 1_500, generation: 0, writer: first });
+  expect(on.group().members[0]).toMatchObject({ balance: 1_500, generation: 0 });
   const entries = [entry(0, 1, 5), entry(1, 0, 5)];
   const late = [
     on.cosign(...entries),
     signCycle(on.chainId, on.group(), netIn(on.group(), entries), { proof: proofs.first }),
   ];
   expect(on.settle(late[0]!)).toMatch(/in generation 1/);
-  expect(on.group().members[0]).toMatchObject({ balance: 0, writer: second });
+  expect(on.group().members[0]).toMatchObject({ balance: 0 });
   for (const cycle of late)
     expect(on.settle({ ...cycle, positions: on.cosign(...entries).positions })).toMatch(/signature .* invalid/);
   expect(payOpenly(on, 0, 9_500)).toBe(true);
+});
+
+const tokenIn = ({ chain }: NettingChain) => tokenOf(newestWriters(chain.ledger.state.netting).get(bic)?.fence);
+
+test.for(["message", "bundle"])("a %s pays only with the newest writer's token, however late it expires", (form) => {
+  const on = nettingChain();
+  const { chain } = on;
+  expect(on.govern({ kind: "delegate-institution", bic, delegate: delegating().institutions![0]!.delegate })).toBe("");
+  function send(fencingToken: number, fields = {}, institution = 0) {
+    const id = chain.blocks.length;
+    const payment = { id, debtor: institution, creditor: 2, amount: 1, ...fields };
+    const header = { institution, fencingToken, expiry: on.now() + chain.genesis.expiryWindow };
+    const sent =
+      form === "bundle" && institution === 0
+        ? bundle(chain, [{ message: `m${id}`, ...payment, ...header }], { signedAt: on.now() })
+        : message(chain, `m${id}`, [payment], header);
+    return receiptOf(chain.execute([batchOf(sent)], {}, { minutes: 0 }).messages[0]!.codes[0]!)?.name;
+  }
+  on.register(0, "a");
+  const first = tokenIn(on);
+  expect([send(0, { id: 999 }), send(first)]).toEqual(["settled", "settled"]);
+  on.wait(fenceGraceMs / 60_000);
+  expect([send(0), send(0, { id: 999 }), send(first)]).toEqual(["fenced", "duplicate-payment", "settled"]);
+  expect([send(0, { type: "institution-transfer" }), send(0, {}, 1)]).toEqual(["settled", "settled"]);
+
+  on.govern(opening({}, "second"));
+  expect(on.register(0, "b", { group: "second", sequence: 0 })).toBe("");
+  const second = tokenIn(on);
+  expect([send(0), send(first), send(second)]).toEqual(["fenced", "settled", "settled"]);
+  on.wait(fenceGraceMs / 60_000);
+  expect(on.register(0, "b")).toBe("");
+  chain.reopen();
+  expect([send(first), send(second), tokenIn(on)]).toEqual(["fenced", "settled", second]);
+});
+
+test("a new writer voids its predecessor's signatures at once, but only at a limited rate", () => {
+  const on = nettingChain();
+  on.register(0, "a");
+  const signed = on.cosign(entry(0, 1, 5));
+  on.register(0, "a");
+  expect(statusOf(on, signed).kind).not.toBe("void");
+  on.register(0, "b");
+  expect(on.settle(signed)).toMatch(/in generation 1/);
+  for (let start = 3; start < 16; start++) expect(on.register(0, start.toString(16))).toBe("");
+  on.wait(3);
+  expect(on.register(0, "a")).toMatch(/rate limit/);
+  on.wait(1);
+  expect([on.register(0, "a"), on.held()[0]]).toEqual(["", 2_000]);
+});
+
+test("a retired member needs no writer once its netted payments can no longer be repeated", () => {
+  const on = nettingChain();
+  const members = memberTerms.map((member, i) => ({ ...member, ...(i === 0 && { retired: true as const }) }));
+  for (const member of [0, 1]) on.register(member, "a");
+  // Later terms do not start the period again.
+  for (const _ of [1, 2]) {
+    on.govern({ kind: "change-netting-group", group, terms: { members } });
+    on.wait(10);
+  }
+  const writers = () => [...newestWriters([on.group()]).keys()];
+  on.wait(30 * 1_440 - 12);
+  expect(writers()).toEqual(banks.slice(0, 2));
+  on.wait(1);
+  on.chain.reopen();
+  expect(writers()).toEqual([banks[1]]);
 });
 
 test("members join and retire, and the group closes, after the notice period", () => {

@@ -5,8 +5,9 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import type { NettingAction, NettingOrder, SettleCycle } from "../netting/actions.ts";
 import { settleCycle, type VerifyCycleProof } from "../netting/cycle-settlement.ts";
+import { newestWriters, nextFence } from "../netting/fence.ts";
 import { type GroupTerms, lastCycle, maxGroups, type NettingGroup, type NettingMember } from "../netting/group.ts";
-import { type AccountOf, matureNotices, membersUnder } from "../netting/notices.ts";
+import { type AccountOf, matureNotices, membersUnder, releaseRetired } from "../netting/notices.ts";
 import { findAccount } from "./account-lookup.ts";
 import { type Accounts, maxBalance } from "./accounts.ts";
 import type { ChainState } from "./chain-state.ts";
@@ -88,7 +89,9 @@ export function isSupersededNetting(state: ChainState, action: NettingOrder | Se
 
 function notBefore(state: ChainState, action: NettingAction): number {
   if (action.kind === "settle-cycle") return groupOf(state, action)?.notBefore ?? 0;
-  return "bic" in action ? (memberOf(state, action)?.notBefore ?? 0) : 0;
+  const member = "bic" in action ? memberOf(state, action) : undefined;
+  const writer = action.kind === "register-netting-writer" ? member?.writer : undefined;
+  return Math.max(member?.notBefore ?? 0, writer?.notBefore ?? 0);
 }
 
 /** Returns the group after the action, or why it is refused. Changes nothing. */
@@ -125,7 +128,7 @@ function openGroup(action: ActionOf<"open-netting-group">, context: Context): Ac
   const empty = { name, currency, agent, auditorKey, openedAt: time, members: [], cycles: [], notBefore: 0 };
   const invalid = checkTerms(terms, empty, context);
   if (invalid !== "") return refuse(invalid);
-  const members = membersUnder(terms, empty, mainAccounts(state, accounts));
+  const members = membersUnder(terms, empty, mainAccounts(state, accounts), time);
   return grant({ ...state, netting: [...kept, { ...empty, ...terms, members }] });
 }
 
@@ -160,7 +163,9 @@ function decideOrder(
   const changed =
     order.kind === "prefund-netting"
       ? checkFunds(member.account, order.amount, group, context) || { balance: member.balance + order.amount }
-      : giveNotice(member, order, maturesAt);
+      : order.kind === "register-netting-writer"
+        ? registerWriter(member, order, context)
+        : { notice: { maturesAt, withdraw: order.withdraw ?? member.notice?.withdraw ?? 0 } };
   if (typeof changed === "string") return changed;
   const turn = { sequence: member.sequence + 1, notBefore: nextRequestTime("institution", time, member.notBefore) };
   return {
@@ -169,14 +174,17 @@ function decideOrder(
   };
 }
 
-function giveNotice(
-  { notice, writer: current }: NettingMember,
-  order: ActionOf<"give-netting-notice">,
-  maturesAt: number,
+/** A writer cannot know all that its predecessor signed or reserved, so both end here. */
+function registerWriter(
+  { bic, generation, writer: current }: NettingMember,
+  { writer }: ActionOf<"register-netting-writer">,
+  context: Context,
 ) {
-  if (!current && order.writer && order.withdraw === undefined) return { writer: order.writer };
-  const { withdraw = notice?.withdraw ?? 0, writer = notice?.writer } = order;
-  return { notice: { maturesAt, withdraw, writer } };
+  const fence = nextFence(newestWriters(context.state.netting).get(bic), writer.id, context);
+  return {
+    writer: { ...writer, fence, notBefore: nextRequestTime("writer", context.time, current?.notBefore) },
+    generation: current && current.id !== writer.id ? generation + 1 : generation,
+  };
 }
 
 /** The ledger sees no netted payment, so the prefunding counts against the account's day limit instead. */
@@ -243,11 +251,11 @@ function decideCycle(
 export function matureNetting(state: ChainState, accounts: Accounts, table: PendingTable, time: number): ChainState {
   const { netting: before } = state;
   if (!before) return state;
-  // While a group is listed, its members' gateways ask their writers for duplicates.
+  // A former member's gateways ask its writer for duplicates this long.
   const keptMs = Math.max(closedGroupMs, state.duplicateWindow);
   const netting = before
     .filter(({ closedAt = time }) => time - closedAt < keptMs)
-    .map((group) => matureNotices(group, time, mainAccounts(state, accounts)));
+    .map((group) => releaseRetired(matureNotices(group, time, mainAccounts(state, accounts)), time - keptMs));
   if (before.every((group, index) => group === netting[index])) return state;
   holdPrefunding(table, before, netting);
   return { ...state, netting: netting.length > 0 ? netting : undefined };

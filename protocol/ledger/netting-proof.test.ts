@@ -13,6 +13,7 @@ import {
 import { encodeRange } from "./block-range-codec.ts";
 import { buildAgentTransaction, buildInstitutionTransaction } from "./governance-transaction.ts";
 import { encodeNettedProof, proveCycle, verifyNettedProof } from "./netting-proof.ts";
+import { maxHandovers } from "./settlement-proof-codec.ts";
 import { testGenesis } from "./testing/chain.ts";
 import { agent, banks, entry, keyNamed, memberTerms, netIn, opening, signCycle } from "./testing/netting.ts";
 import { createSignedChain, memberNamed } from "./testing/signed-chain.ts";
@@ -29,7 +30,11 @@ function segmentOf(debtor: number, payment: JournalEntry) {
 }
 
 /** Settles `honest`, and a leaf in the colluder's segment that moves no money. The third bank is retired. */
-function settleWith(forged: JournalEntry, colluder: number, { isInShare = true, retiredSigns = false } = {}) {
+function settleWith(
+  forged: JournalEntry,
+  colluder: number,
+  { isInShare = true, retiredSigns = false, handovers = [] as Uint8Array[] } = {},
+) {
   const chain = createSignedChain(
     testGenesis({
       members: [0, 1, 2, 3].map((i) => memberNamed(`seat-${i}`, i)),
@@ -51,7 +56,7 @@ function settleWith(forged: JournalEntry, colluder: number, { isInShare = true, 
   const order = { group: group.name, bic: banks[0]!, sequence: 0, expiresAt: chain.now() + 60_000, amount: 10 };
   const prefund = buildInstitutionTransaction(chainId, { kind: "prefund-netting", ...order }, keyNamed(banks[0]!).sign);
   const height = chain.execute([], [], [prefund, buildAgentTransaction(chainId, cycle, agent.sign)]);
-  const proof = proveCycle({ range: encodeRange(chain.range(height)), handovers: [] }, group.name, 1);
+  const proof = proveCycle({ range: encodeRange(chain.range(height)), handovers }, group.name, 1);
   const tree: ShareTree = { segments: [], own: [] };
   for (const segment of segments) addSegment(tree, segment, segment.debtor);
   const verify = (slot: number, share?: ShareProof) =>
@@ -75,4 +80,10 @@ test.each([
 
 test("a co-signed cycle with a signature for a retired member does not settle", () => {
   expect(settleWith(entry(1, 2, 900), 1, { retiredSigns: true }).proof).toBeUndefined();
+});
+
+test("a proof keeps the newest handovers, as many as an ordinary one", () => {
+  const handovers = Array.from({ length: maxHandovers + 1 }, (_, epoch) => Uint8Array.of(epoch >> 8, epoch));
+  const kept = settleWith(entry(0, 1, 900), 0, { handovers }).proof!.handovers;
+  expect([kept.length, kept[0]]).toEqual([maxHandovers, "0001"]);
 });

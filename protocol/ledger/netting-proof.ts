@@ -21,7 +21,7 @@ import { parseTransaction } from "./governance-transaction.ts";
 import { historyLeaf, indexInEra } from "./receipt-history-tree.ts";
 import { governanceLeaf, keysDigest, type ReceiptBlock, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
 import { checkStateProof, type TrustAnchor, verifySettledHeader } from "./settlement-proof.ts";
-import { decodeHandover } from "./settlement-proof-codec.ts";
+import { decodeHandover, maxHandovers } from "./settlement-proof-codec.ts";
 import type { VerifierClock } from "./trust-anchor.ts";
 import { refuse } from "./validator-set-handover.ts";
 
@@ -103,7 +103,7 @@ export function proveCycle(
     receipt: { index, count: leaves.length / 32, path, root: bytesToHex(receiptsRoot(leaves)) },
     keysDigest: bytesToHex(keysDigest(messages)),
     block: bytesToHex(encodeRangeProof({ ...proof, history: { ...proof.history, era } })),
-    handovers: response.handovers.map((handover) => bytesToHex(handover)),
+    handovers: response.handovers.slice(-maxHandovers).map((handover) => bytesToHex(handover)),
   };
 }
 

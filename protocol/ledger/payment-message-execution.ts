@@ -3,6 +3,7 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual } from "../codec/binary-reader-writer.ts";
 import { creditBundle, entryHashesOf, messageIdOf, type PaymentMessage } from "../codec/payment-message.ts";
 import type { Header } from "../consensus/types.ts";
+import { isFenced, newestWriters } from "../netting/fence.ts";
 import type { Accounts } from "./accounts.ts";
 import { askedBy } from "./block-outcome.ts";
 import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
@@ -15,7 +16,7 @@ import type { PendingTable } from "./pending-table.ts";
 import { receiptCode } from "./receipt-codes.ts";
 import { consumedKeyKind, countUnsettled, type ReceiptSource, receiptSource } from "./receipt-tree.ts";
 import type { Rules } from "./rules-by-version.ts";
-import { recordWords, rejectExpired } from "./transfers.ts";
+import { hasCustomerTransfer, recordWords, rejectExpired, rejectFenced } from "./transfers.ts";
 import type { ExecutedKeys, Ledger, MessageOutcome } from "./types.ts";
 
 export interface Payments {
@@ -64,7 +65,9 @@ function openContext({ header, state, accounts, table, keys, forgotten, restored
   const dates = openDates(time, state.duplicateWindow, forgotten.time);
   const days = openDaysAt(state.calendars, time);
   const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
-  return { rules, accounts, keys, height, institutions, restoredHeight, ended: [], expiryWindow, delegations };
+  const writers = newestWriters(state.netting);
+  const fences = writers.size > 0 ? institutions.map(({ bic }) => writers.get(bic)?.fence) : [];
+  return { rules, accounts, keys, height, institutions, restoredHeight, ended: [], expiryWindow, delegations, fences };
 }
 
 export function openPayments(options: PaymentsOptions): Payments {
@@ -79,7 +82,7 @@ export function openPayments(options: PaymentsOptions): Payments {
   let nextPosition = 0;
 
   function executeMessage(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean): void {
-    const { kind, institution, messageKey, count, atomic, expiry } = message.header;
+    const { kind, institution, messageKey, count, atomic, expiry, fencingToken = 0 } = message.header;
     // A message that was executed before keeps its first result. It gets no second receipts and no second chance. This
     // comes before the check of its signature, which takes far longer.
     if (institution < institutions.length && wasExecuted(message, messageHash)) return;
@@ -88,6 +91,8 @@ export function openPayments(options: PaymentsOptions): Payments {
     const refusal = refusalOf(message, authentic);
     if (refusal !== undefined) codes.fill(refusal);
     else if (expiry <= time || expiry > time + expiryWindow) rejectExpired(common, message, codes);
+    else if (isFenced(common.fences[institution], fencingToken, time) && hasCustomerTransfer(message))
+      rejectFenced(common, message, codes);
     else {
       const transfer = atomic ? rules.transferAll : rules.transferEach;
       transfer({ ...common, messageHash, credited }, message, recordWords(message), nextPosition, codes);

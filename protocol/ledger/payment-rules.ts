@@ -62,6 +62,9 @@ const flagsAt = (record: Uint32Array, at: number): number => (record[at + curren
 export const isDecisionAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.type) > notice && (flagsAt(record, at) & recordFlag.reserved) === 0;
 
+export const isCustomerTransferAt = (record: Uint32Array, at: number): boolean =>
+  (flagsAt(record, at) & recordFlag.type) === 0;
+
 export const decodeAt = ({ buffer, byteOffset }: Uint32Array, at: number): PaymentRecord =>
   readRecord(new Uint8Array(buffer, byteOffset + 4 * at, recordLength), 0);
 

@@ -29,6 +29,8 @@ function summarizeNetting(action: NettingAction): string {
       return `Prefund ${action.bic} in the netting group ${action.group}`;
     case "give-netting-notice":
       return `Give notice for ${action.bic} in the netting group ${action.group}`;
+    case "register-netting-writer":
+      return `Register a writer of ${action.bic} in the netting group ${action.group}`;
     case "settle-cycle":
       return `Settle cycle ${action.cycle} of the netting group ${action.group}`;
   }

@@ -93,6 +93,7 @@ export const receiptTable = [
   { code: 37, name: "under-review", reason: "", help: "The payment waits until the debtor's bank releases it." },
   { code: 38, name: "review-rejected", reason: "MS03", help: "The debtor's bank rejected the payment after a review." },
   { code: 39, name: "review-expired", reason: "MS03", help: "The debtor's bank did not release the payment in time." },
+  { code: 40, name: "fenced", reason: "AB03", help: "The bank's current netting writer has not checked the payment." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];

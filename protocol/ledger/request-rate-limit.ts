@@ -9,6 +9,8 @@ const rates = {
   operator: { intervalMs: 10_000, burst: 8 },
   soleOperator: { intervalMs: 2_000, burst: 8 },
   institution: { intervalMs: 10_000, burst: 16 },
+  // Each start of a netting writer voids its group's cycle in progress.
+  writer: { intervalMs: 300_000, burst: 16 },
   agent: { intervalMs: 1_000, burst: 8 },
   proofCheck: { intervalMs: 250, burst: 4 },
 } as const;

@@ -79,6 +79,8 @@ const magic = new TextEncoder().encode("VSP1");
 const maxPath = 32;
 /** Maximum handovers in a proof; an upgrade of all seats takes two or three. */
 export const maxHandovers = 256;
+/** Stands for the trusted epoch of a reader that wants no handovers. */
+export const newestEpoch = 0xffff_ffff;
 const maxProofLength = 16 << 20;
 /** The rest of a proof is for its own set, and for the headers and certificates. */
 const maxHandoverSetBytes = 14 << 20;

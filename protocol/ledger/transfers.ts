@@ -13,6 +13,7 @@ import {
   dateWord,
   debtorAt,
   decodeAt,
+  isCustomerTransferAt,
   isDecisionAt,
   moveMoney,
   validatePayment,
@@ -88,6 +89,20 @@ export function rejectExpired(context: BlockContext, message: PaymentMessage, co
     codes[i] = findDuplicate(context, payments, message.header.institution, i) || late;
   }
   if (!codes.includes(duplicatePayment) && !codes.includes(duplicatePending)) codes.fill(expired);
+}
+
+/** Only customer transfers can be netted, so other messages need no writer. */
+export function hasCustomerTransfer(message: PaymentMessage): boolean {
+  const record = recordWords(message);
+  for (let at = 0; at < record.length; at += words) if (isCustomerTransferAt(record, at)) return true;
+  return false;
+}
+
+/** Writes the codes of a message with an outdated fencing token. */
+export function rejectFenced(context: BlockContext, message: PaymentMessage, codes: Uint8Array): void {
+  const payments = openPaymentColumns(context.keys, message);
+  for (let i = 0; i < codes.length; i++)
+    codes[i] = findDuplicate(context, payments, message.header.institution, i) || receiptCode("fenced");
 }
 
 /**

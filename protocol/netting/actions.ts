@@ -29,8 +29,9 @@ export const nettingActions = [
     ...order,
     /** At most this much returns. */
     withdraw: amountSchema.optional(),
-    writer: writerSchema.optional(),
   }),
+  /** Applies at once. Another id than the present writer's voids that one's signatures. */
+  z.strictObject({ kind: z.literal("register-netting-writer"), ...order, writer: writerSchema }),
   z.strictObject({
     kind: z.literal("settle-cycle"),
     ...cycleSchema.shape,
@@ -51,4 +52,6 @@ const kinds: ReadonlySet<string> = new Set(nettingActions.map(({ shape }) => sha
 
 export const isNettingAction = (action: { readonly kind: string }): action is NettingAction => kinds.has(action.kind);
 export const isNettingOrder = (action: { readonly kind: string }): action is NettingOrder =>
-  action.kind === "prefund-netting" || action.kind === "give-netting-notice";
+  action.kind === "prefund-netting" ||
+  action.kind === "give-netting-notice" ||
+  action.kind === "register-netting-writer";

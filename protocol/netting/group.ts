@@ -58,9 +58,16 @@ export const termsSchema = z.strictObject({
 });
 
 export const writerSchema = z.strictObject({
-  /** Random id of the journal's volume. */
+  /** Random, and new at each start of the writer. */
   id: hex(16),
   key: hpkeKey,
+});
+
+const registeredWriter = writerSchema.extend({
+  /** `term` counts the bank's writers. The previous one's token is valid before `closesAt` (`fence.ts`). */
+  fence: z.strictObject({ term: count, previousToken: count, closesAt: count }),
+  /** Earliest block time of the next registration. */
+  notBefore: count,
 });
 
 const memberSchema = memberTerms.extend({
@@ -74,8 +81,9 @@ const memberSchema = memberTerms.extend({
   /** The number of the bank's next order, and its earliest block time. */
   sequence: count,
   notBefore: count,
-  writer: writerSchema.optional(),
-  notice: z.strictObject({ maturesAt: count, withdraw: count, writer: writerSchema.optional() }).optional(),
+  writer: registeredWriter.optional(),
+  retiredAt: count.optional(),
+  notice: z.strictObject({ maturesAt: count, withdraw: count }).optional(),
 });
 
 export const positionSchema = z.strictObject({ bic, generation: count, head: field, net: z.int() });

@@ -5,20 +5,27 @@ import { fieldToHex, type GroupTerms, type NettingGroup, type NettingMember } fr
 export type AccountOf = (bic: string, currency: string) => number;
 
 const fenced = (member: NettingMember): NettingMember => ({ ...member, generation: member.generation + 1 });
-const retire = (member: NettingMember): NettingMember => ({ ...member, retired: true, balance: 0, notice: undefined });
+const retire = (member: NettingMember, time: number): NettingMember => ({
+  ...member,
+  retired: true,
+  retiredAt: member.retiredAt ?? time,
+  balance: 0,
+  notice: undefined,
+});
 
 /** Returns the members under new terms, which list the present ones first. */
 export function membersUnder(
   terms: GroupTerms,
   group: Pick<NettingGroup, "members" | "currency">,
   accountOf: AccountOf,
+  time: number,
 ): NettingMember[] {
   const initial = { balance: 0, head: fieldToHex(0n), generation: 0, sequence: 0, notBefore: 0 };
   return terms.members.map((next, index) => {
     const present = group.members[index];
     const kept = present ? fenced(present) : { ...initial, account: accountOf(next.bic, group.currency) };
     const member = { ...kept, ...next, retired: undefined };
-    return next.retired ? retire(member) : member;
+    return next.retired ? retire(member, time) : { ...member, retiredAt: undefined };
   });
 }
 
@@ -28,11 +35,7 @@ const isDue = (pending: { readonly maturesAt: number } | undefined, time: number
 function matureMember(member: NettingMember, time: number): NettingMember {
   const { notice, ...rest } = member;
   if (!notice || !isDue(notice, time)) return member;
-  return fenced({
-    ...rest,
-    balance: Math.max(0, rest.balance - notice.withdraw),
-    writer: notice.writer ?? rest.writer,
-  });
+  return fenced({ ...rest, balance: Math.max(0, rest.balance - notice.withdraw) });
 }
 
 /** Returns the group at this block time, ms: the same object if nothing is due. */
@@ -43,8 +46,15 @@ export function matureNotices(group: NettingGroup, time: number, accountOf: Acco
   if (!isDue(group.change, time)) return noticed;
   const { change, verifyingKey: _, ...kept } = noticed;
   return change?.terms
-    ? { ...kept, ...change.terms, members: membersUnder(change.terms, kept, accountOf) }
-    : { ...kept, closedAt: time, members: kept.members.map(fenced).map(retire) };
+    ? { ...kept, ...change.terms, members: membersUnder(change.terms, kept, accountOf, time) }
+    : { ...kept, closedAt: time, members: kept.members.map((member) => retire(fenced(member), time)) };
+}
+
+/** Drops the writers of members that retired up to this time, ms. Returns the same object if there are none. */
+export function releaseRetired(group: NettingGroup, until: number): NettingGroup {
+  const isReleased = ({ writer, retiredAt }: NettingMember) => writer && retiredAt !== undefined && retiredAt <= until;
+  if (!group.members.some(isReleased)) return group;
+  return { ...group, members: group.members.map((each) => (isReleased(each) ? { ...each, writer: undefined } : each)) };
 }
 
 /** Returns the group on a restored chain, where no earlier signature counts. */

@@ -251,6 +251,7 @@ export function message(
   changes: {
     readonly institution?: number;
     readonly atomic?: boolean;
+    readonly fencingToken?: number;
     readonly expiry?: number;
     readonly chainId?: Digest;
     readonly zone?: number;
@@ -283,6 +284,7 @@ export function delegating(perPaymentLimit = 1_000_000_000, perDayLimit?: number
 /** A payment in a message of its own. */
 export interface EntryFields extends PaymentFields {
   readonly message: string;
+  readonly fencingToken?: number;
   readonly institution?: number;
   readonly expiry?: number;
 }
@@ -299,7 +301,8 @@ export function bundle(
   } = {},
 ) {
   const made = entries.map(({ message: id, institution = 0, expiry = chain.genesis.time + 3_600_000, ...payment }) => {
-    return writeEntry({ record: readRecord(records([payment]), 0), messageKey: messageKey(id), institution, expiry });
+    const fields = { messageKey: messageKey(id), institution, expiry, fencingToken: payment.fencingToken };
+    return writeEntry({ record: readRecord(records([payment]), 0), ...fields });
   });
   const { chainId = chain.chainId, zone = 0, signedAt = chain.genesis.time } = changes;
   const key = hexToBytes(changes.delegate ?? delegate);

@@ -109,13 +109,25 @@ export function nettingChain(terms: Partial<GroupTerms> = {}, prefunding = 2_000
     sequence: group().members[member]!.sequence,
     expiresAt: now() + 3_600_000,
   });
-  const order = (member: number, action: ActionDocument) =>
-    run(buildInstitutionTransaction(chainId, action, keys[member]!.sign));
+  const order = (member: number, action: ActionDocument, minutes = 1) =>
+    run(buildInstitutionTransaction(chainId, action, keys[member]!.sign), minutes);
   const steps = {
     govern: (action: ActionDocument) => run(signAction(chain, action, undefined, governor.sign)),
     prefund: (member: number, amount: number) => order(member, { kind: "prefund-netting", ...orderOf(member), amount }),
     notice: (member: number, fields: Partial<ActionOf<"give-netting-notice">>) =>
       order(member, { kind: "give-netting-notice", ...orderOf(member), ...fields }),
+    /** Takes no time. `digit`: of the writer's id. */
+    register: (member: number, digit: string, fields = {}) =>
+      order(
+        member,
+        {
+          kind: "register-netting-writer",
+          ...orderOf(member),
+          writer: { id: digit.repeat(32), key: hpkeKey },
+          ...fields,
+        },
+        0,
+      ),
     cosign: (...entries: JournalEntry[]) => signCycle(chainId, group(), netIn(group(), entries), { keys }),
     settle: (cycle: SettleCycle, minutes = 1) => run(buildAgentTransaction(chainId, cycle, agent.sign), minutes),
     wait: (minutes: number) => void chain.execute([], {}, { minutes }),

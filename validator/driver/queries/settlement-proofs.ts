@@ -19,6 +19,7 @@ import {
   encodeHandover,
   encodeProof,
   type Handover,
+  newestEpoch,
   newestHandovers,
   type Proof,
   type ReceiptProof,
@@ -261,8 +262,9 @@ export function createBlockProver(
 function createHeaderFinder(
   ...[{ ledger, keys }, newestFirst, findHandovers]: Parameters<typeof createProver>
 ): Proofs["settledHeader"] {
-  return (from) => {
+  return (asked) => {
     const { config } = keys();
+    const from = asked === newestEpoch ? config.epoch : asked;
     for (const {
       block: { header },
       finalization,

@@ -5,6 +5,18 @@ const file = "protocol/ledger/netting-execution.test.ts";
 
 export const nettingMutants: readonly Mutant[] = [
   {
+    name: "netting: the previous writer's token stays valid",
+    breaks: "no payment settles by both routes",
+    edits: [{ file: "protocol/netting/fence.ts", search: " || time >= fence.closesAt", replace: "" }],
+    test: { file, title: "however late it expires" },
+  },
+  {
+    name: "netting: a new writer keeps the generation",
+    breaks: "no payment settles by both routes",
+    edits: [{ file: "protocol/ledger/netting-execution.ts", search: "? generation + 1 :", replace: "? generation :" }],
+    test: { file, title: "only at a limited rate" },
+  },
+  {
     name: "netting: nets need not add up",
     breaks: "a cycle conserves money",
     edits: [{ file: "protocol/netting/cycle-settlement.ts", search: "0n) !== 0n", replace: "0n) < 0n" }],

@@ -1193,7 +1193,7 @@ export declare type GetBlockRangeRequest = Message<"validator.v1.GetBlockRangeRe
   fromHeight: bigint;
 
   /**
-   * As in GetProofRequest.
+   * As in GetProofRequest; 0xffffffff for no handovers.
    *
    * @generated from field: uint64 from_epoch = 2;
    */

@@ -1,4 +1,7 @@
-/** The life of an entry of `spec.nettingAgents`, with mutual TLS and the real prover. The test acts as the writers. */
+/**
+ * The life of an entry of `spec.nettingAgents`, with mutual TLS, second keys and the real prover. The test acts as the
+ * writers, until `spec.gateway.netting` starts one.
+ */
 import { hash } from "node:crypto";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -8,20 +11,25 @@ import { createHome } from "../../cli/testing/run-cli-process.ts";
 import { bundlePrograms } from "../../devnet/devnet.ts";
 import { type EmbeddedCluster, openEmbeddedCluster } from "../../devnet/embedded-cluster.ts";
 import { kubeletLayout } from "../../devnet/kubelet/directory-layout.ts";
+import { authoritySecret } from "../../devnet/operator.ts";
 import { connectAgent, memberTokens } from "../../gateway/netting/agent-client.ts";
+import type { TestPayment } from "../../gateway/testing/pacs008-fixtures.ts";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
 import { developmentProver } from "../../netting/testing/development-prover.ts";
 import { syncUntil, testMember } from "../../netting/testing/member.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
+import { openAuthority } from "../../operator/certificates/authority.ts";
 import type { ContentType } from "../../operator/kube/api-client.ts";
 import { persistentVolumeClaims, pods, secrets, services, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { type Kind, pathOf, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { componentOf } from "../../operator/objects/names.ts";
+import { componentOf, institutionKeys } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
-import { agent, banks, base64, keyNamed } from "../../protocol/ledger/testing/netting.ts";
+import { banks, base64, keyNamed } from "../../protocol/ledger/testing/netting.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
+import { openBank } from "../gateways/bank-client.ts";
 import { quickstart } from "../rollouts/harness.ts";
 import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
+import { bics, eventually, fileOf, payment } from "./netting-swarm.ts";
 
 const directory = useLogDirectory("netting-operator-");
 const defer = useCleanup();
@@ -32,6 +40,9 @@ const patience = { timeout: 120_000, interval: 250 };
 const prover = await developmentProver();
 let cluster: EmbeddedCluster;
 let access: string;
+const hybridKey = (name: string) => keyNamed(name, hash("sha256", `second ${name}`, "buffer"));
+const keyFileOf = (name: string) => `${hash("sha256", name)}\nml-dsa-65:${hash("sha256", `second ${name}`)}\n`;
+const agent = hybridKey("agent");
 
 async function call(method: "GET" | "POST" | "PATCH", kind: Kind, name?: string, value?: object) {
   const type: ContentType = method === "PATCH" ? "application/merge-patch+json" : "application/json";
@@ -78,20 +89,23 @@ beforeAll(async () => {
   defer(cluster.close);
   const genesis = {
     governance: { keys: [keyNamed("governor").key] },
-    institutions: banks.map((bic) => ({ bic, key: keyNamed(bic).key })),
+    institutions: banks.map((bic) => ({ bic, key: hybridKey(bic).key, certificateSubject: `CN=${bic}` })),
     accounts: banks.map((institution) => ({ institution, currency: "EUR", balance: "1000.00" })),
   };
+  const stringData = Object.fromEntries(banks.map((bic) => [`${bic}.hex`, keyFileOf(bic)]));
+  await create(secrets, institutionKeys("quickstart"), { stringData });
   await call("POST", validatorSwarms, undefined, {
     ...quickstart,
     spec: { ...quickstart.spec, genesis, gateway: { replicas: 0 } },
   });
-  for (const name of ["governor", "auditor", ...banks]) write(`${name}.key`, hash("sha256", name));
+  for (const name of ["governor", "auditor"]) write(`${name}.key`, hash("sha256", name));
+  for (const bic of banks) write(`${bic}.key`, keyFileOf(bic));
   write("trail.pub", base64(await hpkePublicKey(hash("sha256", "auditor", "buffer"))));
 });
 
 scenario("an agent added to a running swarm follows its group once that is open", async () => {
   await expect.poll(async () => (await status()).archive?.state, patience).toBe("Current");
-  await create(secrets, "retail-agent", { stringData: { "agent.key": hash("sha256", "agent") } });
+  await create(secrets, "retail-agent", { stringData: { "agent.key": keyFileOf("agent") } });
   await create(persistentVolumeClaims, "keys", {
     spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
   });
@@ -124,7 +138,7 @@ scenario("one cycle is co-signed, two are proven without the other members, and 
   ).groups;
   const chainId = (await status()).chainId!;
   const members = banks.map((bic, index) => {
-    const { sign } = keyNamed(bic);
+    const { sign } = hybridKey(bic);
     const { client, close } = connectAgent(
       group.agent,
       memberTokens(chainId, group, index, async (digest) => sign(digest)),
@@ -154,6 +168,34 @@ scenario("one cycle is co-signed, two are proven without the other members, and 
   ]);
   expect(await audit(`auditor.key --cycle 1 --agent https://localhost:${port}`)).toContain("4.56 EUR");
   await expect(audit("governor.key")).rejects.toThrow("not the key of the auditor");
+});
+
+scenario("with `spec.gateway.netting`, the second gateway pays by both routes through the first", async () => {
+  await call("PATCH", validatorSwarms, "quickstart", { spec: { gateway: { replicas: 2, netting: {} } } });
+  const [debtorAgent, creditorAgent, validMs] = [banks[1]!, banks[2]!, 3_600_000];
+  const key = atob(textAt((await call("GET", secrets, authoritySecret))["data"], "ca.key"));
+  const authority = (await openAuthority(key, { subject: "CN=validator-swarm-authority", validMs, now: Date.now }))!;
+  const issued = await authority.issue({ subject: `CN=${debtorAgent}`, validMs });
+  const tls = { cert: issued.certificate, key: issued.key, servername: "localhost" };
+  const bank = openBank(authority.certificate, tls, "application/json");
+  defer(bank.close);
+  const replica = cluster.addresses.other("quickstart-gateway-1", "clients");
+  const answers = (text: string, path: string, file?: string) =>
+    eventually(async () => expect((await bank.send(replica, path, file)).body).toContain(text), patience.timeout);
+  async function send(route: "netted" | "ordinary", one: TestPayment, text: string) {
+    await answers(text, "/iso20022", fileOf(bics.indexOf(debtorAgent as never), [{ ...one, creditorAgent }], route));
+    await answers("ACSC", `/payments/${one.uetr}`);
+  }
+  const group = async () => JSON.parse(await swarm(`netting status retail ${access} --json`)).groups[0];
+  // The bank's prefunding is what it has received.
+  const [netted, ordinary] = [payment(0, "1.00"), payment(0, "2.00")];
+  await send("netted", netted, "ACSP");
+  await send("ordinary", ordinary, "ACTC");
+  await send("ordinary", netted, "DU03");
+  expect((await group()).cycles.at(-1)).toMatchObject({
+    cycle: 4,
+    positions: [{ net: 0 }, { net: -100 }, { net: 100 }],
+  });
 });
 
 scenario("removing the agent removes its pod and Service, and leaves its volume", async () => {

@@ -45,8 +45,8 @@ export interface MemberBank {
 
 const [IDLE_MS, RETRY_MS, ORDER_RETRY_MS] = [200, 1_000, 3_000];
 const [HEAD_LIFETIME_MS, ORDER_LIFETIME_MS] = [86_400_000, 600_000];
-/** The agent is not trusted, so it may delay a starting writer only this long. */
-const FIRST_SYNC_MS = 5_000;
+/** The agent is not trusted, so it may delay a starting writer only this long, and less once it has failed. */
+const [FIRST_SYNC_MS, FAILED_SYNC_MS] = [30_000, 5_000];
 const PAST_ALL_SEGMENTS = 0xffff_ffff;
 
 export class Membership {
@@ -187,7 +187,11 @@ export class Membership {
     }
     await journal.enter(group);
     this.chainFault = undefined;
-    this.comparesUntil = Math.min(this.comparesUntil, performance.now() + FIRST_SYNC_MS);
+    this.limitComparison(FIRST_SYNC_MS);
+  }
+
+  private limitComparison(ms: number): void {
+    this.comparesUntil = Math.min(this.comparesUntil, performance.now() + ms);
   }
 
   /** Stores the cycles that are not applied, each verified by its successor. Returns the number of the first. */
@@ -272,9 +276,15 @@ export class Membership {
     if (this.chainFault || this.latest.members[journal.member]!.retired) return false;
     const undelivered = await journal.undelivered();
     const storedCycle = BigInt(undelivered ? undelivered.cycle - 1 : journal.cycle);
-    const state = await this.agent.sync({ knownVersion: this.version, storedCycle });
+    const state = await this.agent.sync({ knownVersion: this.version, storedCycle }).catch((error) => {
+      this.limitComparison(FAILED_SYNC_MS);
+      throw error;
+    });
     [this.version, this.proposal] = [state.version, state.proposal];
-    if (state.generation !== journal.generation) return false;
+    if (state.generation !== journal.generation) {
+      this.limitComparison(FAILED_SYNC_MS);
+      return false;
+    }
     const accepted = toHex(state.acceptedHead);
     if (!journal.upTo(accepted)) await this.adoptUnsettled();
     this.comparesUntil = 0;

@@ -1,6 +1,6 @@
 /** Tests the CRDs on a real API server: which objects it admits or rejects, and with which messages. */
 import assert from "node:assert/strict";
-import { globSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import type { InvalidSpec } from "../../operator/api/testing/invalid-spec-types.ts";
@@ -35,8 +35,8 @@ async function testCrdInstall(suite: Suite): Promise<string> {
       (each) => textAt(each, "type") === "NonStructuralSchema" && textAt(each, "status") === "True",
     );
     assert(wrong.length === 0, `${plural} is not structural: ${JSON.stringify(wrong)}`);
-    const bytes = statSync(join(root, `crds/${plural}.yaml`)).size;
-    // Client-side apply copies the whole object into an annotation, whose size is limited.
+    // Client-side apply copies the whole object as JSON into an annotation, whose size is limited.
+    const bytes = Buffer.byteLength(JSON.stringify(found));
     assert(bytes < maxCrdBytes, `${plural} has ${bytes} bytes`);
     sizes.push(`${plural} ${(bytes / 1024).toFixed(0)} KiB`);
   }

@@ -37,7 +37,8 @@ const mean = (values: readonly number[]) => values.reduce((sum, each) => sum + e
 async function loadWindow(sides: readonly Side[], start: number, signal: AbortSignal) {
   const cpu = () => sides.map(({ validators }) => 1_000 * mean(validators.map(({ pid }) => cpuSeconds(pid()))));
   const before = cpu();
-  for (let due = start; due < start + windowMs; )
+  // Late payments are left out, so that windows stay aligned with the minutes.
+  for (let due = start; Math.max(due, Date.now()) < start + windowMs; )
     for (const { chain, validators } of sides) {
       await validators[0]!.settlement.submit({ message: chain.message({ id: String(due) }) });
       due += 1_000 / paymentsPerSecond / sides.length;

@@ -119,16 +119,23 @@ const withOtherSystems: Defaults = { ...withoutPeer, figures: ["files", "singles
 /** Many short runs, because the ratio of each pair counts; all together take 15 minutes. */
 const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, warmup: 4 };
 
-const withDocuments: Defaults = { figures: ["documents"], runs: 3, seconds: 5, warmup: 20 };
-const withExports: Defaults = { ...withDocuments, figures: ["exports"], seconds: 10 };
-const withSecondKeys: Defaults = { figures: ["second-keys"], runs: 8, seconds: 6, warmup: 20 };
-const withSweep: Defaults = { ...withDocuments, seconds: 3 };
-const withSites: Defaults = { ...withDocuments, figures: ["sites"], seconds: 20, warmup: 40 };
-const withSeals: Defaults = { ...withDocuments, figures: ["seals"], runs: 3, seconds: 60, warmup: 40 };
-const withInstant: Defaults = { ...withDocuments, figures: ["instant"], seconds: 8 };
-const withScreening: Defaults = { ...withDocuments, figures: ["screening"], seconds: 15 };
-const withScale: Defaults = { ...withDocuments, figures: ["scale"] };
-const withNetting: Defaults = { ...withDocuments, figures: ["netting"] };
+interface StandaloneFigure extends Partial<Omit<Defaults, "figures">> {
+  readonly excludes: readonly ("peer" | "write" | "profile")[];
+}
+
+/** Figures that are measured by themselves, with their departures from the defaults of `documents`. */
+const standaloneFigures = new Map<string, StandaloneFigure>([
+  ["documents", { excludes: [] }],
+  ["exports", { seconds: 10, excludes: ["peer", "write"] }],
+  ["instant", { seconds: 8, excludes: ["peer", "write"] }],
+  ["netting", { excludes: ["peer", "write", "profile"] }],
+  ["scale", { excludes: ["peer", "profile"] }],
+  ["screening", { seconds: 15, excludes: ["peer", "write"] }],
+  ["seals", { seconds: 60, warmup: 40, excludes: ["peer", "write"] }],
+  ["second-keys", { runs: 8, seconds: 6, excludes: ["peer", "write"] }],
+  ["sites", { seconds: 20, warmup: 40, excludes: ["peer", "write", "profile"] }],
+]);
+
 const withAge: Defaults = { figures: [], runs: 3, seconds: 5, warmup: 2 };
 const unitSeconds: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400 };
 
@@ -169,26 +176,11 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (typeof age === "string") return { kind: "wrong", reason: age };
   const documents = parseDocumentsOptions(values);
   if (typeof documents === "string") return { kind: "wrong", reason: documents };
-  if (["sites", "netting"].includes(values.figure ?? "") && (peer ?? values.write ?? values.profile) !== undefined)
-    return { kind: "wrong", reason: `--figure ${values.figure} excludes --peer, --write and --profile` };
-  if (values.figure === "scale" && (peer ?? values.profile) !== undefined)
-    return { kind: "wrong", reason: "--figure scale excludes --peer and --profile" };
-  if (
-    ["instant", "second-keys", "seals", "screening", "exports"].includes(values.figure ?? "") &&
-    (peer ?? values.write) !== undefined
-  )
-    return { kind: "wrong", reason: `--figure ${values.figure} excludes --peer and --write` };
-  const own = [
-    withScale,
-    withNetting,
-    withSites,
-    withSecondKeys,
-    withExports,
-    withSeals,
-    withInstant,
-    withScreening,
-    documents.sweep === undefined ? withDocuments : withSweep,
-  ].find(({ figures }) => figures[0] === values.figure);
+  const standalone = standaloneFigures.get(values.figure ?? "");
+  const excluded = standalone?.excludes.find((option) => values[option] !== undefined);
+  if (excluded) return { kind: "wrong", reason: `--figure ${values.figure} excludes --${excluded}` };
+  const withDocuments = { figures: ["documents"], runs: 3, seconds: documents.sweep === undefined ? 5 : 3, warmup: 20 };
+  const own = standalone && { ...withDocuments, ...standalone };
   const alone = age ? withAge : withoutPeer;
   const defaults = own || (peer === undefined ? alone : otherSystemsIn(peer) ? withOtherSystems : withCommit);
   const figures = values.figure?.split(",").map((name) => name.trim()) ?? defaults.figures;

@@ -1,6 +1,7 @@
 /** The gateway's metrics: a table, from which the documentation is generated, and the instruments made from it. */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { cacheScrape } from "../../lib/net/endpoint-cpu-throttle.ts";
+import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 
 const LATENCY_BUCKETS = [0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30] as const;
 
@@ -128,7 +129,7 @@ export const METRICS = {
     kind: "counter",
     name: "gateway_deliveries_total",
     help: "Feed entries made for readers and webhooks, by kind",
-    labels: { kind: "open" },
+    labels: { kind: ENTRY_KINDS },
   },
   webhooks: {
     kind: "counter",

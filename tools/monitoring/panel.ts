@@ -17,7 +17,7 @@ export interface Panel {
   readonly bad?: { readonly from: number } | { readonly below: number };
   /** Set for panels that are otherwise empty, with the text shown then. */
   readonly only?: {
-    readonly during: "a fault" | "a change" | "an audit" | "an export" | "netting";
+    readonly during: "a fault" | "a change" | "an audit" | "an export" | "netting" | "screening";
     readonly empty: string;
   };
   /** Name of the alert whose runbook applies. */

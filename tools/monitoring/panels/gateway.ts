@@ -82,6 +82,7 @@ export const gateway: Dashboard = {
       view: "lines",
       unit: "ops",
       queries: [{ expr: rate(of("gateway_screened_payments_total"), "bic", "result"), legend: "{{bic}} {{result}}" }],
+      only: { during: "screening", empty: "no gateway reports screening" },
     },
     {
       title: "Payments under review",
@@ -89,6 +90,7 @@ export const gateway: Dashboard = {
       view: "lines",
       unit: "none",
       queries: [{ expr: `max by (bic) (${of("gateway_payments_under_review")})`, legend: "{{bic}}" }],
+      only: { during: "screening", empty: "no gateway reports reviews" },
     },
     {
       title: "Documents over gRPC",

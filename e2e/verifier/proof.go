@@ -27,7 +27,7 @@ func readReceipt(r *reader) (paid payment, record, blockLeaf []byte) {
 	leaf := hash(hash(record[:64]), record[64:], zeros(16))
 	if kind == 2 {
 		rest := r.take(48)
-		same(rest[36:40], zeros(4), "a reserved field is not zero")
+		require(uintAt(rest, 36, 4) < 1<<15, "the fencing token is out of range")
 		leaf = hash(hash(record[:64]), hash(record[64:], rest))
 	}
 	if kind == 3 {

@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { messageHash, type PaymentMessage, readRecord } from "../../protocol/codec/payment-message.ts";
+import { maxFencingToken, messageHash, type PaymentMessage, readRecord } from "../../protocol/codec/payment-message.ts";
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import { addAggregates } from "../../protocol/crypto/bls.ts";
 import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
@@ -50,7 +50,7 @@ function startChain() {
   const file = Array.from({ length: 70 }, (_, i) => ({ id: 100 + i, amount: i === 40 ? 0 : 1 + i }));
   const entries = [
     { message: "a", id: 1 },
-    { message: "b", id: 2, institution: 1, debtor: 2, creditor: 0 },
+    { message: "b", id: 2, institution: 1, debtor: 2, creditor: 0, fencingToken: maxFencingToken },
   ];
   chain.execute([message(chain, "file", file), bundle(chain, entries)]);
 

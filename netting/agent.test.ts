@@ -4,7 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { LookupScope } from "../gateway/chain/message-lookup.ts";
 import { connectAgent, memberTokens } from "../gateway/netting/agent-client.ts";
+import { Journal } from "../gateway/netting/journal.ts";
+import { Membership } from "../gateway/netting/membership.ts";
+import { WriterTables } from "../gateway/netting/tables.ts";
 import { hpkeOpen, hpkePublicKey } from "../lib/keys/hpke.ts";
 import { findFreePort } from "../lib/testing/free-port.ts";
 import { digest } from "../protocol/consensus/types.ts";
@@ -84,7 +88,7 @@ async function start(
     clients[debtor]!.append({ segments: [members[debtor]!.pay(creditor, ...amounts)] });
   const settle = (cycle: bigint) =>
     coSign().then(() => syncUntil(clients[0]!, ({ settledCycle }) => settledCycle === cycle));
-  return { ...running, store, stop, connect, tokensOf, clients, members, pay, coSign, settle };
+  return { ...running, listen, store, stop, connect, tokensOf, clients, members, pay, coSign, settle };
 }
 
 test("a cycle settles; a member sees only its own credits, and the auditor all", async () => {
@@ -112,6 +116,42 @@ test("a cycle settles; a member sees only its own credits, and the auditor all",
   const forged = await sealAuditRecord(auditorKey, { ...record, entries: [entry(0, 1, 300), entry(1, 2, 30)] });
   expect(await openAuditRecord(seed, forged)).toBe("the entries do not give the cycle's root");
   await expect(auditor.sync({})).rejects.toThrow("only members");
+});
+
+test("a writer that cannot register, as when its bank is suspended, does not stop the others' cycles", async () => {
+  const ledger = nettingChain();
+  const { listen, pay, cutOff, members, clients } = await start(ledger);
+  const group = { ...ledger.group(), agent: { key: agent.key, address: `https://127.0.0.1:${listen.port}` } };
+  const directory = {
+    chainId: Buffer.from(ledger.chainId, "hex"),
+    institution: (bic: string) => banks.findIndex((each) => each === bic),
+    institutions: new Map(keys.map(({ key }, index) => [index, { key: Buffer.from(key, "hex") }])),
+  };
+  const [tables, abort] = [await WriterTables.open(join(newFolder(), "db"), 1 << 24), new AbortController()];
+  const writer = new Membership(
+    {
+      key: { seed: new Uint8Array(32), publicKey: group.auditorKey },
+      seeds: [],
+      log: pino({ enabled: false }),
+      signal: abort.signal,
+      scope: () => ({ directory, validators: [] }) as unknown as LookupScope,
+      sign: async (bytes) => keys[2]!.sign(bytes),
+      horizon: () => 0,
+      reconciledUntil: () => 0,
+      isReplaced: () => false,
+    },
+    new Journal({ bic: banks[2]!, id: "00".repeat(16), tables, now: Date.now, feedStart: BigInt }, group),
+  );
+  const stopped = writer.run().then(() => tables.database.close());
+  onTestFinished(() => {
+    abort.abort();
+    return stopped;
+  });
+  await pay(0, 1, 100);
+  cutOff();
+  await Promise.all([0, 1].map((member) => members[member]!.coSignNext(clients[member]!)));
+  await syncUntil(clients[0]!, ({ settledCycle }) => settledCycle === 1n);
+  expect([writer.isRegistered, ledger.balances()]).toEqual([false, [9_900, 10_100, 10_000]]);
 });
 
 test("impostors, excess calls and a full volume are refused", async () => {

@@ -167,7 +167,7 @@ export class Membership {
 
   private isSigned(segment: Segment): boolean {
     const { directory } = this.bank.scope();
-    const { group } = this.journal;
+    const group = this.latest;
     const debtor = directory.institutions.get(directory.institution(group.members[segment.debtor]?.bic ?? "") ?? -1);
     return !!debtor && verifySignature(debtor.key, segmentDigest(this.chainId, group, segment), segment.signature);
   }
@@ -323,11 +323,15 @@ export class Membership {
 
   private async coSign(): Promise<void> {
     const { journal, proposal, chainId } = this;
-    const { group, member } = journal;
-    // A replaced writer would make its voided head valid again.
-    if (proposal === "" || this.chainFault || !this.isRegistered || lastCycle(group) !== journal.cycle) return;
+    const { member } = journal;
+    // Until the writer has registered, its journal may stay in an earlier generation.
+    const group = this.isRegistered ? journal.group : this.latest;
+    if (proposal === "" || this.chainFault || lastCycle(group) !== journal.cycle) return;
     const { root, sharesRoot, positions, cycle: number } = cycleSchema.parse(JSON.parse(proposal));
     if (number !== journal.cycle + 1 || positions.length !== group.members.length) return;
+    // An unregistered writer could make a voided head valid again. It signs cycles without payments of its bank,
+    // because a suspended bank cannot register, and would stop the group.
+    if (!this.isRegistered && positions[member]!.head !== group.members[member]!.head) return;
     // Everything but the result comes from the chain.
     const [heads, nets] = [positions.map(({ head }) => fieldFromHex(head)), positions.map(({ net }) => BigInt(net))];
     const cycle = nextCycle(group, { root: fieldFromHex(root), sharesRoot, heads, nets });

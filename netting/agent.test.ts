@@ -124,7 +124,7 @@ test("a writer that cannot register, as when its bank is suspended, does not sto
   const group = { ...ledger.group(), agent: { key: agent.key, address: `https://127.0.0.1:${listen.port}` } };
   const directory = {
     chainId: Buffer.from(ledger.chainId, "hex"),
-    institution: (bic: string) => banks.findIndex((each) => each === bic),
+    institution: (bic: string) => group.members.findIndex((member) => member.bic === bic),
     institutions: new Map(keys.map(({ key }, index) => [index, { key: Buffer.from(key, "hex") }])),
   };
   const [tables, abort] = [await WriterTables.open(join(newFolder(), "db"), 1 << 24), new AbortController()];

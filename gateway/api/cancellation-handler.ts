@@ -5,7 +5,7 @@ import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts"
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { isPending, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { isMessageKnown, readSettledMessage } from "../chain/message-lookup.ts";
-import { HELD, isAllRejected, UNDER_REVIEW } from "../chain/message-outcome.ts";
+import { HELD, leavesIdFree, UNDER_REVIEW } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";
 import { readPayment } from "../chain/payment-lookup.ts";
 import { checkHeaderSender } from "../iso20022/agent-routing.ts";
@@ -72,7 +72,7 @@ async function cancel({ gateway, caller: { index: institution, institution: clie
     [key, messageKey(recall.messageId)].map((one) => isMessageKnown(scope, one)),
   );
   const earlier = wasSent && (await readSettledMessage(scope, key));
-  if (earlier && !("outcome" in earlier && isAllRejected(earlier.outcome))) return "repeated";
+  if (earlier && !("outcome" in earlier && leavesIdFree(earlier.outcome))) return "repeated";
   if (earlier === undefined || wasDelivered === undefined) return "unknown";
   // The ledger forgets the key, so the date must end a recall's effect first. Validation refuses it.
   const [[first, last], date = 0] = [timeContextAt(Date.now()).days, parseDate(recall.date)];

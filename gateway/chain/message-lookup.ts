@@ -6,7 +6,7 @@ import {
   type MessageOutcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { isAllRejected } from "./message-outcome.ts";
+import { leavesIdFree } from "./message-outcome.ts";
 import type { Directory } from "./participant-directory.ts";
 import { fetchMessage } from "./private-payload-fetcher.ts";
 import { oncePerValidator, quorumRead } from "./quorum-read.ts";
@@ -69,9 +69,9 @@ export async function findPriorSubmission(
   if (agreed === undefined || !("outcome" in agreed)) return { kind: agreed ? "forgotten" : "unknown" };
   const { height, outcome } = agreed;
   // A fully rejected message leaves its id free for another, which may still settle.
-  if (acceptedHash && isAllRejected(outcome) && !bytesEqual(outcome.message, acceptedHash)) return { kind: "unknown" };
+  if (acceptedHash && leavesIdFree(outcome) && !bytesEqual(outcome.message, acceptedHash)) return { kind: "unknown" };
   const opened = await fetchMessage(payloadSources(scope), outcome, height, scope.timeoutMs);
-  if (opened === undefined) return { kind: isAllRejected(outcome) ? "unknown" : "forgotten" };
+  if (opened === undefined) return { kind: leavesIdFree(outcome) ? "unknown" : "forgotten" };
   const isSame = paymentsDigest(opened.message.records, opened.items) === paid;
   const { valueDate } = readRecord(opened.message.records, 0);
   return isSame ? { kind: "settled", height: Number(height), outcome, valueDate } : { kind: "other" };

@@ -1,5 +1,5 @@
 /** Reads the receipts in a message's outcome. */
-import { isRejection, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { consumesMessageId, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 type Receipts = Pick<MessageOutcome, "reasons">;
@@ -14,5 +14,5 @@ export const receiptAt = ({ reasons }: Receipts, at: number): number =>
 
 export const recordCount = ({ reasons, settled }: MessageOutcome): number => reasons.length || settled;
 
-/** True if every record was rejected, which leaves the message's id free. */
-export const isAllRejected = ({ reasons }: Receipts): boolean => reasons.length > 0 && reasons.every(isRejection);
+/** True if every record was rejected in a way that leaves the message's id free. */
+export const leavesIdFree = ({ reasons }: Receipts): boolean => reasons.length > 0 && !reasons.some(consumesMessageId);

@@ -10,7 +10,7 @@ import {
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { archiveScope, payloadSources, readMessageOutcome, type SettledOutcome } from "../chain/message-lookup.ts";
-import { HELD, isAllRejected, NO_RECEIPT } from "../chain/message-outcome.ts";
+import { HELD, leavesIdFree, NO_RECEIPT } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { PENDING_HEIGHT, readExecutedHeights } from "../chain/payment-lookup.ts";
 import { readPendingStates } from "../chain/pending-lookup.ts";
@@ -227,13 +227,13 @@ async function resolveReasons(
   if (toHex(outcome.message) === part.hash) return outcome.reasons;
   const opened = await fetchMessage(payloadSources(options), outcome, height, options.submitTimeoutMs);
   if (opened === undefined)
-    return isAllRejected(outcome) ? "unsettled" : readReasonsPerPayment(options, directory, part, height);
+    return leavesIdFree(outcome) ? "unsettled" : readReasonsPerPayment(options, directory, part, height);
   const { header, records } = opened.message;
   const { paid, expiry } = part;
   const isSame = paymentsDigest(records, opened.items) === paid;
   // The id stays free as long as no payment has settled under it, so a message of another gateway that was rejected
   // decides nothing. One with the same expiry is this one, signed by the bank's own key instead of its delegate's.
-  if (isAllRejected(outcome) && (!isSame || header.expiry !== expiry)) return "unsettled";
+  if (leavesIdFree(outcome) && (!isSame || header.expiry !== expiry)) return "unsettled";
   return paid === undefined || isSame ? outcome.reasons : "id-conflict";
 }
 
@@ -270,5 +270,5 @@ async function readReasonsPerPayment(
   // What an ended payment waited for is not known. Any pending receipt makes reports look up its resolution.
   for (const [i, state] of states.entries())
     if (state?.kind !== "unknown") reasons[unpaid[i]!] = state?.payment?.reason ?? HELD;
-  return isAllRejected({ reasons }) ? "unsettled" : reasons;
+  return leavesIdFree({ reasons }) ? "unsettled" : reasons;
 }

@@ -21,7 +21,7 @@ import {
   readMessageOutcome,
   readSettledMessage,
 } from "../chain/message-lookup.ts";
-import { isAllRejected } from "../chain/message-outcome.ts";
+import { leavesIdFree } from "../chain/message-outcome.ts";
 import { fetchMessage } from "../chain/private-payload-fetcher.ts";
 import { reasonOf } from "../chain/receipt-reason-codes.ts";
 import { signMessage, zoneIndex } from "../chain/signed-message-builder.ts";
@@ -51,7 +51,7 @@ export async function readReviewDecision(scope: LookupScope, id: string) {
   const found = await readSettledMessage(source, keyOf(id));
   if (found === undefined) return "unknown";
   if (!("outcome" in found)) return "forgotten";
-  if (isAllRejected(found.outcome)) return "none";
+  if (leavesIdFree(found.outcome)) return "none";
   const item = (await fetchMessage(payloadSources(scope), found.outcome, found.height, scope.timeoutMs))?.items?.[0];
   const decision = item && reviewDecision.safeParse(tryParseJson(Buffer.from(item.content).toString())).data;
   return decision ? { ...decision, height: Number(found.height) } : "unknown";
@@ -74,7 +74,7 @@ export async function submitReviewDecision(
   if (answer.kind === "refused" && answer.code !== "DU01") return { refusal: answer.reason };
   for (; !signal.aborted; await delay(50)) {
     const { outcome } = (await readMessageOutcome(scope, signed.key)) ?? {};
-    if (outcome && !isAllRejected(outcome)) return "decided";
+    if (outcome && !leavesIdFree(outcome)) return "decided";
     if (outcome && bytesEqual(outcome.message, signed.hash)) return { refusal: reasonOf(outcome.reasons[0]!).message };
   }
   return "unknown";

@@ -34,7 +34,7 @@ import {
   GetMessageResponse_State as State,
   type SubmitResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { HELD, isAllRejected } from "../chain/message-outcome.ts";
+import { HELD, leavesIdFree } from "../chain/message-outcome.ts";
 import { FakeLedger, parseStoredMessage, receiverOf, type StoredMessage, toPaymentResponse } from "./fake-ledger.ts";
 import { findPending, openPayments } from "./fake-pending.ts";
 
@@ -254,7 +254,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
             (one) => one.institution === institution && toHex(one.messageKey) === toHex(messageKey),
           );
           if (outcome && block.height >= swarm.keptFrom) return { state: State.SETTLED, height: block.height, outcome };
-          if (outcome && !isAllRejected(outcome)) return prunedOutcome(block, outcome);
+          if (outcome && !leavesIdFree(outcome)) return prunedOutcome(block, outcome);
         }
         for (const { message, settled } of held.values())
           if (!settled && toHex(parseStoredMessage(message).header.messageKey) === toHex(messageKey))

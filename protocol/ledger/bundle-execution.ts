@@ -31,7 +31,7 @@ import {
   validatePayment,
 } from "./payment-rules.ts";
 import { admitPending, applyDecision } from "./pending-execution.ts";
-import { consumesNoKey, isPending, isReceived, isRejection, receiptCode } from "./receipt-codes.ts";
+import { consumesMessageId, consumesNoKey, isPending, isReceived, receiptCode } from "./receipt-codes.ts";
 import { applyTransfer, findDuplicate, recordWords, type TransferContext } from "./transfers.ts";
 import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "./types.ts";
 
@@ -127,7 +127,7 @@ export function* transferEntries(
       const sum = (rules.columns.dayDelegated[debtor] as number) + amountAt(entry, at);
       rules.columns.dayDelegated[debtor] = Math.min(sum, Number.MAX_SAFE_INTEGER);
     }
-    if (!isRejection(code)) known.ids.insert(i, height, position + i, code === settled ? 0 : 1);
+    if (consumesMessageId(code)) known.ids.insert(i, height, position + i, code === settled ? 0 : 1);
     else if (!consumesNoKey(code)) known.rejections.insert(i, height, position + i, 0);
     codes[i] = code;
   };

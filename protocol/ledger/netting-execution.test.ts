@@ -153,21 +153,23 @@ test.for(["message", "bundle"])("a %s pays only with the newest writer's token, 
   const on = nettingChain();
   const { chain } = on;
   expect(on.govern({ kind: "delegate-institution", bic, delegate: delegating().institutions![0]!.delegate })).toBe("");
-  function send(fencingToken: number, fields = {}, institution = 0) {
-    const id = chain.blocks.length;
+  function send(fencingToken: number, fields = {}, institution = 0, id = chain.blocks.length) {
     const payment = { id, debtor: institution, creditor: 2, amount: 1, ...fields };
     const header = { institution, fencingToken, expiry: on.now() + chain.genesis.expiryWindow };
     const sent =
       form === "bundle" && institution === 0
         ? bundle(chain, [{ message: `m${id}`, ...payment, ...header }], { signedAt: on.now() })
         : message(chain, `m${id}`, [payment], header);
-    return receiptOf(chain.execute([batchOf(sent)], {}, { minutes: 0 }).messages[0]!.codes[0]!)?.name;
+    const [outcome] = chain.execute([batchOf(sent)], {}, { minutes: 0 }).messages;
+    return outcome ? receiptOf(outcome.codes[0]!)?.name : "not executed";
   }
   on.register(0, "a");
   const first = tokenIn(on);
   expect([send(0, { id: 999 }), send(first)]).toEqual(["settled", "settled"]);
   on.wait(fenceGraceMs / 60_000);
   expect([send(0), send(0, { id: 999 }), send(first)]).toEqual(["fenced", "duplicate-payment", "settled"]);
+  // The rejection is final: the same file does not settle when it is resent with the new token.
+  expect([send(0, {}, 0, 998), send(first, {}, 0, 998)]).toEqual(["fenced", "not executed"]);
   expect([send(0, { type: "institution-transfer" }), send(0, {}, 1)]).toEqual(["settled", "settled"]);
 
   on.govern(opening({}, "second"));

@@ -109,13 +109,20 @@ const scheduled = receiptCode("scheduled");
 const delivered = receiptCode("delivered");
 const applied = receiptCode("applied");
 const underReview = receiptCode("under-review");
+const fenced = receiptCode("fenced");
 
 /** Returns whether the payment waits in the ledger. A resolution in this block or a later one ends it. */
 export const isPending = (code: number): boolean => (code >= held && code <= scheduled) || code === underReview;
 
-/** Returns whether the record had no effect. Any other record uses up its message's id. */
+/** Returns whether the record had no effect. */
 export const isRejection = (code: number): boolean =>
   code !== 0 && (code < held || code > applied) && code !== underReview;
+
+/**
+ * Returns whether the record uses up its message's id. A fenced one does, although it is rejected: a resent file carries
+ * the next token, and that copy must not settle after the first was reported as rejected.
+ */
+export const consumesMessageId = (code: number): boolean => !isRejection(code) || code === fenced;
 
 /** Returns whether the creditor's bank receives the record, as money or as a notice. This uses up the record's keys. */
 export const isReceived = (code: number): boolean => code === 0 || code === delivered;

@@ -26,7 +26,7 @@ import {
 import { pendingId, pendingOffset } from "../codec/pending-payment.ts";
 import { messageHashKind, messageKeyKind, referenceKind, resolutionKeyKind } from "./executed-key-kinds.ts";
 import { noticeBit, placeOf, tagOf } from "./executed-key-layout.ts";
-import { consumesNoKey, isReceived, isRejection } from "./receipt-codes.ts";
+import { consumesMessageId, consumesNoKey, isReceived, isRejection } from "./receipt-codes.ts";
 import { resolutionDetail } from "./resolution-keys.ts";
 
 /** One message of a block with its results. */
@@ -175,12 +175,12 @@ export function receiptsRoot(leaves: Uint8Array): Uint8Array {
 }
 
 /**
- * Returns what a message adds to the executed keys. `id`: a record took effect, so the institution's message id is used
- * up. `bytes`: none did, so another message may use the id, but this exact one never executes again. `nothing`: the
- * message was not its institution's, or not in time.
+ * Returns what a message adds to the executed keys. `id`: a record used up the institution's message id. `bytes`: none
+ * did, so another message may use the id, but this exact one never executes again. `nothing`: the message
+ * was not its institution's, or not in time.
  */
 export function consumedKeyKind(codes: Uint8Array): "id" | "bytes" | "nothing" {
-  if (!codes.every(isRejection)) return "id";
+  if (codes.some(consumesMessageId)) return "id";
   return codes.every(consumesNoKey) ? "nothing" : "bytes";
 }
 
@@ -288,7 +288,7 @@ function listEntries(list: KeyList, { records, codes }: ReceiptSource, first: nu
     const entry = entryLength * i;
     const institution = view.getUint32(entry + entryOffset.institution, true);
     const code = codes[i] as number;
-    if (!isRejection(code)) {
+    if (consumesMessageId(code)) {
       const place = placeOf(first + i, code === 0 ? 0 : 1);
       listKey(list, view, entry + entryOffset.messageKey, tagOf(idKind, institution), place);
       if (isReceived(code)) listPayment(list, view, entry, institution, first + i, code);

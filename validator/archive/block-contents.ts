@@ -19,7 +19,7 @@ import type { RangeBlock, RangeMessage } from "../../protocol/ledger/block-range
 import { isInconclusiveCode, isUndecided } from "../../protocol/ledger/bundle-execution.ts";
 import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
 import type { ProvenDirectory } from "../../protocol/ledger/proven-directory.ts";
-import { isPending, isReceived, isRejection } from "../../protocol/ledger/receipt-codes.ts";
+import { consumesMessageId, isPending, isReceived } from "../../protocol/ledger/receipt-codes.ts";
 import { rebuildOutcome } from "../driver/catch-up/outcome-verification.ts";
 import { recordBytes } from "../driver/queries/pending-queries.ts";
 import { institutionBit } from "./catalog.ts";
@@ -126,12 +126,12 @@ export function indexEntriesOf(block: RangeBlock): Buffer {
     if (id) add("pending", id, sender, !isPending(code));
   }
   for (const { message, offset, sender, code, messageKey } of decidedPayments(block)) {
-    if (message.signed.header.kind === creditBundle) add("message", messageKey, sender, !isRejection(code));
-    else if (offset === 0) add("message", messageKey, sender, !message.codes.every(isRejection));
+    if (message.signed.header.kind === creditBundle) add("message", messageKey, sender, consumesMessageId(code));
+    else if (offset === 0) add("message", messageKey, sender, message.codes.some(consumesMessageId));
   }
   for (const { signed, codes } of block.messages)
     if (signed.header.kind === creditBundle)
-      add("message", messageHash(signed.bytes, sha256), multipleInstitutions, !codes.every(isRejection));
+      add("message", messageHash(signed.bytes, sha256), multipleInstitutions, codes.some(consumesMessageId));
   return entries.subarray(0, at);
 }
 

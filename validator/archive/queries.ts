@@ -25,7 +25,7 @@ import { encodeRange, hasReceipts, type RangeBlock } from "../../protocol/ledger
 import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
 import { noChainReceipts } from "../../protocol/ledger/chain-receipts.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
-import { isPending, isReceived, isRejection, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { consumesMessageId, isPending, isReceived, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
 import { receiptLeaves, receiptsRoot } from "../../protocol/ledger/receipt-tree.ts";
 import { checkPaths, encodeProof } from "../../protocol/ledger/settlement-proof.ts";
 import {
@@ -108,7 +108,7 @@ export async function findArchivedMessage(
       .find(
         (each) =>
           each.institution === institution &&
-          each.codes.every(isRejection) !== settled &&
+          each.codes.some(consumesMessageId) === settled &&
           bytesEqual(each.messageKey, messageKey),
       ),
   );

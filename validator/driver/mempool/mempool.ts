@@ -10,7 +10,7 @@
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import { isRejection } from "../../../protocol/ledger/receipt-codes.ts";
+import { consumesMessageId } from "../../../protocol/ledger/receipt-codes.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { findUnorderedBatches } from "../catch-up/crash-recovery.ts";
 import type { DriverContext } from "../options.ts";
@@ -62,7 +62,7 @@ export function createMempool(options: MempoolOptions) {
       const found = await answers().queries.executedMessage(institution, messageKey, hash);
       const { height, outcome } = found ?? {};
       return (
-        outcome && height && { height, hash: toHex(outcome.messageHash), usedId: !outcome.codes.every(isRejection) }
+        outcome && height && { height, hash: toHex(outcome.messageHash), usedId: outcome.codes.some(consumesMessageId) }
       );
     },
     executedAt: (institution, messageKey) => answers().queries.executedAt(institution, messageKey),

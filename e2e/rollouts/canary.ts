@@ -48,7 +48,8 @@ const signal = new AbortController().signal;
 export const canary = { name: "canary", run };
 
 async function run(workspace: Workspace): Promise<string> {
-  const devnet = await startSwarm(workspace, {}, { direct: false });
+  // Reputation would demote the distant leader, whose views tell the policies apart.
+  const devnet = await startSwarm(workspace, { consensus: { reputationMargin: 0 } }, { direct: false });
   try {
     await setLinkConditions(devnet, "POST", far);
     const load = await startLoad(devnet, loadIntervalMs, paymentsPerMessage);
@@ -87,13 +88,9 @@ async function testEagerPolicyAborted(devnet: Devnet): Promise<string> {
   const before = await podsOf(devnet);
   await devnet.patchSpec(canarySpec({ timeoutPolicy: "ema", minTimeout: 10 }));
   await waitForStatus(devnet, "the eager policy is watched", () => stage(devnet) === "Watching", verdictTimeoutMs);
-  const ms = await waitForStatus(
-    devnet,
-    "the eager policy is aborted",
-    () => stage(devnet) === "Aborted",
-    verdictTimeoutMs,
-  );
+  const ms = await waitForStatus(devnet, "the eager policy has a verdict", () => hasVerdict(devnet), verdictTimeoutMs);
   const { seats = [], analysis = [], message = "" } = devnet.status()?.canary ?? {};
+  assert(stage(devnet) === "Aborted", `it was not aborted: ${message}`);
   const worse = analysis.find(({ verdict }) => verdict === "Worse");
   assert(worse !== undefined && worse.p <= 0.05 && worse.changedValue > worse.othersValue, `no numbers: ${message}`);
   await waitForOutcome(devnet, "CanaryAborted", reconcileTimeoutMs);

@@ -109,10 +109,10 @@ test("a bundle entry", () => {
     record: Buffer.from(sampleBundle.records).toString("hex", 128, 208),
     messageKey: Buffer.from(row.messageKey).toString("hex"),
     institution: "01000000",
-    zero: "",
+    fencing: "",
     expiry: u64(row.expiry),
   };
-  expect(rows.map(({ field }) => field)).toEqual(["record", "messageKey", "institution", "zero", "expiry"]);
+  expect(rows.map(({ field }) => field)).toEqual(["record", "messageKey", "institution", "fencing", "expiry"]);
   for (const { offset, size, field } of rows)
     expect(bytes.toString("hex", offset, offset + size), field).toBe(fields[field] || "00".repeat(size));
 });

@@ -9,6 +9,7 @@ export default defineConfig({
       { test: { name: "unit", include: [`${folders}/**/*.test.ts`], exclude: [...defaultExclude, slowTests] } },
       { test: { name: "slow", include: [slowTests] } },
     ],
+    setupFiles: ["./lib/testing/property-seed.ts"],
     coverage: {
       provider: "v8",
       include: ["{lib,protocol,validator,gateway,exporter,netting,operator,cli}/**/*.ts"],

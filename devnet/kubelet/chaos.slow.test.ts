@@ -27,13 +27,12 @@ const events = [
 const step = fc.record({ name: fc.constantFrom(...names), event: fc.constantFrom(...events), pauseMs: fc.nat(600) });
 
 test("no fault puts two processes on one volume, and everything recovers", async () => {
-  const seed = Number(process.env["SEED"] ?? Date.now() % 2 ** 31);
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 12 }), async (steps) => {
       await using env = await createKubeletFixture();
       await runFaults(env, steps);
     }),
-    { numRuns: 4, seed, endOnFailure: true },
+    { numRuns: 4, endOnFailure: true },
   );
 });
 

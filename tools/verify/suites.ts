@@ -26,8 +26,11 @@ const npmOnly: readonly Suite[] = [
   { name: "crashes", npm: script("e2e:crashes"), minutes: 2 },
 ];
 
+/** Today's date, such as 20261230. The gate keeps the default seed (lib/testing/property-seed.ts). */
+const dailySeed = { SEED: new Date().toISOString().slice(0, 10).replaceAll("-", "") };
+
 export const allSuites: readonly Suite[] = [
-  ...npmOnly,
+  ...npmOnly.map((suite) => ({ ...suite, env: dailySeed })),
   { name: "console", npm: script("e2e:console"), minutes: 1 },
   { name: "banks", npm: script("e2e:banks"), minutes: 3 },
   { name: "chaos", npm: script("e2e:chaos"), minutes: 2 },
@@ -67,13 +70,8 @@ export const allSuites: readonly Suite[] = [
   { name: "verifier", npm: script("e2e:verifier"), minutes: 0.5, computes: true },
   { name: "programs", npm: ["exec", "--", "node", "e2e/programs/main.ts"], minutes: 8, computes: true },
   { name: "simulate", npm: script("simulate", "--seeds", "200"), minutes: 2, computes: true },
-  {
-    name: "fuzz",
-    npm: ["test", "--", "fuzz", "malicious-peers"],
-    env: { FUZZ_FRAMES: "100000" },
-    minutes: 3,
-    computes: true,
-  },
+  // Not `computes`: its handshakes and pings time out at the lowest priority.
+  { name: "fuzz", npm: ["test", "--", "fuzz", "malicious-peers"], env: { FUZZ_FRAMES: "100000" }, minutes: 3 },
   {
     name: "large-files",
     npm: ["test", "--", "gateway/runtime/fair-cpu-scheduler"],

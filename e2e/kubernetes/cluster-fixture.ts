@@ -17,7 +17,7 @@ export const existingKubeconfig = process.env["E2E_KUBECONFIG"];
 /** Loads an OCI archive, passed as its last argument, into every node of the existing cluster. */
 const load = process.env["E2E_LOAD_COMMAND"] ?? "kind load image-archive";
 /** The last node is in the first one's region, so that one of them can be drained. */
-const regions = ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1", "eu-west-1"];
+const regions = ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1", "eu-central-1", "eu-south-1", "eu-west-1"];
 const labels = { "bank.example/pool": "settlement" };
 const output = join(import.meta.dirname, "../output/kubernetes");
 

@@ -12,6 +12,10 @@ nodes:
     labels: { topology.kubernetes.io/region: us-east-1, bank.example/pool: settlement }
   - role: worker
     labels: { topology.kubernetes.io/region: ap-south-1, bank.example/pool: settlement }
+  - role: worker
+    labels: { topology.kubernetes.io/region: eu-central-1, bank.example/pool: settlement }
+  - role: worker
+    labels: { topology.kubernetes.io/region: eu-south-1, bank.example/pool: settlement }
   # The last node is in the first one's region, so that one of them can be drained.
   - role: worker
     labels: { topology.kubernetes.io/region: eu-west-1, bank.example/pool: settlement }

@@ -1,5 +1,5 @@
 /**
- * `npm run e2e`: the product as a bank installs it, in four regions of a real Kubernetes: the chart, the manifest,
+ * `npm run e2e`: the product as a bank installs it, in six regions of a real Kubernetes: the chart, the manifest,
  * payments through the gateways from outside, while machines, pods, disks and releases fail or are replaced.
  * Needs root, Go the first time, and Linux with cgroup v1; installs the rest on Debian. Most scenarios also work on an
  * existing cluster, for instance of kind (see cluster-fixture.ts).

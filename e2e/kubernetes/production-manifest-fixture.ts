@@ -66,10 +66,6 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<
     clients.set(institution.bic, await issueClient(institution.certificateSubject));
   }
 
-  // Two cores cannot run a node for each of six regions. These share the region with two nodes, which is never cut off.
-  for (const { name, nodeSelector } of spec.regions)
-    if (["eu-central", "eu-south"].includes(name)) nodeSelector["topology.kubernetes.io/region"] = "eu-west-1";
-
   spec.capacity = { paymentsPerDay: 100_000 };
   const requests = { cpu: "50m", memory: "128Mi" };
   spec.resources = { requests, limits: { memory: "1Gi" } };

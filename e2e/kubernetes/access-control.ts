@@ -3,7 +3,7 @@
  * role.
  */
 import assert from "node:assert/strict";
-import { connect } from "node:tls";
+import { connect } from "node:http2";
 import { withScaledTimeout } from "../../lib/testing/cpu-speed-clock.ts";
 import {
   gatewayName,
@@ -24,16 +24,22 @@ import { namespace, repository, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 import { listValidatorPods } from "./swarm-watcher.ts";
 
-/**
- * The validator's reason for ending a connection without a client certificate; TLS 1.3 reports it after the handshake.
- */
-async function connectWithoutCertificate(address: string): Promise<string> {
-  const { promise, resolve } = Promise.withResolvers<string>();
-  const { hostname: host, port } = new URL(`https://${address}`);
-  const socket = connect({ host, port: Number(port), ALPNProtocols: ["h2"], rejectUnauthorized: false });
-  socket.on("error", (error) => resolve("code" in error ? String(error.code) : error.message));
-  socket.on("data", () => resolve("the connection was accepted"));
-  return withScaledTimeout(30_000, () => `${address} does not respond`, promise).finally(() => socket.destroy());
+/** The validator checks certificates after the handshake, against the chain's sites, so only a call shows its verdict. */
+async function assertRejectedWithoutCertificate(address: string): Promise<void> {
+  const session = connect(`https://${address}`, { rejectUnauthorized: false }).on("error", () => {});
+  const seen = { handshake: false, response: false };
+  session.on("connect", () => (seen.handshake = true));
+  const ended = new Promise((resolve) => session.on("close", resolve));
+  // An admitted caller gets 404.
+  session
+    .request({ ":path": "/" })
+    .on("error", () => {})
+    .on("response", () => {
+      seen.response = true;
+      session.destroy();
+    });
+  await withScaledTimeout(30_000, () => `${address} keeps the connection`, ended).finally(() => session.destroy());
+  assert.deepEqual(seen, { handshake: true, response: false });
 }
 
 /** Prints repeatedly which of its arguments, `host:port`, accept a connection. */
@@ -94,9 +100,8 @@ export async function testNetworkAccess({ suite, isLocal }: ScenarioContext): Pr
   const validators = await listValidatorPods(suite);
   const portOf = (name: "p2p" | "rpc" | "metrics") => validators.map((pod) => portAddress(pod, name) ?? "");
   const [first = ""] = portOf("rpc");
-  const refused = await connectWithoutCertificate(first);
-  assert(/^ERR_SSL|^ECONNRESET/.test(refused), `a validator to a caller without a certificate: ${refused}`);
-  const summary = `without a certificate: ${refused}`;
+  await assertRejectedWithoutCertificate(first);
+  const summary = "without a certificate: disconnected, no response";
   // Another cluster may not enforce NetworkPolicies.
   if (!isLocal) return summary;
 

@@ -85,13 +85,15 @@ export async function buildPrograms<Name extends ProgramName>(
   return Object.fromEntries(names.map((name) => [name, join(directory, name)])) as Record<Name, string>;
 }
 
-/** Directory in which Go keeps the sources of a module. */
-export const moduleDirectory = (path: string): string =>
-  execFileSync("go", ["list", "-m", "-f", "{{.Dir}}", path], {
+/** Returns the directory of a module's sources. Downloads them, because built programs outlive Go's module cache. */
+export function moduleDirectory(path: string): string {
+  const output = execFileSync("go", ["mod", "download", "-json", path], {
     cwd: source,
     env: { ...process.env, ...environment },
     encoding: "utf8",
-  }).trim();
+  });
+  return JSON.parse(output).Dir;
+}
 
 async function runGoBuild(names: readonly ProgramName[], cgo: boolean, release: Release): Promise<void> {
   if (names.length === 0) return;

@@ -180,7 +180,7 @@ const rules: readonly Rule[] = [
     return empty
       ? refuse(
           "RegionWithoutNodes",
-          `No node is in region ${empty.name}. Add one, correct the region's node selector, or remove the region.`,
+          `No node is in region ${empty.name}. Add one, correct the region's node selector, or remove the region. A node belongs only to the first region that selects it.`,
         )
       : undefined;
   },

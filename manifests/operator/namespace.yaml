@@ -302,9 +302,10 @@ spec:
             httpGet:
               path: /healthz
               port: health
-            periodSeconds: 5
-            timeoutSeconds: 2
             initialDelaySeconds: 10
+            periodSeconds: 15
+            timeoutSeconds: 15
+            failureThreshold: 4
           resources:
             requests:
               cpu: 250m

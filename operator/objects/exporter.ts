@@ -6,6 +6,7 @@ import { configMaps, deployments } from "../kube/kinds.ts";
 import type { Kind, KubeObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { archiveEndpoints, type FollowerInput } from "./archiver.ts";
+import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { configMount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import { configAnnotation, exporterName, exportLabel, exportTlsSecret, swarmLabels } from "./names.ts";
@@ -86,7 +87,6 @@ function buildDeployment(input: FollowerInput, entry: Export, platform: Platform
   const labels = { ...swarmLabels(name, "exporter"), [exportLabel]: entry.name };
   const startup = startupConfig(input, entry, platform);
   const mounts = [configMount(own), secretMount("tls", startup.tls && exportTlsSecret(name)), sinkMount(entry)];
-  const probe = (path: string) => ({ httpGet: { path, port: "metrics" }, timeoutSeconds: 5 });
   const container = {
     name: "exporter",
     // Editors of the swarm choose its image, and must not get the sink's credentials that way.
@@ -97,8 +97,8 @@ function buildDeployment(input: FollowerInput, entry: Export, platform: Platform
     workingDir,
     ports: [{ name: "metrics", containerPort: startup.listen.port }],
     env: [...allocatorEnv, ...keyExchangeEnv(spec)],
-    readinessProbe: { ...probe("/readyz"), periodSeconds: 5 },
-    livenessProbe: { ...probe("/healthz"), periodSeconds: 20, failureThreshold: 6 },
+    readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 5, timeoutSeconds: 5 },
+    livenessProbe: livenessProbe("metrics"),
     resources: entry.resources,
     securityContext: restrictedContainer,
     volumeMounts: mounts.flatMap(({ volumeMounts }) => volumeMounts),

@@ -388,7 +388,8 @@ function podTemplate(
             { name: "grpc", containerPort: ports.grpc },
           ],
           resources: podResources(spec).gateway,
-          readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1 },
+          // With the default timeout of 1 s, overload would take all gateways out of the Service at once.
+          readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1, timeoutSeconds: 5 },
           // Gives load balancers time to stop sending clients here before the process ends.
           lifecycle: { preStop: { sleep: { seconds: 5 } } },
           securityContext: restrictedContainer,

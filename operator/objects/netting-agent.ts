@@ -6,6 +6,7 @@ import type { Kind, KubeObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { FollowerInput } from "./archiver.ts";
 import { buildStoreVolume } from "./checkpoint-job-pod.ts";
+import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { configMount, type Mount, mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import { configAnnotation, exportTlsSecret, nettingGroupLabel, swarmLabels, withAnnotationNames } from "./names.ts";
@@ -103,7 +104,7 @@ function buildDeployment(input: Input, agent: Agent, platform: Platform): KubeOb
     ],
     env: [...allocatorEnv, ...keyExchangeEnv(spec)],
     readinessProbe: { ...probe, periodSeconds: 5 },
-    livenessProbe: { ...probe, periodSeconds: 20 },
+    livenessProbe: livenessProbe("metrics"),
     resources: agent.resources,
     securityContext: restrictedContainer,
     volumeMounts: mounts.flatMap(({ volumeMounts }) => [...volumeMounts]),

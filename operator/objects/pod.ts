@@ -16,6 +16,7 @@ import { buildManifest, type Manifest } from "../kube/typed-manifest-builder.ts"
 import type { PodLocation } from "../plan/actions.ts";
 import type { IdentityLabels, Pod } from "../plan/observed-state-types.ts";
 import { placingsOf, resourcesOf } from "../plan/revision.ts";
+import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { mountPath, secretMount, workingDir } from "./mounts.ts";
 import {
@@ -73,12 +74,6 @@ export function podObject(
   const region = spec.regions.find((each) => each.name === place.region);
   const ports = platform.portsOf(identity.name, spec.exposure.port);
   const tls = secretMount("tls", platform.tlsSecret(name));
-  const probe = (path: string, failureThreshold: number) => ({
-    httpGet: { path, port: "metrics" },
-    periodSeconds: 1,
-    timeoutSeconds: 2,
-    failureThreshold,
-  });
   return buildManifest("Pod", {
     metadata: {
       ...ownedMetadata(swarm, identity.name, labels),
@@ -127,9 +122,13 @@ export function podObject(
             { name: "metrics", containerPort: ports.metrics },
           ],
           resources: podResources(spec).validator,
-          readinessProbe: probe("/readyz", 2),
-          // A validator that is catching up must not be restarted; only a process that does not answer at all is.
-          livenessProbe: { ...probe("/healthz", 30), initialDelaySeconds: 10 },
+          readinessProbe: {
+            httpGet: { path: "/readyz", port: "metrics" },
+            periodSeconds: 1,
+            timeoutSeconds: 2,
+            failureThreshold: 2,
+          },
+          livenessProbe: livenessProbe("metrics"),
           securityContext: restrictedContainer,
           volumeMounts: [
             { name: "data", mountPath: mountPath("data") },

@@ -15,6 +15,7 @@ import { editorPolicy } from "../../operator/cluster/spec-allowlist-admission-po
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import type { ObjectMeta } from "../../operator/kube/object-types-and-accessors.ts";
 import { buildManifest } from "../../operator/kube/typed-manifest-builder.ts";
+import { livenessProbe } from "../../operator/objects/liveness-probe.ts";
 import { operatorApp as name } from "../../operator/objects/names.ts";
 import { imageName } from "../image/config.ts";
 import { chartValues, generateChartFiles, operatorResources } from "./chart.ts";
@@ -114,7 +115,6 @@ function binding(of: "Role" | "ClusterRole", metadata: ObjectMeta, namespace: st
 /** The operator's workload. Two replicas run, so that the second takes over within seconds. */
 function workloadObjects(namespace: string, args: readonly string[]): readonly object[] {
   const field = (variable: string, fieldPath: string) => ({ name: variable, valueFrom: { fieldRef: { fieldPath } } });
-  const probe = (path: string) => ({ httpGet: { path, port: "health" }, periodSeconds: 5, timeoutSeconds: 2 });
   const metadata = { name, namespace, labels };
   return [
     buildManifest("PodDisruptionBudget", { metadata, spec: { minAvailable: 1, selector: { matchLabels: labels } } }),
@@ -153,8 +153,8 @@ function workloadObjects(namespace: string, args: readonly string[]): readonly o
                   { name: "SWARM_LOG_LEVEL", value: "info" },
                 ],
                 ports: [{ name: "health", containerPort: 8081 }],
-                readinessProbe: probe("/readyz"),
-                livenessProbe: { ...probe("/healthz"), initialDelaySeconds: 10 },
+                readinessProbe: { httpGet: { path: "/readyz", port: "health" }, periodSeconds: 5, timeoutSeconds: 2 },
+                livenessProbe: livenessProbe("health"),
                 resources: operatorResources,
                 securityContext: {
                   allowPrivilegeEscalation: false,

@@ -3,7 +3,6 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { monitorEventLoopDelay } from "node:perf_hooks";
 import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
 import { cacheScrape, throttleByTime } from "../../lib/net/endpoint-cpu-throttle.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
@@ -27,14 +26,8 @@ export interface HealthOptions {
   readonly process: Host;
 }
 
-/** Pause of the event loop after which the process counts as stuck, ms. */
-const stuckMs = 5_000;
-
 /** Starts listening. Rejects with the system's error if that fails. */
 export async function startHealthServer(options: HealthOptions): Promise<HealthServer> {
-  // The monitor wakes the process at this interval.
-  const loop = monitorEventLoopDelay({ resolution: stuckMs / 10 });
-  loop.enable();
   publishStatusMetrics(options);
 
   const scrape = cacheScrape(options.metrics.scrape);
@@ -45,13 +38,8 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
   // One request per address at a time, so that a flooding client leaves a slot for another.
   const semaphore = createFairSemaphore<string>(2, 1);
   const routes: Routes = {
-    "/healthz": () => {
-      const longest = Math.round(loop.max / 1e6);
-      loop.reset();
-      return longest < stuckMs
-        ? { status: 200, text: "alive\n" }
-        : { status: 503, text: `the event loop stood still for ${longest} ms\n` };
-    },
+    // A stuck process does not respond. A restart would not help one that is merely slow.
+    "/healthz": () => ({ status: 200, text: "alive\n" }),
     "/readyz": () => {
       const reason = notReady(options.process);
       if (reason !== "") return { status: 503, text: `${reason}\n` };
@@ -90,7 +78,6 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
     port: (server.address() as AddressInfo).port,
     close: () =>
       new Promise((resolve) => {
-        loop.disable();
         server.close(() => resolve());
         server.closeAllConnections();
       }),

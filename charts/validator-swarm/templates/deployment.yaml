@@ -84,9 +84,10 @@ spec:
             httpGet:
               path: /healthz
               port: health
-            periodSeconds: 5
-            timeoutSeconds: 2
             initialDelaySeconds: 10
+            periodSeconds: 15
+            timeoutSeconds: 15
+            failureThreshold: 4
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:

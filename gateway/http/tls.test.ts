@@ -201,5 +201,6 @@ test("a revoked certificate is refused, and its open connections are closed", as
   await expect.poll(() => cutOff.destroyed, { timeout: 20_000 }).toBe(true);
   expect(open.destroyed).toBe(false);
   open.destroy();
-  expect([...(await ended), await openSubmission(openGrpc(lost)).status]).toEqual(["cut", "cut", "cut"]);
+  await expect.poll(() => Promise.race([ended, "open"]), { timeout: 20_000 }).toEqual(["cut", "cut"]);
+  expect(await openSubmission(openGrpc(lost)).status).toBe("cut");
 });

@@ -267,6 +267,8 @@ test("a genesis document that failed to be written is accepted on the next call"
   await expect(admin.provideGenesis({ genesis })).rejects.toThrow();
   rmSync(obstacle, { recursive: true });
   const { chainId } = await admin.provideGenesis({ genesis });
+  // It must not ask for the document again while it opens its volume.
+  expect((await admin.getStatus({})).role).toMatch(/^(starting|validator)$/);
   expect(hash("sha256", readFileSync(join(directory, "unlucky", "genesis.json")))).toBe(bytesToHex(chainId));
   seat.process.kill("SIGKILL");
   await seat.ended;

@@ -235,7 +235,7 @@ async function run(config: ValidatorConfig, log: Log, closers: Closer[], composi
     note: trail.note,
     readTrail: trail.read,
     answerChallenge: (challenge) => signChallenge(signers.peer, own.blsKey, challenge),
-    waitsFor: () => (stateReceiver ? "state" : "genesis"),
+    phase: () => (stateReceiver ? "restoring" : document ? "starting" : "waiting"),
     provideState: async (part) => {
       if (!stateReceiver) return { kind: "refused", reason: "this validator does not wait for a state" };
       const result = await stateReceiver.receivePart(part);

@@ -5,7 +5,7 @@ import type { ObjectCache } from "../kube/informers.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RemoveOptions, RemoveResult, Writer } from "../kube/writer.ts";
 import { restoreLabel } from "../objects/names.ts";
-import { reconcileRestore } from "./restore.ts";
+import { reconcileRestore, restoreTargets } from "./restore.ts";
 
 const minute = 60_000;
 const now = Date.UTC(2030, 0, 1);
@@ -27,6 +27,18 @@ async function reconcileOnce(pod: StoredObject, remove: Writer["remove"]) {
   const outcome = await reconcileRestore({ ...input, platform: clusterPlatform("image", "operators"), writer, writes });
   return { outcome, isSatisfied: writes.areSatisfied(keyOf(swarm), objects) };
 }
+
+test.each([
+  [["validator", "starting", "waiting"], []],
+  [
+    ["validator", "starting", "waiting", "restoring"],
+    ["starting", "waiting", "restoring"],
+  ],
+] as const)("only a validator that asks for the state starts a restore: %j", (roles, served) => {
+  const reports = roles.map((role) => ({ identity: role, role }));
+  const pods = roles.map((name) => ({ name }));
+  expect(restoreTargets(reports, pods).map(({ name }) => name)).toEqual(served);
+});
 
 const message = "pods is forbidden";
 test.each<readonly [RemoveResult, unknown, boolean]>([

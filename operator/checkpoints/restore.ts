@@ -14,14 +14,14 @@ import { configMaps, pods, swarmCheckpoints, validatorSwarms } from "../kube/kin
 import { keyOf, objectKey, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
-import type { IdentityLabels } from "../plan/observed-state-types.ts";
+import type { IdentityLabels, Report } from "../plan/observed-state-types.ts";
 import { joinRecord } from "../sites/records.ts";
 import { parseRunResult } from "./observe.ts";
 
 export interface RestoreInput extends Pick<ApplyContext, "swarm" | "spec" | "objects"> {
   /** The genesis document; undefined before it is written. */
   readonly genesis: Uint8Array | undefined;
-  /** Identities whose reports say that they wait. */
+  /** Identities that may need the state, from `restoreTargets`. */
   readonly waiting: readonly IdentityLabels[];
   /** ms since the Unix epoch. */
   readonly now: number;
@@ -31,6 +31,19 @@ export interface RestoreInput extends Pick<ApplyContext, "swarm" | "spec" | "obj
 const retryMs = 15_000;
 /** Age at which a pod that has not started is made again, ms: the spec may have been corrected since. */
 const startTimeoutMs = 600_000;
+
+/**
+ * Returns the pods that a restore run must serve. One that is still starting may ask for the state next, but is no
+ * reason for a run: every restart and every new seat looks the same, long after the checkpoint has expired.
+ */
+export function restoreTargets<Pod extends { readonly name: string }>(
+  reports: readonly Pick<Report, "identity" | "role">[],
+  pods: readonly Pod[],
+): Pod[] {
+  const podsIn = (...roles: Report["role"][]) =>
+    pods.filter(({ name }) => reports.some(({ identity, role }) => identity === name && roles.includes(role)));
+  return podsIn("restoring").length > 0 ? podsIn("waiting", "starting", "restoring") : [];
+}
 
 /** Why the restore has not succeeded so far, for the swarm's condition `Ready`; undefined when no failure is known. */
 export function restoreFinding({ swarm, objects, waiting }: RestoreInput): Finding | undefined {

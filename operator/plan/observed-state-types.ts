@@ -170,8 +170,11 @@ export interface Report {
   readonly observedAt: number;
   /** Verified when the proof of possession holds and the connection was authenticated by the peer key. */
   readonly keys: Claim<PublicKeys>;
-  /** `waiting`: has no genesis yet. `retired`: its record is missing or older than its boot marker. */
-  readonly role: "waiting" | "learner" | "validator" | "quarantined" | "retired" | "unknown";
+  /**
+   * `waiting`: has no genesis yet. `restoring`: waits for a checkpoint's state. `starting`: opens its volume, and needs
+   * nothing from the operator. `retired`: its record is missing or older than its boot marker.
+   */
+  readonly role: "waiting" | "restoring" | "starting" | "learner" | "validator" | "quarantined" | "retired" | "unknown";
   /** Whether the validator says that it signs votes. */
   readonly voting: boolean;
   /** The epoch that the validator says it is in; counted by power, because a single statement proves nothing. */

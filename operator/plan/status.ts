@@ -331,9 +331,9 @@ function quorumCondition({ chain, desired, snapshot, standing }: Facts): Conditi
   if (outside) return unknown(outside.reason, outside.message);
   if (chain.available >= chain.quorum)
     return yes("QuorumVoting", quorumNumbers(chain) + describeAbsent(desired, chain));
-  const waiting = snapshot.reports.filter(({ role }) => role === "waiting").length;
-  if (!chain.trusted && chain.reporting === 0 && waiting > 0)
-    return unknown("GenesisRequested", `${waiting} validators are still receiving their genesis document.`);
+  const starting = snapshot.reports.filter(({ role }) => ["waiting", "restoring", "starting"].includes(role)).length;
+  if (!chain.trusted && chain.reporting === 0 && starting > 0)
+    return unknown("ValidatorsStarting", `${starting} validators are still starting.`);
   const cutOff = waitForOtherSites(chain, snapshot);
   if (cutOff?.kind === "wait") return unknown(cutOff.reason, cutOff.message);
   if (!chain.trusted)

@@ -2,7 +2,7 @@
 import type { Problem } from "../api/validation-errors.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import { type PlannedCheckpoints, planSwarmCheckpoints } from "../checkpoints/reconcile.ts";
-import type { RestoreInput } from "../checkpoints/restore.ts";
+import { type RestoreInput, restoreTargets } from "../checkpoints/restore.ts";
 import { type Observed, observeSwarm } from "../observe/build-swarm-snapshot.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";
@@ -45,9 +45,7 @@ export function observeAndPlan(
     connectivity: connectivityOf(context, observed),
     isJoinRequested: joinRecord.read(object, objects) !== undefined,
   };
-  const waiting = snapshot.reports.flatMap(({ identity, role }) =>
-    role === "waiting" ? snapshot.pods.filter(({ name }) => name === identity) : [],
-  );
+  const waiting = restoreTargets(snapshot.reports, snapshot.pods);
   const restoreInput = { swarm: object, spec, objects, genesis, waiting, now };
   const planned = plan(desired, snapshot, now);
   return { ...observed, kind: "seen", snapshot, chainId, planned, checkpoints, restoreInput };

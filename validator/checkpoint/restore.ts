@@ -5,6 +5,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { sleep } from "../../lib/async/sleep.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
+import { startupReasons } from "../rpc/host-process-interface.ts";
 import { createRunDeadline, type RunOptions, toFailedOutcome } from "./backup-run.ts";
 import type { CheckpointConfig } from "./config.ts";
 import type { ObjectStore } from "./object-store.ts";
@@ -77,8 +78,8 @@ async function sendState(
 ): Promise<SendResult> {
   try {
     const phase = await member.getPhase(signal);
-    if (phase === "runs") return { kind: "sent" };
-    if (phase === "waits-for-genesis") return failed("NoSource", `${member.name} has no genesis document yet`);
+    if (phase === "running") return { kind: "sent" };
+    if (phase !== "restoring") return failed("NoSource", `${member.name} ${startupReasons[phase]}`);
     let index = 0;
     for (const kind of ["state", "keys"] as const)
       for (const chunk of manifest[kind]) {

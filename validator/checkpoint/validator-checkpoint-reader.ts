@@ -9,7 +9,7 @@ import { decodeBlock } from "../../protocol/codec/block.ts";
 import { decodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
 import { AdminService, type CheckpointHead } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { waitsForState } from "../rpc/host-process-interface.ts";
+import { isStartupPhase, type StartupPhase } from "../rpc/host-process-interface.ts";
 
 export interface SourceHead {
   readonly kind: "head";
@@ -74,7 +74,7 @@ export interface RestoreTarget {
   /** Name for messages. */
   readonly name: string;
   /** Returns what the member waits for. Rejects with `ConnectError` when it does not answer. */
-  getPhase(signal: AbortSignal): Promise<"runs" | "waits-for-genesis" | "waits-for-state">;
+  getPhase(signal: AbortSignal): Promise<StartupPhase | "running">;
   /** Sends the state. Rejects with `ConnectError`; with FAILED_PRECONDITION when the member refuses. */
   provideState(
     index: number,
@@ -141,9 +141,8 @@ export function createValidatorSource(
     read,
     readTrail: trailReaderOf(client),
     async getPhase(signal) {
-      const { role, notReady } = await client.getStatus({}, { signal, timeoutMs: callTimeoutMs });
-      if (role !== "waiting") return "runs";
-      return notReady === waitsForState ? "waits-for-state" : "waits-for-genesis";
+      const { role } = await client.getStatus({}, { signal, timeoutMs: callTimeoutMs });
+      return isStartupPhase(role) ? role : "running";
     },
     async provideState(index, part, signal) {
       await client.provideState({ index, part }, { signal, timeoutMs: provideTimeoutMs });

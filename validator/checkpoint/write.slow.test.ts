@@ -229,7 +229,7 @@ test("a member that restarts while it gets a restored state gets it from the beg
   const given: number[] = [];
   const member: RestoreTarget = {
     name: "seat-0",
-    getPhase: async () => "waits-for-state",
+    getPhase: async () => "restoring",
     async provideState(index) {
       given.push(index);
       // The parts before the second were lost with the first process.
@@ -246,7 +246,7 @@ test("every member gets its whole state from a slow store, however long that tak
   const members = ["seat-0", "seat-1"].map(
     (name): RestoreTarget => ({
       name,
-      getPhase: async () => "waits-for-state",
+      getPhase: async () => "restoring",
       async provideState(index, _, signal) {
         // This timeout starts later than the run's, and is as long.
         if (index === 0) await once(createTransferDeadline(config.timeout).signal, "abort");
@@ -269,7 +269,7 @@ test("a brief store outage does not abort a restore", async () => {
   };
   const getPhase = async () => {
     asked += 1;
-    return "waits-for-state" as const;
+    return "restoring" as const;
   };
   const members = [{ name: "seat-0", getPhase, provideState: async () => {} }];
   expect(await restoreChain({ ...run, store, members })).toMatchObject({ written });

@@ -6,7 +6,7 @@ import { ruleBook } from "../../protocol/ledger/rules-by-version.ts";
 import { AdminService, type WatchStatusRequest } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { callerKey, mayOperate, siteOf } from "./authorization.ts";
 import { forbidden, invalid, retryLater } from "./errors.ts";
-import { type Host, requireServices, statusWithoutChain } from "./host-process-interface.ts";
+import { type Host, isStartupPhase, requireServices, statusWithoutChain } from "./host-process-interface.ts";
 import type { Log } from "./logging.ts";
 import type { Middleware } from "./middleware.ts";
 import type { Watchers } from "./stream-limits.ts";
@@ -118,6 +118,8 @@ function createStatusReader({ host, release, settlementLatency }: AdminOptions):
   };
 }
 
+const startupPollMs = 250;
+
 /** Yields the status at once, after each significant change, and at least once per requested interval. */
 async function* streamStatus(
   { host, watchers }: AdminOptions,
@@ -137,7 +139,10 @@ async function* streamStatus(
       let now: StatusMessage;
       do {
         await change.sleep(minInterval);
-        await change.next(due - performance.now());
+        // No event announces the next startup phase.
+        await change.next(
+          Math.min(due - performance.now(), isStartupPhase(lastSent.role ?? "") ? startupPollMs : interval),
+        );
         now = status();
       } while (!signal.aborted && performance.now() < due && !isSignificantChange(lastSent, now, request.heightStep));
       lastSent = now;

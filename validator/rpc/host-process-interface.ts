@@ -43,7 +43,7 @@ export interface Host {
   readonly answerChallenge: (challenge: Uint8Array) => Uint8Array;
   /** Returns why the volume's record cannot be trusted, so that this identity signs nothing any more; "" if it can. */
   readonly retired: () => string;
-  /** Returns undefined while the process waits for its genesis, and once it is retired. */
+  /** Returns undefined until the chain runs, and once the process is retired. */
   readonly services: () => ValidatorServices | undefined;
   /** Resolves when the chain runs, or when the identity proves to be retired. */
   readonly started: Promise<void>;
@@ -55,18 +55,26 @@ export interface Host {
   readonly note: RecordAction;
   /** Reads files of the audit trail; undefined if none is kept. */
   readonly readTrail: ReadTrail;
-  /** Returns what a process without a chain is waiting for. */
-  readonly waitsFor: () => "genesis" | "state";
+  /** Returns how far a process without a running chain has come. */
+  readonly phase: () => StartupPhase;
 }
 
-/** Reason given by a process that has its genesis and waits for the state of a restored chain. */
-export const waitsForState = "waits for the state that its chain is restored from";
+/** Why a process is not ready, in each phase before its chain runs. Its status gives the phase as its role. */
+export const startupReasons = {
+  waiting: "waits for its genesis document",
+  restoring: "waits for the state that its chain is restored from",
+  starting: "is opening its volume and replaying blocks",
+} as const;
+
+export type StartupPhase = keyof typeof startupReasons;
+
+export const isStartupPhase = (role: string): role is StartupPhase => Object.hasOwn(startupReasons, role);
 
 /** Returns role and readiness of a process that runs no chain. */
-export function statusWithoutChain(host: Host): { readonly role: "waiting" | "retired"; readonly notReady: string } {
+export function statusWithoutChain(host: Host): { readonly role: StartupPhase | "retired"; readonly notReady: string } {
   const reason = host.retired();
   return reason === ""
-    ? { role: "waiting", notReady: host.waitsFor() === "state" ? waitsForState : "waits for its genesis document" }
+    ? { role: host.phase(), notReady: startupReasons[host.phase()] }
     : { role: "retired", notReady: `is retired: ${reason}` };
 }
 

@@ -31,7 +31,15 @@ export interface ClaimedStatus extends Pick<Report, "archive" | "awaitsSeal" | "
   readonly duplicateWindowDays?: number;
 }
 
-const roles: readonly Report["role"][] = ["waiting", "learner", "validator", "quarantined", "retired"];
+const roles: readonly Report["role"][] = [
+  "waiting",
+  "restoring",
+  "starting",
+  "learner",
+  "validator",
+  "quarantined",
+  "retired",
+];
 const memberName = /^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/;
 /** Maximum size of a validator set. */
 const maxVersions = 64;

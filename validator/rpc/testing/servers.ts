@@ -332,7 +332,7 @@ export function scriptedHost(services: ValidatorServices | undefined): Host {
     started: started.promise,
     note: () => {},
     readTrail: () => undefined,
-    waitsFor: () => "genesis",
+    phase: () => "waiting",
     provideState: async () => ({ kind: "refused", reason: "this validator does not wait for a state" }),
     provideGenesis: async (document) => {
       if (new TextDecoder().decode(document) !== "{}")

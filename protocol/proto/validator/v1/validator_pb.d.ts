@@ -2680,7 +2680,8 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
   stateRoot: Uint8Array;
 
   /**
-   * "waiting" (for its genesis document), "learner", "validator", "quarantined" or "retired" (its volume is refused).
+   * Before the chain runs: "waiting" (for its genesis document), "restoring" (waits for a checkpoint's state) or
+   * "starting" (opens its volume). Then "learner", "validator", "quarantined" or "retired" (its volume is refused).
    *
    * @generated from field: string role = 9;
    */

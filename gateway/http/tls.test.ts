@@ -7,6 +7,7 @@ import { connect as connectHttp2 } from "node:http2";
 import { type RequestOptions, request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { connect, type TLSSocket } from "node:tls";
 import { Code } from "@connectrpc/connect";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -198,9 +199,9 @@ test("a revoked certificate is refused, and its open connections are closed", as
   await writeToDisk(join(folder, "ca.pem"), `${root.cert}\n${await createCrl(root, lost)}`);
   while ((await post(lost)) !== "refused");
   expect(await post(kept)).toBe(422);
+  expect(await Promise.race([ended, delay(20_000, "open", { ref: false })])).toEqual(["cut", "cut"]);
   await expect.poll(() => cutOff.destroyed, { timeout: 20_000 }).toBe(true);
   expect(open.destroyed).toBe(false);
   open.destroy();
-  await expect.poll(() => Promise.race([ended, "open"]), { timeout: 20_000 }).toEqual(["cut", "cut"]);
   expect(await openSubmission(openGrpc(lost)).status).toBe("cut");
 });

@@ -27,7 +27,7 @@ import {
 } from "./testing/arbitraries.ts";
 
 const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
-const seed = Number(process.env["FUZZ_SEED"] ?? "1");
+const seed = Number(process.env["SEED"] ?? "1");
 
 interface Codec<T> {
   readonly name: string;

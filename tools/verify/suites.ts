@@ -26,8 +26,8 @@ const npmOnly: readonly Suite[] = [
   { name: "crashes", npm: script("e2e:crashes"), minutes: 2 },
 ];
 
-/** Today's date, such as 20261230. The gate keeps the default seed (lib/testing/property-seed.ts). */
-const dailySeed = { SEED: new Date().toISOString().slice(0, 10).replaceAll("-", "") };
+/** Today's date, such as 20261230, unless given. The gate keeps the default seed (lib/testing/property-seed.ts). */
+const dailySeed = { SEED: process.env["SEED"] ?? new Date().toISOString().slice(0, 10).replaceAll("-", "") };
 
 export const allSuites: readonly Suite[] = [
   ...npmOnly.map((suite) => ({ ...suite, env: dailySeed })),

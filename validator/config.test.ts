@@ -58,7 +58,6 @@ describe("errors name the field and the fix", () => {
       /^rpc\.host: 0\.0\.0\.0 is reachable from other machines\. Set rpc\.tls, or bind 127\.0\.0\.1\.$/,
     ],
     [{ ...least, rpc: { ...least.rpc, tls: { cert: "c", key: "k" } } }, /^rpc\.tls\.clientCa: missing/],
-    [{ ...least, peers: [{ seat: "one", addresses: ["/ip4/10.0.0.1/tcp/1"] }] }, /^peers: one is this process itself/],
     [
       { ...least, peers: Array(2).fill({ seat: "two", addresses: ["/ip4/10.0.0.1/tcp/1"] }) },
       /^peers: two is listed twice/,

@@ -131,7 +131,7 @@ const configSchema = z.strictObject({
     .default([])
     .meta({
       description:
-        "Addresses of other members, besides those that their sites publish on the chain. Changes apply without a restart.",
+        "Addresses of other members, besides those that their sites publish on the chain. A learner also lists its own seat's holder. Changes apply without a restart.",
     }),
   rpc: z.strictObject({
     host: host.meta({
@@ -242,7 +242,6 @@ function validateAcrossFields(config: ValidatorConfig): string[] {
   const seats = config.peers.map((peer) => peer.seat);
   for (const seat of new Set(seats.filter((name, i) => seats.indexOf(name) !== i)))
     problems.push(`peers: ${seat} is listed twice. Put all its addresses in one entry.`);
-  if (seats.includes(config.seat)) problems.push(`peers: ${config.seat} is this process itself. Remove the entry.`);
   if (config.audit.bytes > 0 && config.audit.bytes < minTrailBytes)
     problems.push(
       `audit.bytes: ${config.audit.bytes} holds minutes. Use at least ${minTrailBytes}, or 0 for no trail.`,

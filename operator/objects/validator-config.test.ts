@@ -23,8 +23,8 @@ const platform: Platform = {
   trustsCallers: true,
 };
 
-function configOf(asked: Partial<typeof spec>, on = platform) {
-  const input = { swarm, spec: { ...spec, ...asked }, identity, region: "eu-west", genesis: undefined, others: [] };
+function configOf(asked: Partial<typeof spec>, on = platform, others = [identity]) {
+  const input = { swarm, spec: { ...spec, ...asked }, identity, region: "eu-west", genesis: undefined, others };
   const result = parseConfig(textAt(configObject(input, on)["data"], "config.json"));
   if (result.kind === "invalid") throw new Error(result.problems.join("\n"));
   return result.config;
@@ -33,6 +33,11 @@ function configOf(asked: Partial<typeof spec>, on = platform) {
 test("a validator accepts its configuration", () => {
   expect(configOf({ protocolVersion: 1 })).not.toHaveProperty("rehearseProtocol");
   expect(configOf({ protocolVersion: 2 }).rehearseProtocol).toBe(2);
+});
+
+test("a new identity can dial the holder of its own seat", () => {
+  const holder = { ...identity, name: "quickstart-eu-west-0-g0", generation: 0 };
+  expect(configOf({}, platform, [holder, identity]).peers.map(({ seat }) => seat)).toEqual([holder.seat, holder.name]);
 });
 
 test("as many gateways as a spec can ask for may watch a validator, though all have one certificate", () => {

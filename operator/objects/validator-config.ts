@@ -80,12 +80,13 @@ function validatorConfig(
   const addressOf = (to: string) =>
     platform.peerAddress(identity.name, { identity: to, swarm: name, namespace }, spec.exposure.port);
   // A seat is dialled at the addresses of all its identities; the key decides which of them is the member.
+  // That includes the own seat: its holder was configured before this identity existed, and cannot dial it.
   const addresses = new Map<string, string[]>();
   const add = (peer: string, address: string) => addresses.set(peer, [...(addresses.get(peer) ?? []), address]);
   for (const other of others) {
     if (other.name === identity.name) continue;
     const address = addressOf(other.name);
-    if (other.seat !== identity.seat) add(other.seat, address);
+    add(other.seat, address);
     add(other.name, address);
   }
   // A new validator knows only the addresses in genesis until it has reached a member.

@@ -142,7 +142,9 @@ export function step(state: State, input: Input, time: Time): Step {
   const draft: Draft = { state: { ...state }, effects: [], time };
   handleInput(draft, input);
   if (draft.state.started) applyRules(draft);
-  return { state: draft.state, effects: draft.effects };
+  // A learner would only repeat what members send each other, and a blue-green rollout has one for each member.
+  const effects = state.self === undefined ? draft.effects.filter(({ kind }) => kind !== "broadcast") : draft.effects;
+  return { state: draft.state, effects };
 }
 
 /** Runs the rules in order. Each does nothing if its conditions do not hold or its work is done. */

@@ -65,6 +65,28 @@ test.each([4, 8])(
   },
 );
 
+test("while consensus is stalled, a backlog adds little traffic and learners add none", async () => {
+  const swarm = await startSwarm({ seed: 1, zones, learners: 1 });
+  await submitUntilSettled(swarm, 0, "first", 1);
+  let isStalled = true;
+  const sent: { from: number; kind: string }[] = [];
+  loseGossip(swarm, (from, { kind }, to) => {
+    if (to === swarm.nodes[1]?.name) sent.push({ from, kind });
+    return isStalled && kind === "proposal";
+  });
+  for (let i = 0; i < 20; i++) {
+    pay(swarm, 0, { ...eu, id: `eu ${i}` });
+    await swarm.world.runFor(100);
+  }
+  await swarm.world.runFor(30_000);
+  expect(swarm.settled(1)).toBe(1);
+  const count = (...kinds: string[]) => sent.filter(({ from, kind }) => from === 0 && kinds.includes(kind)).length;
+  expect.soft(count("certified")).toBeLessThan(count("vote", "certificate") / 3);
+  expect.soft(sent.filter(({ from }) => from === 4).length).toBe(0);
+  isStalled = false;
+  await swarm.until(allSettled(swarm, 21), 30_000);
+});
+
 test("no payment spends the credit of one that waits for its zone", async () => {
   const swarm = await startSwarm({ seed: 2, zones });
   const balances = () =>

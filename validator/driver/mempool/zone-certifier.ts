@@ -59,6 +59,8 @@ interface Waiting extends Pick<BatchReference, "digest" | "zone"> {
   heardAt: number;
   sentAt: number;
   certifiedAt: number | undefined;
+  /** When its certificate is relayed next. */
+  relayAt: number;
 }
 
 interface Certifier extends ZoneCertifierOptions {
@@ -69,8 +71,9 @@ interface Certifier extends ZoneCertifierOptions {
 
 /** Interval at which the attestations of waiting batches are repeated, one message of them each time. */
 const repeatMs = 500;
-/** Certificates that are relayed in each of these intervals. */
+/** Only this many of the oldest certificates are relayed. */
 const maxRelayed = 8;
+const maxRelayBackoffMs = 8_000;
 /** Shortest time between two messages with new attestations: they share gossip's rate limit with votes. */
 const paceMs = 10;
 /** Time without a word from its zone after which members that cannot attest an uncertified batch drop it. */
@@ -95,7 +98,7 @@ export function createZoneCertifier(options: ZoneCertifierOptions): ZoneCertifie
   return {
     certify({ digest, zone }) {
       const now = clock.now().monotonic;
-      const entry = { digest, zone, heardAt: now, sentAt: now, certifiedAt: undefined };
+      const entry = { digest, zone, heardAt: now, sentAt: now, certifiedAt: undefined, relayAt: now };
       waiting.set(digest, entry);
       cancelRepeat ??= clock.after(repeatMs, repeat);
       const own = membership().storesZone(zone) && attest(certifier, entry);
@@ -165,20 +168,27 @@ function markCertified(
   certificate: ZoneCertificate,
 ): void {
   entry.certifiedAt = clock.now().monotonic;
+  entry.relayAt = entry.certifiedAt + repeatMs / 2;
   feed({ kind: "batch-certified", digest: entry.digest, epoch: membership().config.epoch, certificate });
   certified(entry.digest);
 }
 
-/** Relays the certificates of the oldest batches that still wait: a member may have attested to few. */
+/**
+ * Relays the certificates of the oldest batches that still wait: a member may have attested to few. Backs off
+ * exponentially, because batches also wait when members are overloaded, and a constant rate would keep them so.
+ */
 function relayCertificates({ clock, waiting, state, network, membership }: Certifier): void {
   const now = clock.now().monotonic;
-  const late = waiting.values().filter(({ certifiedAt = now }) => now - certifiedAt >= repeatMs / 2);
-  const messages = late.flatMap(({ digest }): CertifiedBatch[] => {
+  const certified = waiting.values().flatMap((entry) => {
+    const { digest, certifiedAt } = entry;
     const { batch, certifiedIn: epoch } = state().payload.get(digest) ?? {};
     const certificate = batch?.certificate;
-    return certificate && epoch !== undefined ? [{ kind: "certified", epoch, digest, certificate }] : [];
+    if (!certificate || epoch === undefined || certifiedAt === undefined) return [];
+    return [{ entry, age: now - certifiedAt, message: { kind: "certified", epoch, digest, certificate } as const }];
   });
-  for (const message of messages.take(maxRelayed)) {
+  for (const { entry, age, message } of certified.take(maxRelayed)) {
+    if (now < entry.relayAt) continue;
+    entry.relayAt = now + Math.min(2 * age, maxRelayBackoffMs);
     const peers = resendRecipients(state())?.flatMap((seat) => membership().peerOf(seat) ?? []);
     if (peers) network.send(peers, encodeGossip(message));
     else network.broadcast(encodeGossip(message));

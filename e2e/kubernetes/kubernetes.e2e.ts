@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { afterAll, beforeAll, describe, test } from "vitest";
-import { scaleInterval, startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
+import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { scenario, useCleanup } from "../vitest-helpers.ts";
 import { applyDefaultDeny, testNetworkAccess, testSecretAccess } from "./access-control.ts";
@@ -64,11 +64,8 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   certificates: { title: "every certificate is replaced, and their authority", own: testCertificateRotation },
   upgrade: { title: "a new release, blue-green, and back", run: testUpgrade },
 };
-/**
- * A low rate, because two cores run sixteen validators while a release is replaced; but at least one file in 5 s,
- * because scenarios wait for files.
- */
-const loadIntervalMs = Math.min(scaleInterval(2_000), 5_000);
+/** A low rate, because two cores run seven nodes and sixteen validators while a release is replaced. */
+const loadIntervalMs = 5_000;
 const paymentsPerFile = 20;
 /** Longest allowed pause between commits when one region fails, ms of the reference machine. */
 const maxCommitGapMs = 15_000;

@@ -59,7 +59,7 @@ export const allSuites: readonly Suite[] = [
   { name: "stores", npm: script("e2e:stores"), minutes: 5, needsPrograms: true },
   { name: "age", npm: script("e2e:age"), minutes: 8, needsPrograms: true },
   { name: "rollouts", npm: script("e2e:rollouts"), minutes: 14, needsPrograms: true },
-  { name: "kubernetes", npm: script("e2e"), minutes: 15, needsPrograms: true },
+  { name: "kubernetes", npm: script("e2e"), minutes: 20, needsPrograms: true },
   { name: "first-payment", npm: script("e2e:first-payment"), minutes: 4, needsPrograms: true },
   { name: "api", npm: script("e2e:api"), minutes: 4, needsPrograms: true },
   { name: "install", npm: script("e2e:install"), minutes: 3, needsPrograms: true },

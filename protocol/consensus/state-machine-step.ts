@@ -325,7 +325,7 @@ function receiveInvalidProposal(draft: Draft, from: SeatIndex, view: Header["vie
 }
 
 function receiveCertificate(draft: Draft, from: SeatIndex | undefined, certificate: Certificate): void {
-  // A certificate does not count as a sign of life of its sender: learners relay certificates too, and a silent leader
+  // A certificate does not count as a sign of life of its sender: anyone can relay one, and a silent leader
   // would be waited for.
   if (!isNewCertificate(draft.state, certificate)) return ignoreInput(draft, "certificate-known");
   draft.effects.push({ kind: "verify-certificate", from, certificate });

@@ -51,7 +51,7 @@ export interface AuditLoggerOptions {
 const maxMessagesPerView = 14;
 /**
  * Bytes by which a member's quota grows with each view: about what a correct member sends, and less than half of what
- * the trail of a swarm of four grows by. Learners only relay certificates, and share a quarter of that.
+ * the trail of a swarm of four grows by. Learners, which send almost nothing, share a quarter of that.
  */
 const quotaBytesPerView = 1024;
 /** Largest quota, and largest debt. */

@@ -178,6 +178,7 @@ function markCertified(
  * exponentially, because batches also wait when members are overloaded, and a constant rate would keep them so.
  */
 function relayCertificates({ clock, waiting, state, network, membership }: Certifier): void {
+  if (membership().self === undefined) return;
   const now = clock.now().monotonic;
   const certified = waiting.values().flatMap((entry) => {
     const { digest, certifiedAt } = entry;

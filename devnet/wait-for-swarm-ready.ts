@@ -10,8 +10,8 @@ export type ReadinessResult =
 
 /** Startup fails once one process has exited this many times. */
 const maxStartAttempts = 4;
-/** Startup fails after this long without progress. */
-const stallTimeoutMs = 60_000;
+/** Longest time between two milestones, ms. One machine makes the handshakes of all pairs: a minute for 20 seats. */
+const stallTimeoutFor = (seats: number) => Math.max(60_000, 500 * seats * (seats - 1));
 /** A placement failure is tolerated this long, because it may refer to the spec of an earlier start. */
 const placementGraceMs = 3_000;
 
@@ -53,6 +53,7 @@ export async function waitUntilReady(
     stallTimer.refresh();
   };
   const condition = (type: string) => status()?.conditions.find((each) => each.type === type);
+  const stallTimeoutMs = stallTimeoutFor(view.swarm.spec.replicas);
   const stallTimer = setTimeout(() => {
     const why = ["PlacementSatisfied", "Ready"].flatMap((type) => {
       const found = condition(type);

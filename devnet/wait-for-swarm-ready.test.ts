@@ -30,7 +30,7 @@ test("startup waits for a hibernating swarm to be woken, and prints how to wake 
 test("startup fails once a process has exited four times during it, ignoring earlier restarts", async () => {
   let crash: (crash: Crash) => void = () => {};
   const watch = () => () => {};
-  const view = { layout: { logs: "nowhere" }, state: { watch } };
+  const view = { swarm: { spec: { replicas: 4 } }, layout: { logs: "nowhere" }, state: { watch } };
   const onCrash = (listener: typeof crash) => {
     crash = listener;
     return () => {};

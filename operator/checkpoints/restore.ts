@@ -40,8 +40,10 @@ export function restoreTargets<Pod extends { readonly name: string }>(
   reports: readonly Pick<Report, "identity" | "role">[],
   pods: readonly Pod[],
 ): Pod[] {
-  const podsIn = (...roles: Report["role"][]) =>
-    pods.filter(({ name }) => reports.some(({ identity, role }) => identity === name && roles.includes(role)));
+  const podsIn = (...roles: Report["role"][]) => {
+    const names = new Set(reports.filter(({ role }) => roles.includes(role)).map(({ identity }) => identity));
+    return pods.filter(({ name }) => names.has(name));
+  };
   return podsIn("restoring").length > 0 ? podsIn("waiting", "starting", "restoring") : [];
 }
 

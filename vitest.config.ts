@@ -1,6 +1,7 @@
 import { defaultExclude, defineConfig } from "vitest/config";
 
-const folders = "{lib,protocol,validator,gateway,exporter,netting,operator,cli,examples,tools,devnet,chaos,bench,e2e}";
+const folders =
+  "{lib,protocol,validator,gateway,exporter,netting,operator,cli,examples,tools,devnet,chaos,client,testkit,bench,e2e}";
 const slowTests = `${folders}/**/*.slow.test.ts`;
 
 export default defineConfig({

@@ -1,19 +1,17 @@
 /** One project per end-to-end suite. Separate from vitest.config.ts, so that `vitest run operator` starts no cluster. */
 import { globSync } from "node:fs";
-import { basename } from "node:path";
 import { defineConfig } from "vitest/config";
 
-const files = globSync("e2e/*/*.e2e.ts", { cwd: import.meta.dirname });
-/** Each file is a suite, except in these folders, which have one file for each topic. */
-const grouped = ["schemes", "exports", "scale", "post-quantum", "netting"];
-const suiteOf = (file: string) => grouped.find((name) => file.startsWith(`e2e/${name}/`)) ?? basename(file, ".e2e.ts");
+const files = globSync("e2e/**/*.e2e.ts", { cwd: import.meta.dirname });
+/** Each folder of e2e/ is a suite. */
+const suiteOf = (file: string) => file.split("/")[1]!;
 
 export default defineConfig({
   test: {
     projects: Object.entries(Object.groupBy(files, suiteOf)).map(([name, include = []]) => ({
       test: { name, include },
     })),
-    setupFiles: ["./e2e/setup.ts"],
+    setupFiles: ["./testkit/setup.ts"],
     // Suites measure latency and use fixed ports.
     pool: "forks",
     fileParallelism: false,

@@ -6,7 +6,7 @@ import { type Devnet, startDevnet } from "../devnet/devnet.ts";
 import { createSecondKeys } from "../devnet/second-keys.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { delegateKey } from "../operator/objects/names.ts";
-import { currencyOf } from "../protocol/ledger/currencies.ts";
+import { currencyOf } from "../protocol/ledger/accounts/currencies.ts";
 import { benchmarkSwarm } from "./benchmark-swarm-spec.ts";
 import type { LoadTarget } from "./load/generator-ipc-messages.ts";
 import type { Chain, StartOptions } from "./system-under-test.ts";

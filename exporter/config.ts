@@ -1,7 +1,7 @@
 /** The exporter's configuration: one JSON file. Changes apply without a restart, except to `name` and `listen`. */
 
 import { z } from "zod";
-import { maxIdentities } from "../protocol/ledger/seat-limits.ts";
+import { maxIdentities } from "../protocol/ledger/membership/seat-limits.ts";
 import { fabricSchema } from "./fabric/config.ts";
 import { kafkaSchema } from "./kafka/config.ts";
 

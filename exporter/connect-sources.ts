@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { createClient } from "@connectrpc/connect";
+import { createValidatorTransport } from "../client/transport.ts";
 import { parseTrustStore } from "../lib/net/certificate-revocation.ts";
 import { createSession } from "../lib/net/http2-session.ts";
-import { createValidatorTransport } from "../lib/net/validator-transport.ts";
-import { maxRangeBytes } from "../protocol/ledger/block-range-codec.ts";
+import { maxRangeBytes } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
 import type { ExporterConfig } from "./config.ts";
 import type { Source } from "./sources.ts";

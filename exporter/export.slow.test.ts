@@ -3,7 +3,7 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { PGlite } from "@electric-sql/pglite";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
-import type { BlockRange } from "../protocol/ledger/block-range-codec.ts";
+import type { BlockRange } from "../protocol/ledger/proofs/block-range-codec.ts";
 import { settleFirstCycle } from "../protocol/ledger/testing/netting.ts";
 import { createSignedChain, restorePoint } from "../protocol/ledger/testing/signed-chain.ts";
 import {

@@ -3,8 +3,8 @@
 import { type Client, Code, ConnectError } from "@connectrpc/connect";
 import { createSourceOrder } from "../lib/net/source-order.ts";
 import { canonicalJson } from "../protocol/ledger/genesis.ts";
-import { decodeDirectory } from "../protocol/ledger/proven-directory.ts";
-import { refuse } from "../protocol/ledger/validator-set-handover.ts";
+import { refuse } from "../protocol/ledger/membership/validator-set-handover.ts";
+import { decodeDirectory } from "../protocol/ledger/proofs/proven-directory.ts";
 import type { SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type ExportedChain, exportedChainOf } from "./chain.ts";
 import { type Advanced, advance, type Cursor, type RangeResponse } from "./cursor.ts";

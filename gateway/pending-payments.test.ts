@@ -1,4 +1,4 @@
-/** Pending payments under faults that real validators do not produce on demand. `e2e/schemes` has the usual cases. */
+/** Pending payments under faults that real validators do not produce on demand. `e2e/payments/schemes` has the usual cases. */
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -7,7 +7,7 @@ import { pino } from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { utcDayOf } from "../lib/utc-day.ts";
 import { readRecord } from "../protocol/codec/payment-message.ts";
-import { receiptCode } from "../protocol/ledger/receipt-codes.ts";
+import { receiptCode } from "../protocol/ledger/payments/receipt-codes.ts";
 import {
   GetMessageResponse_State as State,
   SubmitResponse_Outcome,

@@ -1,4 +1,4 @@
-/** The agent with its volume, TLS and the real ledger. `e2e/netting` adds processes and the prover. */
+/** The agent with its volume, TLS and the real ledger. `e2e/extensions/netting` adds processes and the prover. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

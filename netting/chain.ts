@@ -2,10 +2,10 @@
 import { readFileSync } from "node:fs";
 import { type Client, ConnectError, createClient } from "@connectrpc/connect";
 import { bytesToHex } from "@noble/hashes/utils.js";
+import { createValidatorTransport } from "../client/transport.ts";
 import { parseTrustStore } from "../lib/net/certificate-revocation.ts";
 import { createSession } from "../lib/net/http2-session.ts";
 import { hybridOnly } from "../lib/net/key-exchange.ts";
-import { createValidatorTransport } from "../lib/net/validator-transport.ts";
 import { type Digest, digest } from "../protocol/consensus/types.ts";
 import { decodeGroups, type NettingGroup } from "../protocol/netting/group.ts";
 import { SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";

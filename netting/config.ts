@@ -1,6 +1,6 @@
 /** The agent's configuration: one JSON file. Changes to `validators` apply without a restart. */
 import { z } from "zod";
-import { maxIdentities } from "../protocol/ledger/seat-limits.ts";
+import { maxIdentities } from "../protocol/ledger/membership/seat-limits.ts";
 import { groupSchema } from "../protocol/netting/group.ts";
 
 const path = z.string().min(1).max(4_096);

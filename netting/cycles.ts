@@ -1,5 +1,5 @@
 /** Settles one cycle after another: with every member's signature if possible, otherwise with a proof. */
-import { buildAgentTransaction } from "../protocol/ledger/governance-transaction.ts";
+import { buildAgentTransaction } from "../protocol/ledger/governance/transaction.ts";
 import type { SettleCycle } from "../protocol/netting/actions.ts";
 import { statementOf } from "../protocol/netting/cycle-settlement.ts";
 import { lastCycle } from "../protocol/netting/group.ts";

@@ -1,8 +1,8 @@
 /** Converts a spec's accounts and delegate for a genesis document, and compares the two. */
 
 import { isDeepStrictEqual } from "node:util";
-import { currencyOf } from "../protocol/ledger/currencies.ts";
-import { dayMs } from "../protocol/ledger/duplicate-window.ts";
+import { currencyOf } from "../protocol/ledger/accounts/currencies.ts";
+import { dayMs } from "../protocol/ledger/executed-keys/duplicate-window.ts";
 import { accountSchema, delegateSchema, type GenesisDocument } from "../protocol/ledger/genesis.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";

@@ -9,8 +9,8 @@ import {
   type ProofVerdict,
   type TrustAnchor,
   verifyProof,
-} from "../protocol/ledger/settlement-proof.ts";
-import { parseAnchor } from "../protocol/ledger/trust-anchor.ts";
+} from "../protocol/ledger/proofs/settlement-proof.ts";
+import { parseAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
 import { verifySealedProof, withoutSeal } from "../protocol/seals/sealed-proof.ts";
 
 /** What a reader of proofs takes from a genesis document or an anchor file. */

@@ -11,11 +11,13 @@ type Layers = readonly (readonly string[])[];
 const layers: Layers = [
   ["lib", "examples"],
   ["protocol"],
+  ["client"],
   ["validator", "gateway", "exporter", "netting", "operator"],
   ["cli"],
   ["tools"],
   ["devnet"],
   ["chaos"],
+  ["testkit"],
   ["bench"],
   ["e2e"],
 ];
@@ -181,8 +183,16 @@ describe("pure cores", () => {
   );
 
   test("the API types that the planner reads import only pure modules", () => {
-    const ledger = ["currencies", "executed-key-capacity", "lei"].map((name) => `protocol/ledger/${name}.ts`);
-    const own = ["operator/api", "protocol/consensus", "protocol/ledger/seat-limits.ts", "protocol/codec", ...ledger];
+    const ledger = ["accounts/currencies", "executed-keys/capacity", "accounts/lei"].map(
+      (name) => `protocol/ledger/${name}.ts`,
+    );
+    const own = [
+      "operator/api",
+      "protocol/consensus",
+      "protocol/ledger/membership/seat-limits.ts",
+      "protocol/codec",
+      ...ledger,
+    ];
     const files = selectSources(["operator/api"], ["operator/api/crd"]);
     expect(findImportsOutside(files, [...own, "zod", "yaml", "node:util"])).toEqual([]);
   });

@@ -3,8 +3,8 @@ import { z } from "zod";
 import { hpkePublicKeyLength } from "../lib/keys/hpke.ts";
 import { parameterTable } from "../protocol/consensus/parameters.ts";
 import type { Parameters } from "../protocol/consensus/types.ts";
-import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/executed-key-capacity.ts";
-import { maxMembers } from "../protocol/ledger/seat-limits.ts";
+import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../protocol/ledger/executed-keys/capacity.ts";
+import { maxMembers } from "../protocol/ledger/membership/seat-limits.ts";
 
 const host = z.string().min(1);
 const port = z.int().min(0).max(65_535);

@@ -21,7 +21,7 @@ import {
 import { digest } from "../protocol/consensus/types.ts";
 import { sha256 } from "../protocol/crypto/hash.ts";
 import { verifyChallenge } from "../protocol/crypto/peer-key-challenge.ts";
-import { dateAt } from "../protocol/ledger/duplicate-window.ts";
+import { dateAt } from "../protocol/ledger/executed-keys/duplicate-window.ts";
 import { canonicalJson } from "../protocol/ledger/genesis.ts";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { bundleInto } from "../tools/image/bundle.ts";

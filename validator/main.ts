@@ -62,7 +62,7 @@ import { createMetrics, type Metrics } from "./rpc/metrics.ts";
 import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/payment-tracing.ts";
 import { startRpc } from "./rpc/start-services.ts";
 import { lockVolume } from "./rpc/volume-lock.ts";
-import { suspectMarker } from "./storage/executed-key-file-tracker.ts";
+import { suspectMarker } from "./storage/executed-keys/file-tracker.ts";
 import { createNodeDisk } from "./storage/file-system-disk.ts";
 import { type Identity, openIdentity } from "./storage/identity-key-store.ts";
 import type { StorageFault } from "./storage/storage-errors.ts";

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { createClient } from "@connectrpc/connect";
 import { afterAll, expect, test } from "vitest";
+import { createValidatorTransport } from "../client/transport.ts";
 import { createSession } from "../lib/net/http2-session.ts";
-import { createValidatorTransport } from "../lib/net/validator-transport.ts";
 import { toHex } from "../protocol/codec/binary-reader-writer.ts";
 import { AdminService } from "../protocol/proto/validator/v1/validator_pb.js";
 

@@ -6,9 +6,9 @@ import { concat, createWriter, toHex } from "../../protocol/codec/binary-reader-
 import { unmixedRoot } from "../../protocol/codec/merkle.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { restoredState } from "../../protocol/ledger/disaster-recovery.ts";
-import { dayMs, duplicateWindowDays } from "../../protocol/ledger/duplicate-window.ts";
+import { dayMs, duplicateWindowDays } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { GenesisDocument } from "../../protocol/ledger/genesis.ts";
-import { createHistory, eraBlocks, type History } from "../../protocol/ledger/receipt-history-tree.ts";
+import { createHistory, eraBlocks, type History } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../protocol/ledger/snapshot-codec.ts";
 import { testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { syntheticBlocks } from "../../protocol/ledger/testing/synthetic-blocks.ts";

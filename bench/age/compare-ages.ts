@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { duplicateWindowDays } from "../../protocol/ledger/duplicate-window.ts";
-import { keysInWindow } from "../../protocol/ledger/executed-key-capacity.ts";
-import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
+import { keysInWindow } from "../../protocol/ledger/executed-keys/capacity.ts";
+import { duplicateWindowDays } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { eraBlocks } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import { assertAllSettled, messagesFor } from "../figures/saturation.ts";
 import { loadAverage } from "../host-info.ts";

@@ -11,19 +11,19 @@ import {
   createFileSet,
   type KeyFileSet,
   segmentsOf,
-} from "../../validator/storage/executed-key-file-set.ts";
-import { openKeyFiles } from "../../validator/storage/executed-key-file-tracker.ts";
+} from "../../validator/storage/executed-keys/file-set.ts";
+import { openKeyFiles } from "../../validator/storage/executed-keys/file-tracker.ts";
 import {
   createTable,
   findInTable,
   type HashSeed,
   insertEntry,
-} from "../../validator/storage/executed-key-hash-table.ts";
-import { chunkRows, indexWords } from "../../validator/storage/executed-key-pages.ts";
-import { createColumnPrefetcher } from "../../validator/storage/executed-key-prefetch.ts";
-import { addToTable, runsPerTable } from "../../validator/storage/executed-key-run-table.ts";
-import { findInRuns, reserveRun } from "../../validator/storage/executed-key-runs.ts";
-import { readStagedManifest } from "../../validator/storage/executed-key-staging.ts";
+} from "../../validator/storage/executed-keys/hash-table.ts";
+import { chunkRows, indexWords } from "../../validator/storage/executed-keys/pages.ts";
+import { createColumnPrefetcher } from "../../validator/storage/executed-keys/prefetch.ts";
+import { addToTable, runsPerTable } from "../../validator/storage/executed-keys/run-table.ts";
+import { findInRuns, reserveRun } from "../../validator/storage/executed-keys/runs.ts";
+import { readStagedManifest } from "../../validator/storage/executed-keys/staging.ts";
 import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";
 
 const fileKeys = 1 << 17;

@@ -5,6 +5,7 @@ import type { ExporterSettings } from "../../exporter/config.ts";
 import { startExporterProcess } from "../../exporter/testing/exporter-process.ts";
 import { mountPath } from "../../operator/objects/mounts.ts";
 import { allocatorEnv } from "../../operator/objects/pod.ts";
+import { type PostgresServer, startPostgres } from "../../testkit/servers/postgres.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import { archiverSchema } from "../../validator/archive/config.ts";
 import { type Context, describeRound, ownBuild, withSwarms } from "../documents/measure.ts";
@@ -14,7 +15,6 @@ import type { Swarm } from "../documents/swarm.ts";
 import { workingTree } from "../peers/build/checkout.ts";
 import { cpuSeconds, peakResidentBytes } from "../process-stats.ts";
 import { spread } from "../statistics.ts";
-import { type PostgresServer, startPostgres } from "./postgres-server.ts";
 
 const targets = { ratio: 10, megabytes: 250 };
 

@@ -1,7 +1,7 @@
 /** From acceptance to settlement at fixed rates: 100 messages a second, and half of saturation. */
 import { createClient } from "@connectrpc/connect";
+import { createValidatorTransport } from "../../client/transport.ts";
 import { createSession } from "../../lib/net/http2-session.ts";
-import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { LoadResult } from "../load/generator-ipc-messages.ts";
 import type { IntervalHooks } from "../load/generator-process-control.ts";

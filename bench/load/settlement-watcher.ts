@@ -4,8 +4,8 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { createClient } from "@connectrpc/connect";
 import { encodeEnvelope, transformSplitEnvelope } from "@connectrpc/connect/protocol";
+import { createValidatorTransport } from "../../client/transport.ts";
 import { createSession } from "../../lib/net/http2-session.ts";
-import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { viewOf } from "../../protocol/codec/binary-reader-writer.ts";
 import {
   AdminService,

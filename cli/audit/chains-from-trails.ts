@@ -17,7 +17,7 @@ import {
   isArchivedPrefix,
 } from "../../protocol/audit/trail-anchor-check.ts";
 import type { RecordWithOrigin } from "../../protocol/audit/trail-record-reader.ts";
-import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { loadAnchorFile, loadGenesisFile, type TrustOptions } from "../cluster/trusted-chain.ts";
 import type { Output } from "../output/output.ts";

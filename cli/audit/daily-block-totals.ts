@@ -5,7 +5,7 @@ import { createDayBlocks, type DayCounts } from "../../protocol/audit/daily-bloc
 import type { DailySnapshot } from "../../protocol/audit/daily-snapshot.ts";
 import { iterateRecordsBetween, readTrailMetadata } from "../../protocol/audit/trail-verification.ts";
 import { decodeHeader } from "../../protocol/codec/block.ts";
-import type { FinalityDocument } from "../../protocol/ledger/finality-proof.ts";
+import type { FinalityDocument } from "../../protocol/ledger/proofs/finality-proof.ts";
 import { findTrailFolders, openTrailFolder } from "./trail-folders.ts";
 
 /** Maximum validator clock skew at which the day's records are still found. */

@@ -6,7 +6,7 @@ import { createIncidentAnalyzer, type Incident } from "../../protocol/audit/inci
 import { renderIncidentDraft } from "../../protocol/audit/incident-html.ts";
 import { createValuation, type Valuation } from "../../protocol/audit/payment-value-totals.ts";
 import { describeActor } from "../../protocol/audit/record.ts";
-import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import { bold, red, yellow } from "../client/terminal-formatting.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";

@@ -2,7 +2,7 @@
 import type { FinalBlock } from "../../protocol/audit/final-blocks-from-trails.ts";
 import type { RecordWithOrigin } from "../../protocol/audit/trail-record-reader.ts";
 import type { TrailVerdict } from "../../protocol/audit/trail-verification.ts";
-import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import type { TrustOptions } from "../cluster/trusted-chain.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";

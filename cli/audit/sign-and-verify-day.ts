@@ -11,9 +11,9 @@ import { buildDailySnapshot, type DailySnapshot, verifyDailySnapshot } from "../
 import { type Day, dayOrigin, decodeSignedDay, encodeDay } from "../../protocol/audit/signed-day.ts";
 import { renderSignedDay } from "../../protocol/audit/signed-day-html.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
-import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
-import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
-import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
+import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { createBlobReader } from "../../validator/archive/blobs.ts";
 import { findFirstDay, readDays } from "../../validator/archive/days.ts";
 import { loadHead } from "../../validator/archive/head.ts";

@@ -9,7 +9,7 @@ import { buildTrail, type Files, verifyFiles } from "../../protocol/audit/testin
 import { bundlePath, tileWidth } from "../../protocol/audit/tiled-merkle-tree.ts";
 import { iterateRecords } from "../../protocol/audit/trail-verification.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
-import { encodeAnchor } from "../../protocol/ledger/trust-anchor.ts";
+import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { anchorOf } from "../../validator/driver/testing/trust-anchor.ts";
 import { type RecordedTrails, readTrailFiles, recordTrails, zoned } from "../../validator/testing/recorded-trails.ts";

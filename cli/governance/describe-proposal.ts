@@ -3,10 +3,10 @@
 import type { GovernanceStatus } from "../../operator/api/status.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { computeThresholds, countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
-import { type Action, type ActionOf, type Proposal, proposalId } from "../../protocol/ledger/governance-transaction.ts";
-import { summarizeAction } from "../../protocol/ledger/proposal-summary.ts";
-import { type Site, weightOf } from "../../protocol/ledger/site.ts";
-import { keysWithOwner, resizeGovernance } from "../../protocol/ledger/site-changes.ts";
+import { summarizeAction } from "../../protocol/ledger/governance/proposal-summary.ts";
+import { type Action, type ActionOf, type Proposal, proposalId } from "../../protocol/ledger/governance/transaction.ts";
+import { keysWithOwner, resizeGovernance } from "../../protocol/ledger/sites/changes.ts";
+import { type Site, weightOf } from "../../protocol/ledger/sites/site.ts";
 import { bold, table } from "../client/terminal-formatting.ts";
 import { formatChange } from "./change-document.ts";
 

@@ -1,4 +1,4 @@
-/** Opening days of settlement systems, checked against QuantLib by `e2e/schemes/`. Each takes a date at 00:00 UTC. */
+/** Opening days of settlement systems, checked against QuantLib by `e2e/payments/schemes/`. Each takes a date at 00:00 UTC. */
 const dayMs = 86_400_000;
 
 const isWeekday = (date: Date) => date.getUTCDay() % 6 !== 0;

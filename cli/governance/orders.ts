@@ -5,7 +5,7 @@ import {
   buildSiteTransaction,
   parseTransaction,
   type Signer,
-} from "../../protocol/ledger/governance-transaction.ts";
+} from "../../protocol/ledger/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";

@@ -6,13 +6,13 @@ import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { parseSubmissions } from "../../operator/api/governance-status.ts";
 import { describeGovernance } from "../../operator/reconcile/governance-status.ts";
 import { digest } from "../../protocol/consensus/types.ts";
-import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
+import { checkAuthorization } from "../../protocol/ledger/governance/authorization.ts";
 import {
   type Action,
   actionSchema,
   parseTransaction,
   proposalId,
-} from "../../protocol/ledger/governance-transaction.ts";
+} from "../../protocol/ledger/governance/transaction.ts";
 import { testChain } from "../../protocol/ledger/testing/chain.ts";
 import { cardOf, foundConsortium } from "../../protocol/ledger/testing/consortium.ts";
 import { outputSchemas } from "../output/schemas.ts";

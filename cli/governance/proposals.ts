@@ -9,7 +9,7 @@ import {
   type Proposal,
   proposalId,
   proposalSchema,
-} from "../../protocol/ledger/governance-transaction.ts";
+} from "../../protocol/ledger/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";

@@ -1,7 +1,7 @@
 /** Signs with keys in files or devices (lib/keys/key-reference-parser.ts). */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { createKeyring } from "../../lib/keys/keyring.ts";
-import type { Signer } from "../../protocol/ledger/governance-transaction.ts";
+import type { Signer } from "../../protocol/ledger/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 

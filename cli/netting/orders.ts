@@ -1,8 +1,8 @@
 /** `swarm netting prefund` and `notice`. They need neither the agent nor a gateway. */
 import { setTimeout as delay } from "node:timers/promises";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { executedReason } from "../../protocol/ledger/governance-admission.ts";
-import { buildInstitutionTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { executedReason } from "../../protocol/ledger/governance/admission.ts";
+import { buildInstitutionTransaction } from "../../protocol/ledger/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { OpenAccess, ValidatorOptions } from "../cluster/find-swarm-endpoints.ts";
 import { connectValidators, type ValidatorClient } from "../cluster/validator-client.ts";

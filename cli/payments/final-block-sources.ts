@@ -7,8 +7,8 @@ import { type Comparison, createHttpMember, type Member } from "../../operator/f
 import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { chainManifestPrefix } from "../../protocol/checkpoint/manifest.ts";
-import { verifyFinality } from "../../protocol/ledger/finality-proof.ts";
-import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import { verifyFinality } from "../../protocol/ledger/proofs/finality-proof.ts";
+import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { destinationSchema } from "../../validator/checkpoint/config.ts";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";

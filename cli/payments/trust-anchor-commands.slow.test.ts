@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
-import { encodeAnchor, fingerprintOf } from "../../protocol/ledger/trust-anchor.ts";
+import { encodeAnchor, fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import {
   dayMs,
   type History,

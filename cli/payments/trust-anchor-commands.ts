@@ -2,16 +2,16 @@
 import { existsSync } from "node:fs";
 import { ConnectError } from "@connectrpc/connect";
 import type { TrustedChain } from "../../operator/settlement-proof-verification.ts";
-import { followReport } from "../../protocol/ledger/chain-report-verification.ts";
 import { sealKeysOf } from "../../protocol/ledger/chain-state.ts";
+import type { TrustAnchor, TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { followReport } from "../../protocol/ledger/proofs/chain-report-verification.ts";
 import {
   checkExpiry,
   checkHeaderTime,
   encodeAnchor,
   expiryOf,
   fingerprintOf,
-} from "../../protocol/ledger/trust-anchor.ts";
-import type { TrustAnchor, TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
+} from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { verifySeals } from "../../protocol/seals/seal.ts";
 import { decodeSealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import { tryReplaceFile } from "../client/replace-file.ts";

@@ -1,7 +1,7 @@
 /** `swarm archive verify LOCATION` */
 
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
-import { checkExpiry } from "../../protocol/ledger/trust-anchor.ts";
+import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { verifyArchive } from "../../validator/archive/verify.ts";
 import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";

@@ -2,7 +2,7 @@
 
 import { type DoubleSigners, findDoubleSigners, type Side } from "../../operator/fork/bisect.ts";
 import { type Comparison, compareChains, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
-import { finalityDocument } from "../../protocol/ledger/finality-proof.ts";
+import { finalityDocument } from "../../protocol/ledger/proofs/finality-proof.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal-formatting.ts";
 import { noSignal } from "../cluster/api-reads.ts";
 import { inCluster, type OpenAccess } from "../cluster/find-swarm-endpoints.ts";

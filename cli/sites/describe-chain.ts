@@ -3,9 +3,9 @@ import { createInterface } from "node:readline/promises";
 import { describeLayout, faultPower, powerOf, regionPower } from "../../operator/plan/placement.ts";
 import type { OfferedChain } from "../../operator/sites/join.ts";
 import { defaultParameters, parameterTable } from "../../protocol/consensus/parameters.ts";
-import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { Genesis } from "../../protocol/ledger/genesis.ts";
-import { defaultMaxSeats } from "../../protocol/ledger/site.ts";
+import { defaultMaxSeats } from "../../protocol/ledger/sites/site.ts";
 import { bold, table, yellow } from "../client/terminal-formatting.ts";
 import { money } from "../output/money.ts";
 

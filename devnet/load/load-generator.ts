@@ -13,7 +13,7 @@ import {
   writeRecord,
 } from "../../protocol/codec/payment-message.ts";
 import { digest } from "../../protocol/consensus/types.ts";
-import { dateAt } from "../../protocol/ledger/duplicate-window.ts";
+import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,

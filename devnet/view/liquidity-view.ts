@@ -2,7 +2,7 @@
 import { formatDate } from "../../gateway/iso20022/field-validation.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { sleep } from "../../lib/async/sleep.ts";
-import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import type { AccountState } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ConsoleAccount, ConsoleLiquidity } from "../console/data-source.ts";
 import type { SwarmView } from "../live-swarm-state.ts";

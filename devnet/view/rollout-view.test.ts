@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { serveBehaviour } from "../../e2e/operator/testing/simulated-validators.ts";
 import { status as statusSchema, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { readQuickstart } from "../../operator/api/testing/quickstart.ts";
+import { serveBehaviour } from "../../testkit/virtual-time/validators.ts";
 import type { ConsoleShadow } from "../console/data-source.ts";
 import { describeRollout, followShadows } from "./rollout-view.ts";
 

@@ -15,9 +15,9 @@ import {
 } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { restrictedContainer } from "../../operator/objects/pod-security-context.ts";
-import { pollUntil, type Suite } from "../api/api-clients-fixture.ts";
-import { writeAccountKubeconfig } from "../api/operator-process.ts";
-import { runDocCommands } from "../doc-command-runner.ts";
+import { runDocCommands } from "../../testkit/docs/command-runner.ts";
+import { pollUntil, type Suite } from "./api/api-clients-fixture.ts";
+import { writeAccountKubeconfig } from "./api/operator-process.ts";
 import { operatorNamespace } from "./install.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { namespace, repository, swarm } from "./production-manifest-fixture.ts";

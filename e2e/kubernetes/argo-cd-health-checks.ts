@@ -1,7 +1,7 @@
 /** Runs the health checks for Argo CD on the swarm's object. */
 import { execFileSync } from "node:child_process";
 import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { installPackages } from "../cluster/apt-packages.ts";
+import { installPackages } from "../../testkit/programs/apt-packages.ts";
 
 /** Libraries that Argo CD does not offer: it provides only Lua's basic functions and tables. */
 const disabledGlobals = [

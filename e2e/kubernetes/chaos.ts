@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import { assertSymptoms } from "../chaos/expected-symptoms.ts";
-import { installChaosMesh } from "../cluster/chaos-mesh.ts";
+import { assertSymptoms } from "../faults/chaos/expected-symptoms.ts";
 import { copyExperiments, findExceededBounds } from "../scale-chaos-time-limits.ts";
+import { installChaosMesh } from "./cluster/chaos-mesh.ts";
 import { namespace, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 

@@ -1,10 +1,10 @@
 /** The cluster of the Kubernetes suites: one on this machine, or an existing one. */
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createSuite } from "../api/api-clients-fixture.ts";
-import { type AnyCluster, type Cluster, startCluster } from "../cluster/cluster.ts";
-import { buildBinary, type Tools } from "../control-plane/build-kubernetes-binary.ts";
-import { useCleanup, useFailureCheck } from "../vitest-helpers.ts";
+import { buildBinary, type Tools } from "../../testkit/control-plane/build-kubernetes-binary.ts";
+import { useCleanup, useFailureCheck } from "../../testkit/scenario.ts";
+import { createSuite } from "./api/api-clients-fixture.ts";
+import { type AnyCluster, type Cluster, startCluster } from "./cluster/cluster.ts";
 import { findInstalledTools, openExistingCluster } from "./existing-cluster.ts";
 import { namespace } from "./production-manifest-fixture.ts";
 import { loadReleases } from "./upgrade.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { seatLabel } from "../../operator/objects/names.ts";
-import { runDocCommands } from "../doc-command-runner.ts";
+import { runDocCommands } from "../../testkit/docs/command-runner.ts";
 import { operatorNamespace } from "./install.ts";
 import { terminalOf } from "./on-call-shell-fixture.ts";
 import { namespace } from "./production-manifest-fixture.ts";

@@ -11,10 +11,10 @@ import {
   type StoredObject,
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
-import type { AnyCluster } from "../cluster/cluster.ts";
-import type { Tools } from "../control-plane/build-kubernetes-binary.ts";
-import { createKubectl } from "../control-plane/control-plane.ts";
-import { createTempDirectory } from "../control-plane/temp-directory.ts";
+import type { Tools } from "../../testkit/control-plane/build-kubernetes-binary.ts";
+import { createKubectl } from "../../testkit/control-plane/control-plane.ts";
+import { createTempDirectory } from "../../testkit/control-plane/temp-directory.ts";
+import type { AnyCluster } from "./cluster/cluster.ts";
 
 export interface ExistingClusterOptions {
   /** File with an administrator's kubeconfig. */

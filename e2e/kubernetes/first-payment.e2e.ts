@@ -1,5 +1,5 @@
 /** `npm run e2e:first-payment`: follows docs/operations/install.md on a cluster of its own. */
-import { scenario } from "../vitest-helpers.ts";
+import { scenario } from "../../testkit/scenario.ts";
 import { useCluster } from "./cluster-fixture.ts";
 import { testFirstPayment } from "./install-guide-walkthrough.ts";
 import { openTerminal } from "./on-call-shell-fixture.ts";

@@ -7,11 +7,11 @@
 import assert from "node:assert/strict";
 import { afterAll, beforeAll, describe, test } from "vitest";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
-import type { Cluster } from "../cluster/cluster.ts";
-import { scenario, useCleanup } from "../vitest-helpers.ts";
+import { scenario, useCleanup } from "../../testkit/scenario.ts";
 import { applyDefaultDeny, testNetworkAccess, testSecretAccess } from "./access-control.ts";
 import { testAutoscaling } from "./autoscaling.ts";
 import { testChaosExperiments } from "./chaos.ts";
+import type { Cluster } from "./cluster/cluster.ts";
 import { existingKubeconfig, useCluster } from "./cluster-fixture.ts";
 import {
   testDrain,

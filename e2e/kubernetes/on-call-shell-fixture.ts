@@ -4,10 +4,10 @@
  */
 import { copyFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Tools } from "../../testkit/control-plane/build-kubernetes-binary.ts";
+import type { Terminal } from "../../testkit/docs/command-runner.ts";
 import { archiveFolder } from "../../tools/release/folder-archive.ts";
-import type { Suite } from "../api/api-clients-fixture.ts";
-import type { Tools } from "../control-plane/build-kubernetes-binary.ts";
-import type { Terminal } from "../doc-command-runner.ts";
+import type { Suite } from "./api/api-clients-fixture.ts";
 
 const root = join(import.meta.dirname, "../..");
 

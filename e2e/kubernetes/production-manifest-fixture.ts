@@ -10,8 +10,8 @@ import { parse, stringify } from "yaml";
 import { readSample } from "../../operator/api/testing/samples.ts";
 import { type Authority, createAuthority, type IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { gatewayName } from "../../operator/objects/names.ts";
-import type { Suite } from "../api/api-clients-fixture.ts";
-import { runDocCommands, type Terminal } from "../doc-command-runner.ts";
+import { runDocCommands, type Terminal } from "../../testkit/docs/command-runner.ts";
+import type { Suite } from "./api/api-clients-fixture.ts";
 
 export const swarm = "production";
 export const namespace = "payments";

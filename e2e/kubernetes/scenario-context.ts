@@ -1,8 +1,8 @@
 /** The common basis of the scenarios: a cluster with a swarm that settles payments, and a bank's client. */
 import type { IssuedCertificate } from "../../operator/certificates/authority.ts";
-import type { Suite } from "../api/api-clients-fixture.ts";
-import type { AnyCluster, Cluster } from "../cluster/cluster.ts";
-import type { Tools } from "../control-plane/build-kubernetes-binary.ts";
+import type { Tools } from "../../testkit/control-plane/build-kubernetes-binary.ts";
+import type { Suite } from "./api/api-clients-fixture.ts";
+import type { AnyCluster, Cluster } from "./cluster/cluster.ts";
 import type { Bank } from "./production-manifest-fixture.ts";
 import type { SwarmWatcher } from "./swarm-watcher.ts";
 

@@ -16,9 +16,9 @@ import {
 import { seatLabel, tlsSecret } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { subscribeTo, waitForCondition } from "../../testkit/wait.ts";
 import { allInstitutions } from "../../validator/rpc/settlement-service.ts";
-import { bodyOf, type Suite } from "../api/api-clients-fixture.ts";
-import { subscribeTo, waitForCondition } from "../wait.ts";
+import { bodyOf, type Suite } from "./api/api-clients-fixture.ts";
 import { namespace, swarm } from "./production-manifest-fixture.ts";
 
 export interface SwarmWatcher {

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { arrayAt, isRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { pollUntil } from "../api/api-clients-fixture.ts";
+import { pollUntil } from "./api/api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
 import type { LocalScenarioContext } from "./scenario-context.ts";
 

@@ -19,9 +19,9 @@ import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
 import { swarmSubject } from "../../operator/objects/names.ts";
 import { keyOf } from "../../operator/sites/testing/cards.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { scenario, useCleanup, useLogDirectory } from "../../testkit/scenario.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
-import { createObject } from "../monitoring/create-delete-kubernetes-objects.ts";
-import { scenario, useCleanup, useLogDirectory } from "../vitest-helpers.ts";
+import { createObject } from "../kubernetes/monitoring/create-delete-kubernetes-objects.ts";
 
 const directory = useLogDirectory("sites-");
 const defer = useCleanup();

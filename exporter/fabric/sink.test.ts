@@ -1,6 +1,6 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { expect, test, vi } from "vitest";
-import { encodeHandover } from "../../protocol/ledger/settlement-proof-codec.ts";
+import { encodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { createSignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
 import { GetBlockRangeResponseSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { advance } from "../cursor.ts";

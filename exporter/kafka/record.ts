@@ -1,7 +1,7 @@
 /** The records of the bookings topic. `npm run generate` publishes their schema. */
 
 import { z } from "zod";
-import type { Booking } from "../../protocol/ledger/bookings.ts";
+import type { Booking } from "../../protocol/ledger/payments/bookings.ts";
 import type { Cursor, Movement } from "../cursor.ts";
 import { startOf } from "../value-date.ts";
 

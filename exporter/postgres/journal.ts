@@ -1,7 +1,7 @@
 /** Appends to the table `bookings`. */
 
-import type { Booking } from "../../protocol/ledger/bookings.ts";
-import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import type { Booking } from "../../protocol/ledger/payments/bookings.ts";
 import { startOf } from "../value-date.ts";
 import type { AccountRow, Accounts } from "./accounts.ts";
 import type { Database } from "./database.ts";

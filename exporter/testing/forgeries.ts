@@ -10,7 +10,7 @@ import {
   hasReceipts,
   type RangeBlock,
   type RangeMessage,
-} from "../../protocol/ledger/block-range-codec.ts";
+} from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { RangeResponse } from "../cursor.ts";
 
 const headerOffset = { count: 88, recordsRoot: 96 };

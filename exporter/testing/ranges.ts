@@ -1,7 +1,7 @@
 /** True and forged answers of a source. */
 
-import { encodeRange } from "../../protocol/ledger/block-range-codec.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { encodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { SignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
 import { type ExportedChain, exportedChainOf } from "../chain.ts";
 import type { RangeResponse } from "../cursor.ts";

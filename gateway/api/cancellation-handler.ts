@@ -3,7 +3,7 @@
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { isPending, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { isPending, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { isMessageKnown, readSettledMessage } from "../chain/message-lookup.ts";
 import { HELD, leavesIdFree, UNDER_REVIEW } from "../chain/message-outcome.ts";
 import { recipientOf } from "../chain/participant-directory.ts";

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { isPending, isRejection } from "../../protocol/ledger/receipt-codes.ts";
+import { isPending, isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failOver } from "../chain/failover.ts";
 import { archiveScope } from "../chain/message-lookup.ts";

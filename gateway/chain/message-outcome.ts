@@ -1,5 +1,5 @@
 /** Reads the receipts in a message's outcome. */
-import { consumesMessageId, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { consumesMessageId, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 type Receipts = Pick<MessageOutcome, "reasons">;

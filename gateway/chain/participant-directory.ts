@@ -1,8 +1,8 @@
 /** The chain's directory, as agreed by more than F voting power. */
 
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import type { Calendar } from "../../protocol/ledger/business-days.ts";
-import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import type { Calendar } from "../../protocol/ledger/payments/business-days.ts";
 import type { GetDirectoryResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Participants } from "../iso20022/agent-routing.ts";
 import { BANK_PROFILES, type Recipient } from "../iso20022/bank-profiles.ts";

@@ -1,7 +1,7 @@
 /** Quorum reads of payments by their keys. */
 
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
-import { isRejection } from "../../protocol/ledger/receipt-codes.ts";
+import { isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   type PendingPayment,
   GetMessageResponse_State as State,

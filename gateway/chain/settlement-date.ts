@@ -1,6 +1,6 @@
 /** The business date on which a block booked a payment. */
 
-import { businessDayAt, maxClosedDays } from "../../protocol/ledger/business-days.ts";
+import { businessDayAt, maxClosedDays } from "../../protocol/ledger/payments/business-days.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import type { Directory } from "./participant-directory.ts";
 

@@ -2,9 +2,9 @@
 
 import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
 import type { Logger } from "pino";
+import { createValidatorTransport } from "../../client/transport.ts";
 import { createSession, type Session } from "../../lib/net/http2-session.ts";
 import { pinToSite } from "../../lib/net/site-tls.ts";
-import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";

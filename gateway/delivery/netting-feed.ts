@@ -1,8 +1,8 @@
 /** The `netting` feed: deliveries and final reports of netted payments. The chain has neither, so the writer serves them. */
 import { hash } from "node:crypto";
 import { sleep } from "../../lib/async/sleep.ts";
-import { businessDayAt } from "../../protocol/ledger/business-days.ts";
-import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
+import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { Recipient } from "../iso20022/bank-profiles.ts";
 import { writeDelivery } from "../iso20022/output.ts";

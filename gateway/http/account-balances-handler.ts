@@ -1,6 +1,6 @@
 /** An institution's balances and limits, by quorum read. */
 
-import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import type { GatewayContext } from "../api/handler-context.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { formatDate } from "../iso20022/field-validation.ts";

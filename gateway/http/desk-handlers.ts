@@ -1,7 +1,7 @@
 /** The compliance desk's operations. Holds and decisions come from the chain, so every replica gives the same. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { receiptOf } from "../../protocol/ledger/receipt-codes.ts";
+import { receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Exchange } from "../api/exchange.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";

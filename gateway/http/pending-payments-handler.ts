@@ -1,6 +1,6 @@
 /** The pending payments that an institution has sent or has to decide, by quorum read. */
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { PendingPayment } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Exchange } from "../api/exchange.ts";
 import { TOO_MANY_UNREAD } from "../api/status-query-handlers.ts";

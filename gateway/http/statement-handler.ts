@@ -1,6 +1,6 @@
 /** Streams an account's camt.052, camt.053 or camt.054. */
 import type { ServerResponse } from "node:http";
-import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import type { Exchange } from "../api/exchange.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { formatCursor, heightAfter, lastCursorOfBlock, parseCursor } from "../delivery/feed-cursor.ts";

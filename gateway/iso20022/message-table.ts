@@ -1,6 +1,6 @@
 /**
  * The messages that the gateway reads. To add one, write its module in `messages/`, list it here, and run
- * `node e2e/schemas/write-tables.ts`.
+ * `node e2e/payments/schemas/write-tables.ts`.
  */
 import type { OrderType } from "./message-type.ts";
 import { camt029 } from "./messages/camt029.ts";

@@ -4,7 +4,7 @@
  */
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import type { RecordTerms } from "../../protocol/codec/record-types.ts";
-import { type Currency, currencyOf } from "../../protocol/ledger/currencies.ts";
+import { type Currency, currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { checkHeaderSender, type Participants } from "./agent-routing.ts";
 import { parseDate, parseDateTime } from "./field-validation.ts";
 import { checkProfile } from "./market-profiles.ts";

@@ -1,10 +1,10 @@
 /** A connection to a group's agent, whose TLS certificate is pinned through the agent's key on the chain. */
 import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
+import { createValidatorTransport } from "../../client/transport.ts";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { createSession } from "../../lib/net/http2-session.ts";
 import { hybridOnly } from "../../lib/net/key-exchange.ts";
-import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import {
   certificateDigest,
   maxAgentMessageBytes,

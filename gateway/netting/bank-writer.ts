@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import type { Logger } from "pino";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { encodeNettedProof } from "../../protocol/ledger/netting-proof.ts";
+import { encodeNettedProof } from "../../protocol/ledger/netting/proof.ts";
 import { newestWriters, tokenOf } from "../../protocol/netting/fence.ts";
 import { fieldFromHex, type NettingGroup } from "../../protocol/netting/group.ts";
 import { appendEntry, buildCycleTree, type CycleTree } from "../../protocol/netting/journal.ts";

@@ -1,8 +1,8 @@
 /** What a writer reads from validators and the archive. */
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
-import { decodeRange } from "../../protocol/ledger/block-range-codec.ts";
-import { type CycleProof, cyclesIn, proveCycle } from "../../protocol/ledger/netting-proof.ts";
-import { newestEpoch } from "../../protocol/ledger/settlement-proof-codec.ts";
+import { type CycleProof, cyclesIn, proveCycle } from "../../protocol/ledger/netting/proof.ts";
+import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { newestEpoch } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { settledCycleDigest } from "../../protocol/netting/digests.ts";
 import { decodeGroups, type NettingGroup, type SettledCycle } from "../../protocol/netting/group.ts";
 import { failOver } from "../chain/failover.ts";

@@ -1,7 +1,7 @@
 /** Fetches what settled cycles paid to the bank. A cycle that the agent withholds delays no other. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { uetrIn } from "../../protocol/netting/content.ts";
 import type { SettledCycle } from "../../protocol/netting/group.ts";
 import type { Segment } from "../../protocol/proto/netting/v1/agent_pb.js";

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import type { Payment } from "../iso20022/pacs008-validation.ts";

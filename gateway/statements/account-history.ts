@@ -1,10 +1,10 @@
 /** One account's bookings and closing balances, from the archive, which has verified every block range that it serves. */
 
 import { Code, ConnectError } from "@connectrpc/connect";
-import { type BlockRange, decodeRange } from "../../protocol/ledger/block-range-codec.ts";
-import { type BookAccount, type Booking, bookBlock } from "../../protocol/ledger/bookings.ts";
 import { genesisSchema, parseCanonicalJson } from "../../protocol/ledger/genesis.ts";
-import { newestEpoch } from "../../protocol/ledger/settlement-proof-codec.ts";
+import { type BookAccount, type Booking, bookBlock } from "../../protocol/ledger/payments/bookings.ts";
+import { type BlockRange, decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { newestEpoch } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { archiveScope, type LookupScope } from "../chain/message-lookup.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 

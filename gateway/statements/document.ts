@@ -1,9 +1,9 @@
 /** The second pass over an account's history: writes a period's document piece by piece, however long it is. */
 import { hash } from "node:crypto";
 import type { RecordType } from "../../protocol/codec/record-types.ts";
-import type { Booking } from "../../protocol/ledger/bookings.ts";
-import { businessDayAt } from "../../protocol/ledger/business-days.ts";
-import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
+import type { Booking } from "../../protocol/ledger/payments/bookings.ts";
+import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { maxClosedDays } from "../../protocol/ledger/business-days.ts";
+import { maxClosedDays } from "../../protocol/ledger/payments/business-days.ts";
 import type { AccountBlock } from "./account-history.ts";
 import { type AccountBooks, findNotification, findReport, findStatement, NOTIFICATION_LIMITS } from "./period.ts";
 

@@ -1,6 +1,12 @@
 /** The first pass over an account's history: finds a document's blocks and checks its sums before anything is sent. */
-import { businessDayAt, type Calendar, maxClosedDays, midnightOf } from "../../protocol/ledger/business-days.ts";
-import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+
+import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import {
+  businessDayAt,
+  type Calendar,
+  maxClosedDays,
+  midnightOf,
+} from "../../protocol/ledger/payments/business-days.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import type { StatementHeader } from "../iso20022/statement-writer.ts";
 import { type ReadHistory, StatementError } from "./account-history.ts";

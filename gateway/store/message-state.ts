@@ -1,5 +1,5 @@
 /** State machine of a file's messages. */
-import { isRejection } from "../../protocol/ledger/receipt-codes.ts";
+import { isRejection } from "../../protocol/ledger/payments/receipt-codes.ts";
 
 /** State of one message. */
 export type MessageState =

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { asSender, harness } from "../testing/harness.ts";
 import { type TestFile, uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
 

@@ -1,9 +1,9 @@
 /** Returns the result that submitting a file would have, including the ledger's current verdict on each payment. */
 
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
-import { currencyByNumber, currencyOf } from "../../protocol/ledger/currencies.ts";
+import { currencyByNumber, currencyOf } from "../../protocol/ledger/accounts/currencies.ts";
 import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
 import { encodeUnsigned, type UnsignedMessage } from "../chain/signed-message-builder.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/fair-cpu-scheduler.ts";

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { failWith } from "../testing/fake-swarm.ts";
 import { asSender, harness, statusesIn, until } from "../testing/harness.ts";

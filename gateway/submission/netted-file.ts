@@ -2,7 +2,7 @@
 
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { businessDayAt } from "../../protocol/ledger/business-days.ts";
+import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
 import { encodeContent } from "../../protocol/netting/content.ts";
 import { isMessageKnown } from "../chain/message-lookup.ts";
 import type { Payment } from "../iso20022/pacs008-validation.ts";

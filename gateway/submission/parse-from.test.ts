@@ -1,4 +1,4 @@
-/** Signed headers at a gateway. `e2e/schemes/signatures.e2e.ts` has all forms, signed by another implementation. */
+/** Signed headers at a gateway. `e2e/payments/schemes/signatures.e2e.ts` has all forms, signed by another implementation. */
 import { hash, sign } from "node:crypto";
 import { connect } from "node:http2";
 import { join } from "node:path";

@@ -13,7 +13,7 @@ import {
   creditTransfer,
   messageSignedBytes,
 } from "../../protocol/codec/payment-message.ts";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,

@@ -16,7 +16,7 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, joinPrivatePayloads, type PrivateItem } from "../../protocol/codec/private-payload.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import {

@@ -8,7 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash, messageIdOf, parseMessage } from "../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../protocol/codec/private-payload.ts";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { avoidMaker } from "../chain/batch-makers.ts";
 import { ALL_INSTITUTIONS } from "../chain/block-follower.ts";
 import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";

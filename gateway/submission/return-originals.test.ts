@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { isPending, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { isPending, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { harness, statusesIn } from "../testing/harness.ts";
 

@@ -4,7 +4,7 @@
  */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { type PaymentRecord, readRecord, recordLength } from "../../protocol/codec/payment-message.ts";
-import { isPending, isRejection, receiptOf } from "../../protocol/ledger/receipt-codes.ts";
+import { isPending, isRejection, receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   type GetPaymentResponse,
   GetMessageResponse_State as State,

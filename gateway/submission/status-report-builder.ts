@@ -3,7 +3,7 @@
 import { hash } from "node:crypto";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
-import { isPending, isRejection, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { isPending, isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { PendingPayment, Resolution } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { HELD, receiptAt, UNDER_REVIEW } from "../chain/message-outcome.ts";
 import type { Directory } from "../chain/participant-directory.ts";

@@ -4,7 +4,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { entryToMessage } from "../../protocol/codec/payment-bundle.ts";
 import { entryLength, type PaymentMessage, parseMessage, readRecord } from "../../protocol/codec/payment-message.ts";
 import { createDryRun } from "../../protocol/ledger/dry-run.ts";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   type GetPaymentResponseSchema,
   GetMessageResponse_State as State,

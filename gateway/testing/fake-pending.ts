@@ -3,7 +3,7 @@ import { create } from "@bufbuild/protobuf";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord, recordLength } from "../../protocol/codec/payment-message.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
-import { isPending } from "../../protocol/ledger/receipt-codes.ts";
+import { isPending } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   type PendingPayment,
   PendingPaymentSchema,

@@ -18,7 +18,7 @@ import {
   readRecord,
 } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, encodePrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import {
   type FindPaymentsRequest,
   type FindPaymentsResponseSchema,

@@ -1,5 +1,5 @@
 /** Computes memory and volumes from the declared payments per day (docs/operations/sizing.md). */
-import { busyBlocksPerDay, keysInWindow, memoryForKeys } from "../../protocol/ledger/executed-key-capacity.ts";
+import { busyBlocksPerDay, keysInWindow, memoryForKeys } from "../../protocol/ledger/executed-keys/capacity.ts";
 import { compareQuantities } from "./rules/quantities.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 import type { ValidatorSwarmStatus } from "./status.ts";

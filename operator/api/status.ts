@@ -2,7 +2,7 @@
  * `status` of a ValidatorSwarm. Nothing in it changes every second; tools ask the validators themselves for heights.
  */
 import { z } from "zod";
-import { maxIdentities, maxMembers } from "../../protocol/ledger/seat-limits.ts";
+import { maxIdentities, maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
 import { parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
 import { governance } from "./governance-status.ts";

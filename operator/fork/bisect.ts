@@ -6,7 +6,7 @@
 import { blockHash } from "../../protocol/codec/block.ts";
 import type { Digest, Header, Member } from "../../protocol/consensus/types.ts";
 import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
-import type { Finality } from "../../protocol/ledger/finality-proof.ts";
+import type { Finality } from "../../protocol/ledger/proofs/finality-proof.ts";
 
 interface FinalBlock {
   readonly header: Header;

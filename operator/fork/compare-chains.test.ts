@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Block } from "../../protocol/consensus/types.ts";
-import { type Finality, verifyFinality } from "../../protocol/ledger/finality-proof.ts";
+import { type Finality, verifyFinality } from "../../protocol/ledger/proofs/finality-proof.ts";
 import { blocksOf, findDoubleSigners, type Holder, type Verdict } from "./bisect.ts";
 import { compareChains, type Member } from "./compare-chains.ts";
 import { anchor, type Branch, branch, forged, proofOf } from "./testing/branches.ts";

@@ -1,8 +1,8 @@
 /** Compares the proven final blocks of members with each other and with those of checkpoints. */
 
 import { tryParseJson } from "../../lib/json.ts";
-import { type Finality, verifyFinality } from "../../protocol/ledger/finality-proof.ts";
-import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
+import { type Finality, verifyFinality } from "../../protocol/ledger/proofs/finality-proof.ts";
+import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { fetchText } from "../observe/samples/metrics-source-interface.ts";
 import { blocksOf, evaluateChains, type Holder, type Verdict } from "./bisect.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseConfig } from "../../gateway/runtime/config.ts";
-import { siteSchema } from "../../protocol/ledger/site.ts";
+import { siteSchema } from "../../protocol/ledger/sites/site.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { textAt } from "../kube/object-types-and-accessors.ts";

@@ -7,17 +7,17 @@ import type { SeatIndex } from "../../protocol/consensus/types.ts";
 import { epoch, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { Genesis, GenesisDocument } from "../../protocol/ledger/genesis.ts";
 import { parseGenesis } from "../../protocol/ledger/genesis.ts";
-import { executedReason, supersededReason } from "../../protocol/ledger/governance-admission.ts";
-import { checkAuthorization } from "../../protocol/ledger/governance-authorization.ts";
+import { executedReason, supersededReason } from "../../protocol/ledger/governance/admission.ts";
+import { checkAuthorization } from "../../protocol/ledger/governance/authorization.ts";
 import {
   buildInstitutionTransaction,
   buildProposalTransaction,
   type Governance,
   parseTransaction,
   proposalId,
-} from "../../protocol/ledger/governance-transaction.ts";
+} from "../../protocol/ledger/governance/transaction.ts";
+import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import { inSites, type SiteKeys } from "../../protocol/ledger/testing/sites.ts";
-import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
 import { invalid } from "../../validator/rpc/errors.ts";
 import { systemClock } from "../kube/clock.ts";
 import type { Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";

@@ -4,16 +4,16 @@
  */
 
 import type { Ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { isStaleTransaction } from "../../protocol/ledger/governance-authorization.ts";
+import { isStaleTransaction } from "../../protocol/ledger/governance/authorization.ts";
 import {
   type ActionDocument,
   buildSiteTransaction,
   type Signer,
   transactionHash,
-} from "../../protocol/ledger/governance-transaction.ts";
-import { diffSeats, seatDocuments } from "../../protocol/ledger/seat-changes.ts";
-import { type Site, siteOfSeat, soleSite } from "../../protocol/ledger/site.ts";
-import type { TrustedSet } from "../../protocol/ledger/validator-set-handover.ts";
+} from "../../protocol/ledger/governance/transaction.ts";
+import { diffSeats, seatDocuments } from "../../protocol/ledger/membership/seat-changes.ts";
+import type { TrustedSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { type Site, siteOfSeat, soleSite } from "../../protocol/ledger/sites/site.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../plan/governance-transaction-types.ts";
 import type { Report, TransactionOutcome } from "../plan/observed-state-types.ts";

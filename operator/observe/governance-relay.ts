@@ -5,9 +5,9 @@
 
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
-import { checkAuthorization, isStaleTransaction } from "../../protocol/ledger/governance-authorization.ts";
-import { findDecision, findOpen, isDue, newApprovals } from "../../protocol/ledger/governance-proposals.ts";
-import { isProposal, parseTransaction, transactionHash } from "../../protocol/ledger/governance-transaction.ts";
+import { checkAuthorization, isStaleTransaction } from "../../protocol/ledger/governance/authorization.ts";
+import { findDecision, findOpen, isDue, newApprovals } from "../../protocol/ledger/governance/proposals.ts";
+import { isProposal, parseTransaction, transactionHash } from "../../protocol/ledger/governance/transaction.ts";
 import type { Submission } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { Clock } from "../kube/clock.ts";

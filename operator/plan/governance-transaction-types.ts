@@ -2,7 +2,7 @@
  * Transactions that the planner requests. The executor turns each into a governance transaction and signs it as the
  * site's operator.
  */
-import type { SiteProfile } from "../../protocol/ledger/site.ts";
+import type { SiteProfile } from "../../protocol/ledger/sites/site.ts";
 
 /** The public half of an identity, in lower-case hexadecimal: 48, 32 and, with the seal key, 129 bytes. */
 export interface PublicKeys {

@@ -6,7 +6,7 @@
 
 import type { DialFailure } from "../../lib/net/dial-failures.ts";
 import type { FaultModel } from "../../protocol/consensus/types.ts";
-import type { Site, SiteProfile } from "../../protocol/ledger/site.ts";
+import type { Site, SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
 import type { Tally, Verdict } from "../analysis/promote-or-abort-verdict.ts";
 import type { FailedRollout, GreenRollout } from "./blue-green/rollout-state.ts";

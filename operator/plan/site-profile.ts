@@ -1,5 +1,5 @@
 /** Keeps the site's profile on chain current, and reports what the site cannot change alone. */
-import { isProfileTooLarge, type SiteProfile } from "../../protocol/ledger/site.ts";
+import { isProfileTooLarge, type SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { Facts } from "./derived-facts.ts";
 import { membershipClaim, waitIfChainBusy } from "./learner-and-parameter-changes.ts";
 import { versionToPublish } from "./protocol-upgrade.ts";

@@ -2,9 +2,9 @@
 
 import { interleaveRoundRobin } from "../../protocol/consensus/fair-interleaving.ts";
 import type { ProvableState } from "../../protocol/ledger/chain-state.ts";
-import type { OpenProposal } from "../../protocol/ledger/governance-transaction.ts";
-import { summarizeAction } from "../../protocol/ledger/proposal-summary.ts";
-import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/site.ts";
+import { summarizeAction } from "../../protocol/ledger/governance/proposal-summary.ts";
+import type { OpenProposal } from "../../protocol/ledger/governance/transaction.ts";
+import { powerIn, regionsOf, type Site, seatsOfSite, weightOf } from "../../protocol/ledger/sites/site.ts";
 import { maxListedProposals, maxOutcomes, parseSubmissions } from "../api/governance-status.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import { keyOf, type StoredObject } from "../kube/object-types-and-accessors.ts";

@@ -2,7 +2,7 @@
  * Publishes the light client's trust anchor in the ConfigMap `<swarm>-anchor`. The next operator, checkpoint runs and
  * `swarm verify-proof` start from it instead of genesis.
  */
-import { fingerprintOf } from "../../protocol/ledger/trust-anchor.ts";
+import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { configMaps } from "../kube/kinds.ts";
 import { objectKey } from "../kube/object-types-and-accessors.ts";
 import { anchorName } from "../objects/names.ts";

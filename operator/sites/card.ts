@@ -1,7 +1,7 @@
 /** A site's card: made by its operator, and signed by its owner outside the cluster. */
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
-import { defaultMaxSeats, regionsOf, type SiteProfile } from "../../protocol/ledger/site.ts";
-import { type Card, type CardContent, cardBytes, cardContentSchema } from "../../protocol/ledger/site-card.ts";
+import { type Card, type CardContent, cardBytes, cardContentSchema } from "../../protocol/ledger/sites/card.ts";
+import { defaultMaxSeats, regionsOf, type SiteProfile } from "../../protocol/ledger/sites/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { delegateOf, type Invalid, invalid } from "../genesis-document.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";

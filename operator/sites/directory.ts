@@ -2,8 +2,8 @@
 import { z } from "zod";
 import type { ProvableState } from "../../protocol/ledger/chain-state.ts";
 import { genesisSchema, memberSchema } from "../../protocol/ledger/genesis.ts";
-import { maxMembers } from "../../protocol/ledger/seat-limits.ts";
-import { maxSites, siteSchema } from "../../protocol/ledger/site.ts";
+import { maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
+import { maxSites, siteSchema } from "../../protocol/ledger/sites/site.ts";
 
 const member = memberSchema.pick({ id: true, site: true, region: true, zones: true }).extend({ power: z.int().min(0) });
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { initialChainState } from "../../protocol/ledger/chain-state.ts";
-import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { canonicalJson, chainId, parseGenesis } from "../../protocol/ledger/genesis.ts";
-import { encodeAnchor } from "../../protocol/ledger/trust-anchor.ts";
-import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
+import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
 import { readSample } from "../api/testing/samples.ts";
 import { buildCard, signCard, type UnsignedCard } from "./card.ts";

@@ -3,7 +3,7 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { verifySignature } from "../../lib/keys/hybrid.ts";
 import { verifyPossession } from "../../protocol/crypto/bls.ts";
-import { dayMs } from "../../protocol/ledger/duplicate-window.ts";
+import { dayMs } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import {
   canonicalJson,
   encodeGenesis,
@@ -12,7 +12,7 @@ import {
   parseGenesis,
   type RestorePoint,
 } from "../../protocol/ledger/genesis.ts";
-import { type Card, checkCard } from "../../protocol/ledger/site-card.ts";
+import { type Card, checkCard } from "../../protocol/ledger/sites/card.ts";
 import { sortAccounts } from "../api/spec/genesis.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
 import { faultPower, powerOf, regionPowers } from "../plan/placement.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { encodeHeader } from "../codec/block.ts";
 import { anchoringBlock, emptyBlock } from "../codec/testing/samples.ts";
-import { createAccounts } from "../ledger/accounts.ts";
+import { createAccounts } from "../ledger/accounts/accounts.ts";
 import type { ChainState } from "../ledger/chain-state.ts";
 import { buildDailySnapshot, collectTrailHeads, type DailySnapshot } from "./daily-snapshot.ts";
 import { renderSignedDay } from "./signed-day-html.ts";

@@ -3,11 +3,11 @@
  */
 import { utcDayOf } from "../../lib/utc-day.ts";
 import { decodeHeader } from "../codec/block.ts";
+import { currencyByNumber } from "../ledger/accounts/currencies.ts";
 import type { SettlementLedger } from "../ledger/block-execution.ts";
-import { currencyByNumber } from "../ledger/currencies.ts";
-import { type FinalityDocument, verifyFinality } from "../ledger/finality-proof.ts";
-import { dayOf } from "../ledger/open-days.ts";
-import type { TrustAnchor } from "../ledger/settlement-proof.ts";
+import { dayOf } from "../ledger/payments/open-days.ts";
+import { type FinalityDocument, verifyFinality } from "../ledger/proofs/finality-proof.ts";
+import type { TrustAnchor } from "../ledger/proofs/settlement-proof.ts";
 import { type DailySnapshot, dailySnapshotSchema } from "./daily-snapshot-schema.ts";
 
 export type { DailySnapshot };

@@ -8,8 +8,8 @@ import { createCache } from "../../lib/cache.ts";
 import { decodeHeader } from "../codec/block.ts";
 import { decodeCertificate, voteKindCode } from "../codec/certificate.ts";
 import type { EpochConfig, Header, TrailHead } from "../consensus/types.ts";
-import { decodeHandover } from "../ledger/settlement-proof-codec.ts";
-import { finalizes, type TrustAnchor, verifyHandover } from "../ledger/validator-set-handover.ts";
+import { finalizes, type TrustAnchor, verifyHandover } from "../ledger/membership/validator-set-handover.ts";
+import { decodeHandover } from "../ledger/proofs/settlement-proof-codec.ts";
 import { BroadcastSchema } from "../proto/validator/v1/peer_pb.js";
 import { type AuditAction, type AuditRecord, isProposal, parseAction } from "./record.ts";
 

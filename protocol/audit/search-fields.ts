@@ -2,7 +2,7 @@
 import { toHex } from "../codec/binary-reader-writer.ts";
 import { decodeGossip, type Gossip } from "../codec/gossip.ts";
 import { messageHeaderLength } from "../codec/payment-message.ts";
-import { parseTransaction } from "../ledger/governance-transaction.ts";
+import { parseTransaction } from "../ledger/governance/transaction.ts";
 import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
 
 export interface SearchFields {

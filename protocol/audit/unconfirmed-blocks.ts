@@ -3,7 +3,7 @@
  * parent hashes leads to it from a block that the keys of the auditor's trust anchor finalized.
  */
 import type { EpochConfig } from "../consensus/types.ts";
-import { fingerprintOf } from "../ledger/trust-anchor.ts";
+import { fingerprintOf } from "../ledger/proofs/trust-anchor.ts";
 import type { CertifiedBlock } from "./final-blocks-from-trails.ts";
 
 interface Heights {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { buildProposalTransaction } from "../ledger/governance-transaction.ts";
+import { buildProposalTransaction } from "../ledger/governance/transaction.ts";
 import { decisionOf, governor } from "../ledger/testing/chain.ts";
 import { evidenceMagic } from "./governance-transaction-header.ts";
 import {

@@ -3,8 +3,8 @@
 import { tryParseJson } from "../../lib/json.ts";
 import type { Digest } from "../consensus/types.ts";
 import { type Genesis, parseGenesis } from "../ledger/genesis.ts";
-import { parseAnchor, type VerifierClock } from "../ledger/trust-anchor.ts";
-import { genesisAnchor, type TrustAnchor } from "../ledger/validator-set-handover.ts";
+import { genesisAnchor, type TrustAnchor } from "../ledger/membership/validator-set-handover.ts";
+import { parseAnchor, type VerifierClock } from "../ledger/proofs/trust-anchor.ts";
 import { signatureChecks } from "./set-signature-checks.ts";
 
 export interface FollowedChain {

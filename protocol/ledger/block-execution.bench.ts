@@ -12,7 +12,7 @@ import { buildMessage, checkMessage, creditTransfer, messageKey, recordLength } 
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { createLedger } from "./block-execution.ts";
-import { createMemoryKeys } from "./in-memory-executed-keys.ts";
+import { createMemoryKeys } from "./executed-keys/in-memory.ts";
 import { acceptingCrypto, testGenesis } from "./testing/chain.ts";
 
 const blocks = Number(process.argv[2] ?? 60);

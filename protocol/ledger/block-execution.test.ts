@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { openLedger } from "./block-execution.ts";
-import { createMemoryKeys } from "./in-memory-executed-keys.ts";
-import { type ReceiptName, receiptCode } from "./receipt-codes.ts";
+import { createMemoryKeys } from "./executed-keys/in-memory.ts";
+import { type ReceiptName, receiptCode } from "./payments/receipt-codes.ts";
 import { decodeSnapshot } from "./snapshot-codec.ts";
 import {
   batchOf,

@@ -14,9 +14,9 @@ import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import { creditorOf, type PaymentMessage, strideOf } from "../codec/payment-message.ts";
 import type { Digest, Height } from "../consensus/types.ts";
 import { height as toHeight } from "../consensus/types.ts";
-import { entryOutcomeLength, isUndecided } from "./bundle-execution.ts";
 import { type ChainReceipts, chainReceiptsLength, readChainReceipts, writeChainReceipts } from "./chain-receipts.ts";
-import { isPending, isReceived, receiptCode } from "./receipt-codes.ts";
+import { entryOutcomeLength, isUndecided } from "./payments/bundle-execution.ts";
+import { isPending, isReceived, receiptCode } from "./payments/receipt-codes.ts";
 import type { MessageOutcome } from "./types.ts";
 
 /** Results of one executed block. */

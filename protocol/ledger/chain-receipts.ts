@@ -10,8 +10,8 @@ import {
   resolutionsKind,
 } from "../codec/payment-message.ts";
 import { encodePending, type Resolution, readResolution } from "../codec/pending-payment.ts";
-import { currencyByNumber, currencyOf } from "./currencies.ts";
-import type { ReceiptSource } from "./receipt-tree.ts";
+import { currencyByNumber, currencyOf } from "./accounts/currencies.ts";
+import type { ReceiptSource } from "./proofs/receipt-tree.ts";
 
 /** The close of a business day, before the payments of its block. */
 export interface Closing {

@@ -3,13 +3,13 @@
 import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../consensus/types.ts";
 import type { NettingGroup } from "../netting/group.ts";
-import type { Calendar } from "./business-days.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
-import type { Governance } from "./governance-transaction.ts";
-import { type BeaconState, firstBeacon } from "./leader-election-beacon.ts";
-import { initialReputation, type Reputation, type Standing } from "./leader-reputation.ts";
-import { sortSites } from "./site.ts";
-import { cardId } from "./site-card.ts";
+import type { Governance } from "./governance/transaction.ts";
+import { type BeaconState, firstBeacon } from "./membership/leader-election-beacon.ts";
+import { initialReputation, type Reputation, type Standing } from "./membership/leader-reputation.ts";
+import type { Calendar } from "./payments/business-days.ts";
+import { cardId } from "./sites/card.ts";
+import { sortSites } from "./sites/site.ts";
 
 export interface InstitutionState {
   readonly bic: string;

@@ -4,7 +4,7 @@ import { unwrap } from "../codec/testing/unwrap.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { openLedger } from "./block-execution.ts";
 import { restoredState } from "./disaster-recovery.ts";
-import { createMemoryKeys } from "./in-memory-executed-keys.ts";
+import { createMemoryKeys } from "./executed-keys/in-memory.ts";
 import { decodeSnapshot } from "./snapshot-codec.ts";
 import { acceptingCrypto, testChain, testGenesis } from "./testing/chain.ts";
 

@@ -13,12 +13,12 @@ import { domain } from "../codec/certificate.ts";
 import { encodePending, readPending } from "../codec/pending-payment.ts";
 import { type Digest, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { restoredGroup } from "../netting/notices.ts";
+import { checkSecondKeys } from "./accounts/second-keys.ts";
 import { initialChainState } from "./chain-state.ts";
 import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
-import type { Governance } from "./governance-transaction.ts";
-import { voided } from "./pending-execution.ts";
-import { checkSecondKeys } from "./second-keys.ts";
+import type { Governance } from "./governance/transaction.ts";
+import { voided } from "./pending/execution.ts";
 import type { SnapshotContent } from "./snapshot-codec.ts";
 
 /**

@@ -1,13 +1,13 @@
 /** Predicts the result of payments with the rules that execute them, on accounts as known outside the ledger. */
 import type { PaymentMessage } from "../codec/payment-message.ts";
 import { messageHash, recordLength } from "../codec/payment-message.ts";
-import { type AccountFields, createAccounts } from "./accounts.ts";
+import { type AccountFields, createAccounts } from "./accounts/accounts.ts";
+import { recordWords, transferAll, transferEach } from "./accounts/transfers.ts";
 import type { ChainState } from "./chain-state.ts";
-import { dayMs, duplicateWindowDays, openDates } from "./duplicate-window.ts";
-import { createMemoryKeys } from "./in-memory-executed-keys.ts";
-import { dayOf, openDaysAt } from "./open-days.ts";
-import { PendingTable } from "./pending-table.ts";
-import { recordWords, transferAll, transferEach } from "./transfers.ts";
+import { dayMs, duplicateWindowDays, openDates } from "./executed-keys/duplicate-window.ts";
+import { createMemoryKeys } from "./executed-keys/in-memory.ts";
+import { dayOf, openDaysAt } from "./payments/open-days.ts";
+import { PendingTable } from "./pending/table.ts";
 
 export { dayOf };
 

@@ -3,9 +3,9 @@ import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../codec/block.ts";
 import { type Certificate, epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { restoreLedger } from "./block-execution.ts";
-import { parseTransaction } from "./governance-transaction.ts";
-import { receiptSource } from "./receipt-tree.ts";
-import { decodeProof, encodeProof, genesisAnchor, proveReceipt, verifyProof } from "./settlement-proof.ts";
+import { parseTransaction } from "./governance/transaction.ts";
+import { receiptSource } from "./proofs/receipt-tree.ts";
+import { decodeProof, encodeProof, genesisAnchor, proveReceipt, verifyProof } from "./proofs/settlement-proof.ts";
 import { batchOf, decisionOf, ledgerOptionsOf, message, testChain } from "./testing/chain.ts";
 
 /** Set `FUZZ_FRAMES=100000` for the long run. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { canonicalJson, type GenesisDocument, parseCanonicalJson, parseGenesis } from "./genesis.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
-import { isRejection, receiptCode, receiptOf, receiptTable } from "./receipt-codes.ts";
+import { isRejection, receiptCode, receiptOf, receiptTable } from "./payments/receipt-codes.ts";
 import { testChain, testGenesis } from "./testing/chain.ts";
 
 const [one, two] = ["QSWADEFFXXX", "QSWBUS33XXX"] as const;

@@ -7,13 +7,13 @@ import { bytesEqual, toHex } from "../codec/binary-reader-writer.ts";
 import { defaultParameters, parameterTable } from "../consensus/parameters.ts";
 import { type Digest, digest, type Parameters, power } from "../consensus/types.ts";
 import { isRotatable } from "../consensus/voting-power.ts";
-import { currencyOf } from "./currencies.ts";
-import { dayMs, duplicateWindowDays } from "./duplicate-window.ts";
-import { leiSchema } from "./lei.ts";
+import { currencyOf } from "./accounts/currencies.ts";
+import { leiSchema } from "./accounts/lei.ts";
+import { checkSecondKeys } from "./accounts/second-keys.ts";
+import { dayMs, duplicateWindowDays } from "./executed-keys/duplicate-window.ts";
+import { maxLearners, maxMembers } from "./membership/seat-limits.ts";
 import { protocolSchema } from "./protocol-version.ts";
-import { maxLearners, maxMembers } from "./seat-limits.ts";
-import { checkSecondKeys } from "./second-keys.ts";
-import { checkSeatsAsGranted, checkSitesDisjoint, hasPrefixOf, maxSites, type Site, siteSchema } from "./site.ts";
+import { checkSeatsAsGranted, checkSitesDisjoint, hasPrefixOf, maxSites, type Site, siteSchema } from "./sites/site.ts";
 
 const hex = (bytes: number) =>
   z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `must be ${bytes} bytes as lower-case hexadecimal`);

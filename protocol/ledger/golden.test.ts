@@ -3,7 +3,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { sha256 } from "../crypto/hash.ts";
 import { anchorHash } from "./genesis-parent-hash.ts";
-import { receiptLeaves, receiptSource } from "./receipt-tree.ts";
+import { receiptLeaves, receiptSource } from "./proofs/receipt-tree.ts";
 import { batchOf, message, signAction, testChain } from "./testing/chain.ts";
 
 const names = (bytes: Uint8Array) => bytesToHex(sha256(bytes));

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { createMemoryKeys } from "./in-memory-executed-keys.ts";
-import { receiptCode, receiptOf } from "./receipt-codes.ts";
+import { createMemoryKeys } from "./executed-keys/in-memory.ts";
+import { receiptCode, receiptOf } from "./payments/receipt-codes.ts";
 import { batchOf, message, type PaymentFields, testChain } from "./testing/chain.ts";
 import type { ExecutedKeys } from "./types.ts";
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { unwrap } from "../codec/testing/unwrap.ts";
 import { seatIndex } from "../consensus/types.ts";
 import { restoreLedger } from "./block-execution.ts";
-import type { ActionDocument } from "./governance-transaction.ts";
+import type { ActionDocument } from "./governance/transaction.ts";
 import { versionAt } from "./protocol-version.ts";
 import {
   batchOf,

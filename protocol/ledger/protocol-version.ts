@@ -6,7 +6,7 @@
 import { z } from "zod";
 import type { EpochConfig, Header } from "../consensus/types.ts";
 import { computeThresholds } from "../consensus/voting-power.ts";
-import { maxSites, powerIn, type Site, seatsOfSite, siteSchema } from "./site.ts";
+import { maxSites, powerIn, type Site, seatsOfSite, siteSchema } from "./sites/site.ts";
 
 /** Blocks between scheduling a version and its first block. Releases without its rules warn meanwhile. */
 export const activationDelayBlocks = 64;

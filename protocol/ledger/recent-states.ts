@@ -4,17 +4,17 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { MerkleTree } from "../codec/merkle.ts";
 import type { Digest } from "../consensus/types.ts";
-import { createAccountOwners } from "./account-owners.ts";
-import { createAccountUndoLog } from "./account-undo-log.ts";
-import type { Accounts } from "./accounts.ts";
-import type { CertifiedComponents } from "./chain-report-verification.ts";
+import type { Accounts } from "./accounts/accounts.ts";
+import { createAccountOwners } from "./accounts/owners.ts";
+import { createAccountUndoLog } from "./accounts/undo-log.ts";
 import type { ChainState } from "./chain-state.ts";
 import { canonicalJson } from "./genesis.ts";
-import type { PendingTable } from "./pending-table.ts";
-import type { BalancesProof } from "./proven-balances.ts";
-import type { DirectoryProof } from "./proven-directory.ts";
-import type { EraSource, History } from "./receipt-history-tree.ts";
-import type { Parties, PartiesProof, StateProof } from "./settlement-proof-codec.ts";
+import type { PendingTable } from "./pending/table.ts";
+import type { CertifiedComponents } from "./proofs/chain-report-verification.ts";
+import type { BalancesProof } from "./proofs/proven-balances.ts";
+import type { DirectoryProof } from "./proofs/proven-directory.ts";
+import type { EraSource, History } from "./proofs/receipt-history-tree.ts";
+import type { Parties, PartiesProof, StateProof } from "./proofs/settlement-proof-codec.ts";
 import {
   componentPath,
   encodeAccounts,

@@ -3,14 +3,14 @@
  * the one before it with changes, `{ ...version1, govern: … }`, and is executed only once it is in force on the chain.
  */
 
-import { transferEntries } from "./bundle-execution.ts";
-import { applyGovernanceAction } from "./governance-action-handlers.ts";
-import type { Action } from "./governance-transaction.ts";
-import { takeUpAllDue } from "./pending-execution.ts";
-import { releaseQueued } from "./queue-release.ts";
-import { checkSecondKeys } from "./second-keys.ts";
-import { transferAll, transferEach } from "./transfers.ts";
-import { refuse } from "./validator-set-changes.ts";
+import { checkSecondKeys } from "./accounts/second-keys.ts";
+import { transferAll, transferEach } from "./accounts/transfers.ts";
+import { applyGovernanceAction } from "./governance/action-handlers.ts";
+import type { Action } from "./governance/transaction.ts";
+import { refuse } from "./membership/validator-set-changes.ts";
+import { transferEntries } from "./payments/bundle-execution.ts";
+import { takeUpAllDue } from "./pending/execution.ts";
+import { releaseQueued } from "./pending/queue-release.ts";
 
 export interface Rules {
   /** Execute a message's payments: each on its own, or all or none. */

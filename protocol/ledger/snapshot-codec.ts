@@ -5,13 +5,13 @@ import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import { resolutionLength } from "../codec/payment-message.ts";
 import { encodePending, readPending } from "../codec/pending-payment.ts";
 import { type Anchor, zeroDigest } from "../consensus/types.ts";
-import { type AccountFields, accountLength, readAccount, writeAccount } from "./accounts.ts";
+import { type AccountFields, accountLength, readAccount, writeAccount } from "./accounts/accounts.ts";
+import { currencyByNumber } from "./accounts/currencies.ts";
 import type { ChainState } from "./chain-state.ts";
-import { currencyByNumber } from "./currencies.ts";
-import type { RetentionMarks } from "./duplicate-window.ts";
+import type { RetentionMarks } from "./executed-keys/duplicate-window.ts";
 import { canonicalJson, maxAccounts, parseCanonicalJson } from "./genesis.ts";
-import type { PendingSlot } from "./pending-table.ts";
-import { decodeHistory, type History } from "./receipt-history-tree.ts";
+import type { PendingSlot } from "./pending/table.ts";
+import { decodeHistory, type History } from "./proofs/receipt-history-tree.ts";
 import { maxSlots } from "./slot-tree.ts";
 import { snapshotSchema } from "./state-schema.ts";
 

@@ -17,7 +17,7 @@ import {
 import type { Anchor, CoverageState, Digest } from "../consensus/types.ts";
 import { digest, zeroDigest } from "../consensus/types.ts";
 import { type ChainState, type LedgerSet, withoutFormerKeys } from "./chain-state.ts";
-import type { RetentionMarks } from "./duplicate-window.ts";
+import type { RetentionMarks } from "./executed-keys/duplicate-window.ts";
 import { canonicalJson } from "./genesis.ts";
 
 /** The components in order. */

@@ -7,9 +7,8 @@ import { z } from "zod";
 import { signatureSchema } from "../codec/signature.ts";
 import { digest, height, power } from "../consensus/types.ts";
 import { groupsSchema } from "../netting/group.ts";
-import { calendarSchema } from "./business-days.ts";
+import { currencyOf } from "./accounts/currencies.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
-import { currencyOf } from "./currencies.ts";
 import {
   accountSchema,
   delegateSchema,
@@ -21,12 +20,13 @@ import {
   memberSchema,
   parametersSchema,
 } from "./genesis.ts";
-import { maxDecisions } from "./governance-proposals.ts";
-import { proposalSchema } from "./governance-transaction.ts";
-import { maxScore } from "./leader-reputation.ts";
+import { maxDecisions } from "./governance/proposals.ts";
+import { proposalSchema } from "./governance/transaction.ts";
+import { maxScore } from "./membership/leader-reputation.ts";
+import { maxLearners, maxLearnersOfSeat, maxMembers } from "./membership/seat-limits.ts";
+import { calendarSchema } from "./payments/business-days.ts";
 import { protocolSchema } from "./protocol-version.ts";
-import { maxLearners, maxLearnersOfSeat, maxMembers } from "./seat-limits.ts";
-import { maxSites, maxUsedCards } from "./site.ts";
+import { maxSites, maxUsedCards } from "./sites/site.ts";
 
 const count = z.int().nonnegative();
 const digestSchema = z

@@ -11,11 +11,11 @@ import {
   recordLength,
 } from "../codec/payment-message.ts";
 import { bytesOf } from "../codec/testing/arbitraries.ts";
-import { type AccountFields, createAccounts, readAccount, writeAccount } from "./accounts.ts";
-import { createMemoryKeys } from "./in-memory-executed-keys.ts";
-import { receiptTable } from "./receipt-codes.ts";
-import { createHistory, decodeHistory, eraBlocks, historyRootOf } from "./receipt-history-tree.ts";
-import { codeLeaves, keysDigest, messageLeaf, receiptLeaves } from "./receipt-tree.ts";
+import { type AccountFields, createAccounts, readAccount, writeAccount } from "./accounts/accounts.ts";
+import { createMemoryKeys } from "./executed-keys/in-memory.ts";
+import { receiptTable } from "./payments/receipt-codes.ts";
+import { createHistory, decodeHistory, eraBlocks, historyRootOf } from "./proofs/receipt-history-tree.ts";
+import { codeLeaves, keysDigest, messageLeaf, receiptLeaves } from "./proofs/receipt-tree.ts";
 
 const money = fc.oneof(fc.nat(), fc.constant(Number.MAX_SAFE_INTEGER));
 const limit = fc.oneof(money, fc.constant(Number.POSITIVE_INFINITY));

@@ -2,7 +2,7 @@
 import type { Batch } from "../codec/batch.ts";
 import type { Block, EpochConfig, ExecutedState } from "../consensus/types.ts";
 import type { ChainReceipts } from "./chain-receipts.ts";
-import type { GovernanceReceipt } from "./receipt-tree.ts";
+import type { GovernanceReceipt } from "./proofs/receipt-tree.ts";
 
 /** Outcome of one payment message of a block. */
 export interface MessageOutcome {

@@ -12,9 +12,7 @@ import { computeThresholds } from "../consensus/voting-power.ts";
 import { sha256 } from "../crypto/hash.ts";
 import type { Signers } from "../crypto/quorum-certificate-verification.ts";
 import { sealKeysOf, type ValidatorSet } from "../ledger/chain-state.ts";
-import { maxMembers } from "../ledger/seat-limits.ts";
-import { type Handover, writeSized } from "../ledger/settlement-proof-codec.ts";
-import { componentPathLength } from "../ledger/state-root.ts";
+import { maxMembers } from "../ledger/membership/seat-limits.ts";
 import {
   provenSet,
   type Refused,
@@ -22,7 +20,9 @@ import {
   type TrustedSet,
   trustedSetOf,
   trustThreshold,
-} from "../ledger/validator-set-handover.ts";
+} from "../ledger/membership/validator-set-handover.ts";
+import { type Handover, writeSized } from "../ledger/proofs/settlement-proof-codec.ts";
+import { componentPathLength } from "../ledger/state-root.ts";
 
 export interface Seal extends Omit<Handover, "finalization"> {
   /** `set`, parsed. It is under the header's root. */

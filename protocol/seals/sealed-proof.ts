@@ -2,9 +2,10 @@
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, createReader, createWriter, type Reader, type Writer } from "../codec/binary-reader-writer.ts";
 import { readRecord } from "../codec/payment-message.ts";
-import type { ProvenDirectory } from "../ledger/proven-directory.ts";
-import { historyLeaf, historyRootOf } from "../ledger/receipt-history-tree.ts";
-import { checkParties, type ProofVerdict, verifyProof } from "../ledger/settlement-proof.ts";
+import { refuse, type TrustAnchor } from "../ledger/membership/validator-set-handover.ts";
+import type { ProvenDirectory } from "../ledger/proofs/proven-directory.ts";
+import { historyLeaf, historyRootOf } from "../ledger/proofs/receipt-history-tree.ts";
+import { checkParties, type ProofVerdict, verifyProof } from "../ledger/proofs/settlement-proof.ts";
 import {
   decodeProof,
   encodeProof,
@@ -14,10 +15,9 @@ import {
   writeHistory,
   writeParties,
   writeSized,
-} from "../ledger/settlement-proof-codec.ts";
+} from "../ledger/proofs/settlement-proof-codec.ts";
+import type { VerifierClock } from "../ledger/proofs/trust-anchor.ts";
 import { componentPathLength, provesComponent } from "../ledger/state-root.ts";
-import type { VerifierClock } from "../ledger/trust-anchor.ts";
-import { refuse, type TrustAnchor } from "../ledger/validator-set-handover.ts";
 import { decodeSeals, encodeSeals, type Seal, verifySeals } from "./seal.ts";
 
 type Paths = Pick<Proof, "history" | "historyPath">;

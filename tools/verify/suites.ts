@@ -68,7 +68,7 @@ export const allSuites: readonly Suite[] = [
   { name: "monitoring", npm: script("e2e:monitoring"), minutes: 4, needsPrograms: true },
   { name: "schemas", npm: script("e2e:schemas"), minutes: 2, computes: true },
   { name: "verifier", npm: script("e2e:verifier"), minutes: 0.5, computes: true },
-  { name: "programs", npm: ["exec", "--", "node", "e2e/programs/main.ts"], minutes: 8, computes: true },
+  { name: "programs", npm: ["exec", "--", "node", "testkit/programs/main.ts"], minutes: 8, computes: true },
   { name: "simulate", npm: script("simulate", "--seeds", "200"), minutes: 2, computes: true },
   // Not `computes`: its handshakes and pings time out at the lowest priority.
   { name: "fuzz", npm: ["test", "--", "fuzz", "malicious-peers"], env: { FUZZ_FRAMES: "100000" }, minutes: 3 },

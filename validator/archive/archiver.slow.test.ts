@@ -6,10 +6,10 @@ import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { concat } from "../../protocol/codec/binary-reader-writer.ts";
 import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
-import { verifyRange } from "../../protocol/ledger/block-range.ts";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
-import { eraBlocks } from "../../protocol/ledger/receipt-history-tree.ts";
-import { verifyProof } from "../../protocol/ledger/settlement-proof.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { verifyRange } from "../../protocol/ledger/proofs/block-range.ts";
+import { eraBlocks } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { createSignedChain, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";

@@ -6,7 +6,7 @@ import { createCache } from "../../lib/cache.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { asUint8Array, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { maxRangeBytes } from "../../protocol/ledger/block-range-codec.ts";
+import { maxRangeBytes } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import type { ObjectStore } from "../checkpoint/object-store.ts";
 
 export interface BlobRef {

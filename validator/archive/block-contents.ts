@@ -15,11 +15,11 @@ import {
 import { idOf, pendingId, type Resolution } from "../../protocol/codec/pending-payment.ts";
 import { isVerdict, recordFlag, recordTypes } from "../../protocol/codec/record-types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import type { RangeBlock, RangeMessage } from "../../protocol/ledger/block-range-codec.ts";
-import { isInconclusiveCode, isUndecided } from "../../protocol/ledger/bundle-execution.ts";
-import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
-import type { ProvenDirectory } from "../../protocol/ledger/proven-directory.ts";
-import { consumesMessageId, isPending, isReceived } from "../../protocol/ledger/receipt-codes.ts";
+import { isInconclusiveCode, isUndecided } from "../../protocol/ledger/payments/bundle-execution.ts";
+import type { PaymentKeys } from "../../protocol/ledger/payments/keys.ts";
+import { consumesMessageId, isPending, isReceived } from "../../protocol/ledger/payments/receipt-codes.ts";
+import type { RangeBlock, RangeMessage } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import type { ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import { rebuildOutcome } from "../driver/catch-up/outcome-verification.ts";
 import { recordBytes } from "../driver/queries/pending-queries.ts";
 import { institutionBit } from "./catalog.ts";

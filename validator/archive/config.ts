@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { siteTrustSchema } from "../../lib/net/site-tls.ts";
-import { maxIdentities } from "../../protocol/ledger/seat-limits.ts";
+import { maxIdentities } from "../../protocol/ledger/membership/seat-limits.ts";
 import { destinationSchema } from "../checkpoint/config.ts";
 
 const path = z.string().min(1).max(4_096);

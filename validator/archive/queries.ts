@@ -20,20 +20,20 @@ import { height as toHeight, zeroDigest } from "../../protocol/consensus/types.t
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { payloadReaders } from "../../protocol/ledger/block-outcome.ts";
-import { receiptsOf } from "../../protocol/ledger/block-range.ts";
-import { encodeRange, hasReceipts, type RangeBlock } from "../../protocol/ledger/block-range-codec.ts";
-import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
 import { noChainReceipts } from "../../protocol/ledger/chain-receipts.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
-import { consumesMessageId, isPending, isReceived, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
-import { receiptLeaves, receiptsRoot } from "../../protocol/ledger/receipt-tree.ts";
-import { checkPaths, encodeProof } from "../../protocol/ledger/settlement-proof.ts";
+import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
+import { consumesMessageId, isPending, isReceived, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { receiptsOf } from "../../protocol/ledger/proofs/block-range.ts";
+import { encodeRange, hasReceipts, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { receiptLeaves, receiptsRoot } from "../../protocol/ledger/proofs/receipt-tree.ts";
+import { checkPaths, encodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import {
   encodeHandover,
   type Handover,
   newestHandovers,
   type ReceiptProof,
-} from "../../protocol/ledger/settlement-proof-codec.ts";
+} from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { mapConcurrently } from "../checkpoint/object-store.ts";
 import { findOutcome } from "../driver/queries/payment-queries.ts";
 import { stateWhenResolved } from "../driver/queries/pending-queries.ts";

@@ -3,15 +3,15 @@ import { ConnectError } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { sealKeysOf } from "../../protocol/ledger/chain-state.ts";
-import { decodeDirectory } from "../../protocol/ledger/proven-directory.ts";
-import type { Proof } from "../../protocol/ledger/settlement-proof-codec.ts";
-import { provesComponent } from "../../protocol/ledger/state-root.ts";
 import {
   genesisAnchor,
   parseHandoverSet,
   type TrustedSet,
   trustedSetOf,
-} from "../../protocol/ledger/validator-set-handover.ts";
+} from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { decodeDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
+import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { provesComponent } from "../../protocol/ledger/state-root.ts";
 import { rewindHistory } from "../../protocol/seals/rewind-history.ts";
 import { decodeSeals, encodeSeals, type Seal, sealersOf, verifySeals } from "../../protocol/seals/seal.ts";
 import { sealPath } from "../../protocol/seals/seal-chain.ts";

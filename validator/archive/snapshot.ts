@@ -6,7 +6,7 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, concat } from "../../protocol/codec/binary-reader-writer.ts";
 import { nodeAt, pathAsLastLeaf, rootFromPath, spanPaths } from "../../protocol/codec/merkle.ts";
-import { rangeLeaves } from "../../protocol/ledger/block-range.ts";
+import { rangeLeaves } from "../../protocol/ledger/proofs/block-range.ts";
 import {
   decodeRange,
   decodeRangeProof,
@@ -14,13 +14,17 @@ import {
   eraPathLength,
   type RangeBlock,
   type RangeProof,
-} from "../../protocol/ledger/block-range-codec.ts";
-import { decodeDirectory, type ProvenDirectory } from "../../protocol/ledger/proven-directory.ts";
-import { eraBlocks, type HistoryPath, indexInEra } from "../../protocol/ledger/receipt-history-tree.ts";
-import { checkStateProof, type TrustAnchor, verifySettledHeader } from "../../protocol/ledger/settlement-proof.ts";
-import { decodeHandover, type Handover } from "../../protocol/ledger/settlement-proof-codec.ts";
+} from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { decodeDirectory, type ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
+import { eraBlocks, type HistoryPath, indexInEra } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
+import {
+  checkStateProof,
+  type TrustAnchor,
+  verifySettledHeader,
+} from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { decodeHandover, type Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import type { VerifierClock } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { provesComponent } from "../../protocol/ledger/state-root.ts";
-import type { VerifierClock } from "../../protocol/ledger/trust-anchor.ts";
 import { ArchiveDamageError, type BlobReader, type BlobRef, createLoader } from "./blobs.ts";
 import { type CatalogEntry, type FoundSegment, type HeightSpan, walkCatalog } from "./catalog.ts";
 import type { ArchiveHead } from "./head.ts";

@@ -4,21 +4,21 @@ import type { SecureClientSessionOptions } from "node:http2";
 import type { Client } from "@connectrpc/connect";
 import { Code, ConnectError, createClient } from "@connectrpc/connect";
 import { hexToBytes } from "@noble/hashes/utils.js";
+import { createValidatorTransport } from "../../client/transport.ts";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { createSession } from "../../lib/net/http2-session.ts";
-import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
 import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
-import { type ProvenRange, verifyRange } from "../../protocol/ledger/block-range.ts";
-import { maxRangeBytes } from "../../protocol/ledger/block-range-codec.ts";
-import { decodeDirectory, type ProvenDirectory } from "../../protocol/ledger/proven-directory.ts";
-import { type TrustAnchor, verifySettledHeader } from "../../protocol/ledger/settlement-proof.ts";
-import { decodeHandover, type Handover } from "../../protocol/ledger/settlement-proof-codec.ts";
+import { type TrustedSet, verifyHandover } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { type ProvenRange, verifyRange } from "../../protocol/ledger/proofs/block-range.ts";
+import { maxRangeBytes } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { decodeDirectory, type ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
+import { type TrustAnchor, verifySettledHeader } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { decodeHandover, type Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { provesComponent } from "../../protocol/ledger/state-root.ts";
-import { type TrustedSet, verifyHandover } from "../../protocol/ledger/validator-set-handover.ts";
 import {
   AdminService,
   type GetBlockRangeResponse,

@@ -1,9 +1,9 @@
 /** Reads a whole archive, and names every object that is changed, missing or truncated. */
 
-import type { RangeBlock } from "../../protocol/ledger/block-range-codec.ts";
-import { countUnsettled } from "../../protocol/ledger/receipt-tree.ts";
-import type { TrustAnchor } from "../../protocol/ledger/settlement-proof.ts";
-import type { VerifierClock } from "../../protocol/ledger/trust-anchor.ts";
+import type { RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { countUnsettled } from "../../protocol/ledger/proofs/receipt-tree.ts";
+import type { TrustAnchor } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import type { VerifierClock } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency } from "../checkpoint/object-store.ts";
 import { ArchiveDamageError, type BlobReader, createBlobReader } from "./blobs.ts";
 import { walkCatalog } from "./catalog.ts";

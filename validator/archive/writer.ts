@@ -6,17 +6,17 @@ import { concat, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { rootFromPath } from "../../protocol/codec/merkle.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { type BlockRange, encodeRangeProof, eraPathLength } from "../../protocol/ledger/block-range-codec.ts";
 import { encodeGenesis } from "../../protocol/ledger/genesis.ts";
-import { eraEndOf, indexInEra } from "../../protocol/ledger/receipt-history-tree.ts";
-import { encodeHandover, type Handover, newestHandovers } from "../../protocol/ledger/settlement-proof-codec.ts";
-import { fingerprintOf } from "../../protocol/ledger/trust-anchor.ts";
 import {
   genesisAnchor,
   parseHandoverSet,
   selectHandoverPath,
   trustedSetOf,
-} from "../../protocol/ledger/validator-set-handover.ts";
+} from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { type BlockRange, encodeRangeProof, eraPathLength } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { eraEndOf, indexInEra } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
+import { encodeHandover, type Handover, newestHandovers } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { ObjectStore } from "../checkpoint/object-store.ts";
 import { ArchiveDamageError, type BlobReader, createPack, uniqueKey } from "./blobs.ts";
 import { indexEntriesOf, institutionMask } from "./block-contents.ts";

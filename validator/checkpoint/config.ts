@@ -1,8 +1,8 @@
 /** The configuration of the checkpoint program: one JSON file, validated before anything starts. */
 import { readFileSync } from "node:fs";
 import { z } from "zod";
-import { maxMembers } from "../../protocol/ledger/seat-limits.ts";
-import { parseAnchor } from "../../protocol/ledger/trust-anchor.ts";
+import { maxMembers } from "../../protocol/ledger/membership/seat-limits.ts";
+import { parseAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
 
 const path = z.string().min(1).max(4_096);
 const hash = z.string().regex(/^[0-9a-f]{64}$/);

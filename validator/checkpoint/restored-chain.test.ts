@@ -10,7 +10,7 @@ import { digest } from "../../protocol/consensus/types.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { checkRecoveryStatement } from "../../protocol/ledger/disaster-recovery.ts";
-import { messageKeyKind } from "../../protocol/ledger/executed-key-kinds.ts";
+import { messageKeyKind } from "../../protocol/ledger/executed-keys/kinds.ts";
 import { parseGenesis, type RestorePoint } from "../../protocol/ledger/genesis.ts";
 import { createStateReceiver, type StateReceiverResult } from "../driver/catch-up/restored-state-receiver.ts";
 import { openChainPosition } from "../driver/chain-position.ts";

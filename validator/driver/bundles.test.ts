@@ -10,7 +10,7 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { bundle } from "../../protocol/ledger/testing/chain.ts";
 import type { SubmitResult } from "./service-interfaces.ts";
 import type { MessageOptions } from "./testing/payment-messages.ts";

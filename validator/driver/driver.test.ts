@@ -9,11 +9,11 @@ import {
   encodeCheckpointPart,
 } from "../../protocol/codec/peer-requests.ts";
 import { height } from "../../protocol/consensus/types.ts";
-import { exportedKeyBytes } from "../../protocol/ledger/executed-keys-verification.ts";
-import { receiptCode } from "../../protocol/ledger/receipt-codes.ts";
-import { verifyProof } from "../../protocol/ledger/settlement-proof.ts";
-import { decodeHandover } from "../../protocol/ledger/settlement-proof-codec.ts";
-import { parseHandoverSet } from "../../protocol/ledger/validator-set-handover.ts";
+import { exportedKeyBytes } from "../../protocol/ledger/executed-keys/verification.ts";
+import { parseHandoverSet } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
+import { verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { decodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import type { Reply } from "./io-interfaces.ts";
 import { keysPart } from "./queries/peer-requests.ts";
 import { startSwarm } from "./testing/swarm.ts";

@@ -2,10 +2,10 @@
 
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
+import { currencyByNumber } from "../../protocol/ledger/accounts/currencies.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
-import { businessDayAt } from "../../protocol/ledger/business-days.ts";
-import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
-import { calendarOf, dayOf } from "../../protocol/ledger/open-days.ts";
+import { businessDayAt } from "../../protocol/ledger/payments/business-days.ts";
+import { calendarOf, dayOf } from "../../protocol/ledger/payments/open-days.ts";
 import type { AccountStates, Directory, DirectoryInstitution, Horizon } from "./service-interfaces.ts";
 
 export interface ChainView {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { buildBatch } from "../../protocol/codec/batch.ts";
 import { checkMessage, messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
-import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
+import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
 import type { MessageState } from "./service-interfaces.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
 

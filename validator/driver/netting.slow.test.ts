@@ -2,15 +2,15 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { buildAgentTransaction, buildInstitutionTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { buildAgentTransaction, buildInstitutionTransaction } from "../../protocol/ledger/governance/transaction.ts";
+import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
 import {
   type CycleProof,
   encodeNettedProof,
   proveCycle,
   verifyNettedProof,
-} from "../../protocol/ledger/netting-proof.ts";
+} from "../../protocol/ledger/netting/proof.ts";
 import { agent, base64, entry, memberTerms, netIn, opening, signCycle } from "../../protocol/ledger/testing/netting.ts";
-import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
 import { loadProofVerifier } from "../../protocol/netting/groth16.ts";
 import { lastCycle, type NettingGroup } from "../../protocol/netting/group.ts";
 import { seeded } from "./testing/payment-messages.ts";

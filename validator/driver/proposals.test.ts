@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
-import { followReport } from "../../protocol/ledger/chain-report-verification.ts";
-import { buildProposalTransaction } from "../../protocol/ledger/governance-transaction.ts";
-import { genesisAnchor } from "../../protocol/ledger/validator-set-handover.ts";
+import { buildProposalTransaction } from "../../protocol/ledger/governance/transaction.ts";
+import { genesisAnchor } from "../../protocol/ledger/membership/validator-set-handover.ts";
+import { followReport } from "../../protocol/ledger/proofs/chain-report-verification.ts";
 import { chainReportMessage } from "../rpc/to-proto.ts";
 import { keyNamed, separateSites } from "./testing/named-keys.ts";
 import { signerNamed } from "./testing/payment-messages.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
-import { decodeProof, type TrustAnchor, verifyProof } from "../../protocol/ledger/settlement-proof.ts";
+import { decodeProof, type TrustAnchor, verifyProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { openDirectoryStore } from "../checkpoint/directory-store.ts";
 import { toSourcePart, writeParts } from "../checkpoint/testing/recorded-checkpoint.ts";
 import {

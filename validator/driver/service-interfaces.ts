@@ -15,21 +15,21 @@ import type {
   Observation,
   VoteKind,
 } from "../../protocol/consensus/types.ts";
-import type { RangeProof } from "../../protocol/ledger/block-range-codec.ts";
-import type { CertifiedComponents } from "../../protocol/ledger/chain-report-verification.ts";
 import type { ChainState } from "../../protocol/ledger/chain-state.ts";
-import type { FinalityProof } from "../../protocol/ledger/finality-proof.ts";
-import type { Standing } from "../../protocol/ledger/leader-reputation.ts";
-import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
-import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/pending-table.ts";
-import type { DirectoryProof } from "../../protocol/ledger/proven-directory.ts";
-import type { Proof } from "../../protocol/ledger/settlement-proof-codec.ts";
-import type { Site } from "../../protocol/ledger/site.ts";
+import type { Standing } from "../../protocol/ledger/membership/leader-reputation.ts";
+import type { PaymentKeys } from "../../protocol/ledger/payments/keys.ts";
+import type { Arrival, PendingFilter, PendingTable } from "../../protocol/ledger/pending/table.ts";
+import type { RangeProof } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import type { CertifiedComponents } from "../../protocol/ledger/proofs/chain-report-verification.ts";
+import type { FinalityProof } from "../../protocol/ledger/proofs/finality-proof.ts";
+import type { DirectoryProof } from "../../protocol/ledger/proofs/proven-directory.ts";
+import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import type { Site } from "../../protocol/ledger/sites/site.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import type { NettingGroup } from "../../protocol/netting/group.ts";
 import type { SealedBlock, SealedRoot } from "../../protocol/seals/sealed-proof.ts";
 import type { SigningConflict, Statement } from "../signing/signing-record.ts";
-import type { ArchiveProgress, ArchiveReport } from "../storage/archive-progress.ts";
+import type { ArchiveProgress, ArchiveReport } from "../storage/history/archive-progress.ts";
 import type { ShadowState } from "./execution/divergence-detector.ts";
 import type { RehearsalResult } from "./execution/protocol-upgrade-rehearsal.ts";
 import type { DialError, PeerName } from "./io-interfaces.ts";

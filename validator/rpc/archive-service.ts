@@ -4,7 +4,7 @@ import { Code, type ConnectRouter } from "@connectrpc/connect";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorStatus } from "../driver/service-interfaces.ts";
-import { archiveHeadroom } from "../storage/archive-progress.ts";
+import { archiveHeadroom } from "../storage/history/archive-progress.ts";
 import type { Store } from "../storage/types.ts";
 import { archiverZoneOf, type Caller, callerKey } from "./authorization.ts";
 import type { BackupOptions } from "./backup-service.ts";

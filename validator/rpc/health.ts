@@ -7,7 +7,7 @@ import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
 import { cacheScrape, throttleByTime } from "../../lib/net/endpoint-cpu-throttle.ts";
 import { limitPipelining } from "../../lib/net/http-pipelining-limit.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
-import { finalityDocument } from "../../protocol/ledger/finality-proof.ts";
+import { finalityDocument } from "../../protocol/ledger/proofs/finality-proof.ts";
 import { createFairSemaphore } from "./concurrency-limit.ts";
 import { type Host, statusWithoutChain } from "./host-process-interface.ts";
 import type { Metrics } from "./metrics.ts";

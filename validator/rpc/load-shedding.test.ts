@@ -1,8 +1,8 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, createClient } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
+import { createValidatorTransport } from "../../client/transport.ts";
 import { createSession } from "../../lib/net/http2-session.ts";
-import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { messageHeaderLength } from "../../protocol/codec/payment-message.ts";
 import { SettlementService, SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { shedSubmission } from "./load-shedding.ts";

@@ -1,8 +1,8 @@
 /** Answers `RefreshProof`, for ordinary payments and for the blocks of netting cycles. */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { decodeRangeProof, encodeRangeProof } from "../../protocol/ledger/block-range-codec.ts";
-import { checkPaths, decodeProof } from "../../protocol/ledger/settlement-proof.ts";
-import { encodeHandover } from "../../protocol/ledger/settlement-proof-codec.ts";
+import { decodeRangeProof, encodeRangeProof } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { checkPaths, decodeProof } from "../../protocol/ledger/proofs/settlement-proof.ts";
+import { encodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { encodeSealedRoot, sealProof } from "../../protocol/seals/sealed-proof.ts";
 import type { SealServices, ValidatorServices } from "../driver/service-interfaces.ts";
 import { invalid } from "./errors.ts";

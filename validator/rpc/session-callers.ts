@@ -4,7 +4,7 @@ import type { ServerHttp2Session } from "node:http2";
 import type { TLSSocket } from "node:tls";
 import { createRevocationCheck, parseTrustStore } from "../../lib/net/certificate-revocation.ts";
 import { leadsTo, parsePemCertificates, presentedChain, subjectOf, validClientPath } from "../../lib/net/site-tls.ts";
-import type { Site } from "../../protocol/ledger/site.ts";
+import type { Site } from "../../protocol/ledger/sites/site.ts";
 import type { Caller } from "./authorization.ts";
 import { siteRightsOf } from "./site-rights.ts";
 

@@ -8,8 +8,8 @@ import { multipleInstitutions, resolutionLength } from "../../protocol/codec/pay
 import { readPending } from "../../protocol/codec/pending-payment.ts";
 import { bytesOf, someDigest } from "../../protocol/codec/testing/arbitraries.ts";
 import { epoch, height, view } from "../../protocol/consensus/types.ts";
-import { entryOutcomeLength, outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
-import { isReceived, receiptCode, receiptTable } from "../../protocol/ledger/receipt-codes.ts";
+import { entryOutcomeLength, outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
+import { isReceived, receiptCode, receiptTable } from "../../protocol/ledger/payments/receipt-codes.ts";
 import { SettledBlockSchema, SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { encodeResolutionFields } from "./resolution-encoding.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";

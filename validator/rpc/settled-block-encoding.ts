@@ -14,8 +14,8 @@ import {
   isUndecided,
   outcomeOffset,
   outcomesOf,
-} from "../../protocol/ledger/bundle-execution.ts";
-import { isRejection, receiptCode } from "../../protocol/ledger/receipt-codes.ts";
+} from "../../protocol/ledger/payments/bundle-execution.ts";
+import { isRejection, receiptCode } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import { MessageOutcomeSchema, SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { SettledBlock } from "../driver/service-interfaces.ts";

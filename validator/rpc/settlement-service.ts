@@ -15,8 +15,8 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import { secondPartLength } from "../../protocol/codec/signature.ts";
 import { height as toHeight } from "../../protocol/consensus/types.ts";
-import { readEntryOutcome } from "../../protocol/ledger/bundle-execution.ts";
-import type { PaymentKeys } from "../../protocol/ledger/payment-keys.ts";
+import { readEntryOutcome } from "../../protocol/ledger/payments/bundle-execution.ts";
+import type { PaymentKeys } from "../../protocol/ledger/payments/keys.ts";
 import {
   HorizonSchema,
   SubmitResponse_Outcome as Outcome,

@@ -12,7 +12,7 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../lib/testing/certificates.ts";
-import type { Site } from "../../protocol/ledger/site.ts";
+import type { Site } from "../../protocol/ledger/sites/site.ts";
 import { AdminService, SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "./settlement-service.ts";
 import {

@@ -3,7 +3,7 @@
  * during the faults. The thief keeps trying afterwards. `checkers/revoked-keys.ts` judges the result.
  */
 import type { GovernanceTransaction } from "../../protocol/consensus/types.ts";
-import type { ActionDocument } from "../../protocol/ledger/governance-transaction.ts";
+import type { ActionDocument } from "../../protocol/ledger/governance/transaction.ts";
 import { asInstitution, asOperator, delegationToThief, keyNamed, newOperator } from "../driver/testing/named-keys.ts";
 import { defaultLifetimeMs, signerNamed } from "../driver/testing/payment-messages.ts";
 import type { HostileWorld } from "./world.ts";

@@ -3,7 +3,7 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { decodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { outcomesOf } from "../../protocol/ledger/bundle-execution.ts";
+import { outcomesOf } from "../../protocol/ledger/payments/bundle-execution.ts";
 import type { SettledBlock } from "../driver/service-interfaces.ts";
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import type { SigningGuard } from "../signing/double-sign-guard.ts";

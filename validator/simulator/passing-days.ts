@@ -2,8 +2,8 @@
  * Lets about twelve days pass in a healed world, whose Byzantine members go on. At each step a member restarts, and a bank
  * resends what it has paid and asks about it.
  */
-import { dateAt, isRemembered } from "../../protocol/ledger/duplicate-window.ts";
-import { receiptOf } from "../../protocol/ledger/receipt-codes.ts";
+import { dateAt, isRemembered } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { receiptOf } from "../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOptions } from "../driver/testing/payment-messages.ts";
 import { trueTime } from "../driver/testing/swarm.ts";
 import { checkAgreement } from "./checkers/agreement.ts";

@@ -5,7 +5,7 @@
  */
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
-import type { ActionDocument } from "../../protocol/ledger/governance-transaction.ts";
+import type { ActionDocument } from "../../protocol/ledger/governance/transaction.ts";
 import type { ValidatorServices } from "../driver/service-interfaces.ts";
 import { evidenceAgainst, seatRotation } from "../driver/testing/governance-transactions.ts";
 import { asOwner } from "../driver/testing/named-keys.ts";

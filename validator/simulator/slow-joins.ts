@@ -1,6 +1,6 @@
 /** Makes a newcomer's transfers of executed keys slow, and cuts its power in the middle of some. */
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
-import type { StagedKeys } from "../storage/executed-key-staging.ts";
+import type { StagedKeys } from "../storage/executed-keys/staging.ts";
 import type { Store } from "../storage/types.ts";
 
 interface World {

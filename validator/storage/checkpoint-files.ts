@@ -4,7 +4,7 @@ import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import { digest, type Height, height } from "../../protocol/consensus/types.ts";
 import type { Disk, DiskFile } from "./disk-interface.ts";
 import { replaceFile, withFile } from "./file-helpers.ts";
-import { readBlock, readCertificate, writeBlock } from "./log-record-codec.ts";
+import { readBlock, readCertificate, writeBlock } from "./log/record-codec.ts";
 import type { Checkpoint } from "./types.ts";
 
 const magic = Buffer.from("VSCHKPT1");

@@ -6,8 +6,8 @@ import { createMutex } from "../../lib/async/mutex.ts";
 import type { Height } from "../../protocol/consensus/types.ts";
 import { checkpointPath, listCheckpoints, readCheckpoint, readPart, writeCheckpoint } from "./checkpoint-files.ts";
 import type { Disk } from "./disk-interface.ts";
-import type { DurableExecutedKeys } from "./executed-keys.ts";
-import type { Log } from "./segmented-log.ts";
+import type { DurableExecutedKeys } from "./executed-keys/executed-keys.ts";
+import type { Log } from "./log/segmented-log.ts";
 import { asStorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Checkpoint, HeldCheckpoint } from "./types.ts";
 

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
-import { findPayment } from "../../protocol/ledger/payment-keys.ts";
+import { findPayment } from "../../protocol/ledger/payments/keys.ts";
 import { batchOf, message, testChain } from "../../protocol/ledger/testing/chain.ts";
 import { receiveKeys } from "../driver/catch-up/executed-key-receiver.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
-import { openExecutedKeys } from "./executed-keys.ts";
+import { openExecutedKeys } from "./executed-keys/executed-keys.ts";
 import { bytesFrom } from "./testing.ts";
 
 test("a payment settles once around height 2^32, and its keys survive a restart and reach a peer certified", async () => {

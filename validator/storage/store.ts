@@ -4,16 +4,20 @@ import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
-import { type ArchiveProgress, openArchiveProgress } from "./archive-progress.ts";
-import type { AuditTrail, TrailOptions } from "./audit-trail-store.ts";
-import { type History, openHistory } from "./block-history-store.ts";
+import { openTrail } from "./audit-trail/open.ts";
+import type { AuditTrail, TrailOptions } from "./audit-trail/store.ts";
 import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
 import type { Disk } from "./disk-interface.ts";
-import { type Handovers, openHandovers } from "./epoch-handover-store.ts";
-import { type DurableExecutedKeys, type ExecutedKeysOptions, openExecutedKeys } from "./executed-keys.ts";
+import { type DurableExecutedKeys, type ExecutedKeysOptions, openExecutedKeys } from "./executed-keys/executed-keys.ts";
+import { type ArchiveProgress, openArchiveProgress } from "./history/archive-progress.ts";
+import { type History, openHistory } from "./history/block-store.ts";
+import { type Handovers, openHandovers } from "./history/epoch-handover-store.ts";
+import { openRetainedPayloads } from "./history/retained-payload-store.ts";
+import { createSealFiles, type SealFiles } from "./history/seal-files.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity-key-store.ts";
-import { archiveSettledBlocks, compactLog } from "./log-compaction.ts";
-import { createLogIndex, type LogIndex } from "./log-index.ts";
+import { archiveSettledBlocks, compactLog } from "./log/compaction.ts";
+import { createLogIndex, type LogIndex } from "./log/log-index.ts";
+import { createPendingWrites } from "./log/pending-writes.ts";
 import {
   batchPrefix,
   decodeRecord,
@@ -26,14 +30,10 @@ import {
   readCertificate,
   recordKind,
   writeBlock,
-} from "./log-record-codec.ts";
-import { segmentPath } from "./log-scan.ts";
-import { openTrail } from "./open-audit-trail.ts";
-import { createPendingWrites } from "./pending-writes.ts";
+} from "./log/record-codec.ts";
+import { segmentPath } from "./log/scan.ts";
+import { type Log, openLog } from "./log/segmented-log.ts";
 import { openVault, type Vault } from "./private-payload-encryption.ts";
-import { openRetainedPayloads } from "./retained-payload-store.ts";
-import { createSealFiles, type SealFiles } from "./seal-files.ts";
-import { type Log, openLog } from "./segmented-log.ts";
 import { asStorageFault, rethrowAsFault, type StorageFault, StorageFaultError } from "./storage-errors.ts";
 import type { Store } from "./types.ts";
 

@@ -1,15 +1,15 @@
 /** The driver's interface to its volume: append-only logs with checksums, read again at the next start. */
 
 import type { Ballot, Block, Certificate, Digest, Height, Proposal } from "../../protocol/consensus/types.ts";
-import type { ArchiveProgress, ArchiveReport } from "./archive-progress.ts";
-import type { AuditTrail } from "./audit-trail-store.ts";
-import type { History } from "./block-history-store.ts";
+import type { AuditTrail } from "./audit-trail/store.ts";
 import type { PartReader } from "./disk-interface.ts";
-import type { KeyExport } from "./executed-key-export.ts";
-import type { StagedKeys } from "./executed-key-staging.ts";
-import type { DurableExecutedKeys } from "./executed-keys.ts";
-import type { RetainedPayloads } from "./retained-payload-store.ts";
-import type { SealFiles } from "./seal-files.ts";
+import type { DurableExecutedKeys } from "./executed-keys/executed-keys.ts";
+import type { KeyExport } from "./executed-keys/export.ts";
+import type { StagedKeys } from "./executed-keys/staging.ts";
+import type { ArchiveProgress, ArchiveReport } from "./history/archive-progress.ts";
+import type { History } from "./history/block-store.ts";
+import type { RetainedPayloads } from "./history/retained-payload-store.ts";
+import type { SealFiles } from "./history/seal-files.ts";
 import type { StorageFault } from "./storage-errors.ts";
 
 /** One durable record. Own ballots are stored unsigned, because BLS and ed25519 signatures are deterministic. */

@@ -5,9 +5,15 @@ import { openSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "pg";
+import {
+  canEnter,
+  environmentOf,
+  findPrograms,
+  obtainPostgres,
+  prepareServerFolder,
+} from "../../../testkit/programs/postgres.ts";
 import type { Chain, StartOptions, System } from "../../system-under-test.ts";
 import { createWorkload, openingBalance } from "../workload.ts";
-import { canEnter, environmentOf, findPrograms, obtainPostgres, prepareServerFolder } from "./install.ts";
 
 /** Tables and indexes stay in memory, and no checkpoint falls into a run. */
 const settings = {

@@ -1,4 +1,4 @@
-/** The types of the official schemas, read from the generated tables (`node e2e/schemas/write-tables.ts`). */
+/** The types of the official schemas, read from the generated tables (`node e2e/payments/schemas/write-tables.ts`). */
 import { ROOTS, TYPES } from "./generated-xsd-tables.ts";
 import { type ValueType, valueType } from "./simple-type-validation.ts";
 

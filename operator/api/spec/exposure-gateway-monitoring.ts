@@ -1,6 +1,6 @@
 /** Access to the swarm: seats' addresses, gateways, monitoring, certificates. */
 import { z } from "zod";
-import { maxMembers } from "../../../protocol/ledger/seat-limits.ts";
+import { maxMembers } from "../../../protocol/ledger/membership/seat-limits.ts";
 import { resources } from "./pods.ts";
 import { scheduling, topologySpreadConstraints } from "./scheduling.ts";
 import {

@@ -1,7 +1,7 @@
 /** The start of a chain: institutions, accounts and governance. */
 import { z } from "zod";
-import { currencies } from "../../../protocol/ledger/currencies.ts";
-import { leiPattern } from "../../../protocol/ledger/lei.ts";
+import { currencies } from "../../../protocol/ledger/accounts/currencies.ts";
+import { leiPattern } from "../../../protocol/ledger/accounts/lei.ts";
 import { amount, amountValidations, findInvalidAmounts } from "./amounts.ts";
 import {
   anyText,

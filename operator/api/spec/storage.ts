@@ -1,7 +1,7 @@
 /** Volumes of identities, and checkpoints kept outside them. */
 
 import { z } from "zod";
-import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/executed-key-capacity.ts";
+import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/executed-keys/capacity.ts";
 import { scheduling } from "./scheduling.ts";
 import { anyText, integer, objectName, type TextRule, text, volumeSize } from "./schema-field-builders.ts";
 

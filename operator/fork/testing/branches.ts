@@ -8,9 +8,9 @@ import { digest, height, seatIndex, view } from "../../../protocol/consensus/typ
 import { type BlsSigner, blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { assembleCertificate } from "../../../protocol/crypto/quorum-certificate-verification.ts";
-import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/finality-proof.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
-import type { TrustAnchor } from "../../../protocol/ledger/settlement-proof.ts";
+import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/proofs/finality-proof.ts";
+import type { TrustAnchor } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
 import { trustGenesis } from "../../settlement-proof-verification.ts";
 

@@ -11,7 +11,7 @@ import {
   serveBehaviour,
   startSimulatedChain,
   waitForAbort,
-} from "../../../e2e/operator/testing/simulated-validators.ts";
+} from "../../../testkit/virtual-time/validators.ts";
 import { systemClock } from "../../kube/clock.ts";
 import type { Report } from "../../plan/observed-state-types.ts";
 import { createReportCollector } from "./report-collector.ts";

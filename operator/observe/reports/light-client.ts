@@ -6,15 +6,15 @@
 import { createCache } from "../../../lib/cache.ts";
 import { blockHash } from "../../../protocol/codec/block.ts";
 import type { CoverageState, Digest, Header } from "../../../protocol/consensus/types.ts";
+import type { Governance } from "../../../protocol/ledger/governance/transaction.ts";
+import type { TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import {
   provenCoverage,
   provenGovernance,
   provesOutcome,
   readFinalHeader,
-} from "../../../protocol/ledger/chain-report-verification.ts";
-import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
-import { encodeAnchor } from "../../../protocol/ledger/trust-anchor.ts";
-import type { TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
+} from "../../../protocol/ledger/proofs/chain-report-verification.ts";
+import { encodeAnchor } from "../../../protocol/ledger/proofs/trust-anchor.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Claim, Shadow, TransactionOutcome } from "../../plan/observed-state-types.ts";
 import { trustAnchorFile, trustGenesis } from "../../settlement-proof-verification.ts";

@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 import { expect, test, vi } from "vitest";
-import { dayMs } from "../../../protocol/ledger/duplicate-window.ts";
+import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
 import { GetChainReportResponseSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { startSwarm } from "../../../validator/driver/testing/swarm.ts";

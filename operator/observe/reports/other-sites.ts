@@ -4,7 +4,7 @@
  */
 import { ConnectError } from "@connectrpc/connect";
 import { pinToSite } from "../../../lib/net/site-tls.ts";
-import { readFinalHeader } from "../../../protocol/ledger/chain-report-verification.ts";
+import { readFinalHeader } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
 import type { Clock } from "../../kube/clock.ts";
 import { remoteSeats } from "../../objects/seat-endpoints.ts";
 import type { RemoteView } from "../../plan/observed-state-types.ts";

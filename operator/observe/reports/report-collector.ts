@@ -4,7 +4,7 @@
  * idle swarm costs next to nothing.
  */
 
-import { checkExpiry } from "../../../protocol/ledger/trust-anchor.ts";
+import { checkExpiry } from "../../../protocol/ledger/proofs/trust-anchor.ts";
 import { type Clock, systemClock } from "../../kube/clock.ts";
 import type { RemoteView, Report } from "../../plan/observed-state-types.ts";
 import { trustAnchorFile } from "../../settlement-proof-verification.ts";

@@ -7,9 +7,13 @@
 import { createCache } from "../../../lib/cache.ts";
 import type { Header } from "../../../protocol/consensus/types.ts";
 import { signatureChecks } from "../../../protocol/crypto/set-signature-checks.ts";
-import { type AnchorReport, advanceTrust, followReport } from "../../../protocol/ledger/chain-report-verification.ts";
-import { checkExpiry, fingerprintOf } from "../../../protocol/ledger/trust-anchor.ts";
-import { type Refused, refuse, type TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
+import { type Refused, refuse, type TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
+import {
+  type AnchorReport,
+  advanceTrust,
+  followReport,
+} from "../../../protocol/ledger/proofs/chain-report-verification.ts";
+import { checkExpiry, fingerprintOf } from "../../../protocol/ledger/proofs/trust-anchor.ts";
 
 export interface TrustOptions {
   /** Returns the operator's time, ms since the Unix epoch. */

@@ -1,7 +1,7 @@
 /** Converts a proven validator set for the planner. */
 import type { ProvableState } from "../../../protocol/ledger/chain-state.ts";
+import type { TrustedSet } from "../../../protocol/ledger/membership/validator-set-handover.ts";
 import { checkDeclared } from "../../../protocol/ledger/protocol-version.ts";
-import type { TrustedSet } from "../../../protocol/ledger/validator-set-handover.ts";
 import type { CertifiedSets, ValidatorSet } from "../../plan/observed-state-types.ts";
 
 interface ProvenState extends Pick<ProvableState, "set" | "coverage"> {

@@ -4,11 +4,11 @@ import { createReader, createWriter, toHex } from "../../codec/binary-reader-wri
 import { entryHashesOf, messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
 import { idOf, pendingId } from "../../codec/pending-payment.ts";
 import { recordTypes } from "../../codec/record-types.ts";
-import { bookBlock } from "../bookings.ts";
 import { readChainReceipts, writeChainReceipts } from "../chain-receipts.ts";
-import { dateAt, dayMs } from "../duplicate-window.ts";
-import type { ActionDocument } from "../governance-transaction.ts";
-import { receiptOf } from "../receipt-codes.ts";
+import { dateAt, dayMs } from "../executed-keys/duplicate-window.ts";
+import type { ActionDocument } from "../governance/transaction.ts";
+import { bookBlock } from "../payments/bookings.ts";
+import { receiptOf } from "../payments/receipt-codes.ts";
 import type { ExecutedBlock } from "../types.ts";
 import { batchOf, bundle, delegating, message, type PaymentFields, signAction, testChain } from "./chain.ts";
 import { type ModelDays, type ModelPayment, PendingModel } from "./pending-model.ts";

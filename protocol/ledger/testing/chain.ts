@@ -18,6 +18,7 @@ import {
 } from "../../codec/payment-message.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import { type Block, type Body, type Digest, epoch, height, seatIndex, view } from "../../consensus/types.ts";
+import { transferAll } from "../accounts/transfers.ts";
 import {
   createLedger,
   type LedgerOptions,
@@ -25,14 +26,13 @@ import {
   restoreLedger,
   type SettlementLedger,
 } from "../block-execution.ts";
+import { createMemoryKeys } from "../executed-keys/in-memory.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
-import type { LedgerCrypto } from "../governance-execution.ts";
-import { type ActionDocument, buildProposalTransaction, type Signer } from "../governance-transaction.ts";
-import { createMemoryKeys } from "../in-memory-executed-keys.ts";
-import { createHistory, eraBlocks } from "../receipt-history-tree.ts";
+import type { LedgerCrypto } from "../governance/execution.ts";
+import { type ActionDocument, buildProposalTransaction, type Signer } from "../governance/transaction.ts";
+import { createHistory, eraBlocks } from "../proofs/receipt-history-tree.ts";
 import { type RuleBook, ruleBook } from "../rules-by-version.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
-import { transferAll } from "../transfers.ts";
 import type { ExecutedBlock, ExecutedKeys } from "../types.ts";
 
 const bics = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;

@@ -3,10 +3,10 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual, concat } from "../../codec/binary-reader-writer.ts";
 import type { GovernanceTransaction } from "../../consensus/types.ts";
-import { type ActionDocument, buildSiteTransaction, type SiteRole } from "../governance-transaction.ts";
-import { diffSeats, seatDocuments } from "../seat-changes.ts";
-import { powerIn, regionsOf, seatsOfSite } from "../site.ts";
-import { type Card, cardBytes, cardContentSchema } from "../site-card.ts";
+import { type ActionDocument, buildSiteTransaction, type SiteRole } from "../governance/transaction.ts";
+import { diffSeats, seatDocuments } from "../membership/seat-changes.ts";
+import { type Card, cardBytes, cardContentSchema } from "../sites/card.ts";
+import { powerIn, regionsOf, seatsOfSite } from "../sites/site.ts";
 import { decisionOf, testChain, testGenesis } from "./chain.ts";
 import { inSites } from "./sites.ts";
 

@@ -4,9 +4,9 @@ import { buildMerkleTree, merklePath } from "../../codec/merkle.ts";
 import { messageHash, type PaymentMessage, readRecord } from "../../codec/payment-message.ts";
 import { pendingId } from "../../codec/pending-payment.ts";
 import type { Verdict } from "../../codec/record-types.ts";
-import { receiptsOf } from "../block-range.ts";
-import { codeLeaves, keysDigest, receiptLeaves, receiptsRoot } from "../receipt-tree.ts";
-import { type Proof, proveReceipt } from "../settlement-proof.ts";
+import { receiptsOf } from "../proofs/block-range.ts";
+import { codeLeaves, keysDigest, receiptLeaves, receiptsRoot } from "../proofs/receipt-tree.ts";
+import { type Proof, proveReceipt } from "../proofs/settlement-proof.ts";
 import { message, type PaymentFields, testGenesis } from "./chain.ts";
 import { createSignedChain, memberNamed, type SignedChain } from "./signed-chain.ts";
 

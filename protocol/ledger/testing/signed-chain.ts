@@ -14,16 +14,16 @@ import { assembleCertificate } from "../../crypto/quorum-certificate-verificatio
 import { signatureChecks } from "../../crypto/set-signature-checks.ts";
 import { createLedger, openLedger, type SettlementLedger } from "../block-execution.ts";
 import { createOutcomeMatcher } from "../block-outcome.ts";
-import { blockLeaf } from "../block-range.ts";
-import { type BlockRange, hasReceipts, type RangeBlock, type RangeProof } from "../block-range-codec.ts";
 import { noChainReceipts } from "../chain-receipts.ts";
 import { restoredState } from "../disaster-recovery.ts";
+import { createMemoryKeys } from "../executed-keys/in-memory.ts";
 import { canonicalJson } from "../genesis.ts";
-import type { ActionDocument } from "../governance-transaction.ts";
-import { createMemoryKeys } from "../in-memory-executed-keys.ts";
-import { eraEndOf } from "../receipt-history-tree.ts";
+import type { ActionDocument } from "../governance/transaction.ts";
+import { genesisAnchor } from "../membership/validator-set-handover.ts";
+import { blockLeaf } from "../proofs/block-range.ts";
+import { type BlockRange, hasReceipts, type RangeBlock, type RangeProof } from "../proofs/block-range-codec.ts";
+import { eraEndOf } from "../proofs/receipt-history-tree.ts";
 import { decodeSnapshot, type SnapshotContent } from "../snapshot-codec.ts";
-import { genesisAnchor } from "../validator-set-handover.ts";
 import { acceptingCrypto, batchOf, decisionOf, delegating, testGenesis } from "./chain.ts";
 
 const signers = new Map<string, BlsSigner>();

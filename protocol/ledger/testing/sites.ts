@@ -1,6 +1,6 @@
 /** Builds the sites of a test genesis. */
 import type { GenesisDocument } from "../genesis.ts";
-import { regionsOf, type Site } from "../site.ts";
+import { regionsOf, type Site } from "../sites/site.ts";
 
 export type SiteKeys = Pick<Site, "name" | "owner" | "operator">;
 

@@ -7,15 +7,15 @@ import { expect, onTestFinished } from "vitest";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { checkMessage, messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
-import { type BlockRange, encodeRange } from "../../../protocol/ledger/block-range-codec.ts";
 import { canonicalJson, type Genesis } from "../../../protocol/ledger/genesis.ts";
-import { decodeProof, verifyProof } from "../../../protocol/ledger/settlement-proof.ts";
+import { type BlockRange, encodeRange } from "../../../protocol/ledger/proofs/block-range-codec.ts";
+import { decodeProof, verifyProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import { createSignedChain, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { BlockPrunedError } from "../../driver/service-interfaces.ts";
 import { createMessages, type MessageOptions, signerNamed } from "../../driver/testing/payment-messages.ts";
 import { createClients, scriptedHost, scriptedServices, startTestServer } from "../../rpc/testing/servers.ts";
-import type { ArchiveReport } from "../../storage/archive-progress.ts";
+import type { ArchiveReport } from "../../storage/history/archive-progress.ts";
 import { startArchiver } from "../archiver.ts";
 import type { ArchiverSettings } from "../config.ts";
 

@@ -6,7 +6,7 @@ import { decodeBatches, decodeBlocks, encodeBatches, encodeBlocks } from "../../
 import { lateViews } from "../../../protocol/consensus/parameters.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
-import { verifyProof } from "../../../protocol/ledger/settlement-proof.ts";
+import { verifyProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import type { PaymentState, ProofResult } from "../service-interfaces.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../testing/swarm.ts";
 import { allMembers, awaitResult, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";

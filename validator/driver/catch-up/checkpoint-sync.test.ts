@@ -8,9 +8,9 @@ import {
   encodeCheckpointPart,
 } from "../../../protocol/codec/peer-requests.ts";
 import { height } from "../../../protocol/consensus/types.ts";
-import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/executed-keys-verification.ts";
+import { exportedKeyBytes, keysPerPart } from "../../../protocol/ledger/executed-keys/verification.ts";
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
-import type { StagedKeys, StagedRange } from "../../storage/executed-key-staging.ts";
+import type { StagedKeys, StagedRange } from "../../storage/executed-keys/staging.ts";
 import type { Network } from "../io-interfaces.ts";
 import { keysPart, statePart } from "../queries/peer-requests.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";

@@ -5,7 +5,7 @@ import type { Block, Certificate, Digest, Height } from "../../../protocol/conse
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import type { StagedKeys } from "../../storage/executed-key-staging.ts";
+import type { StagedKeys } from "../../storage/executed-keys/staging.ts";
 import type { Execution } from "../execution/execution.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import type { Mempool } from "../mempool/mempool.ts";

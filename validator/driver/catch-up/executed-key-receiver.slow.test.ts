@@ -1,12 +1,12 @@
 import { beforeAll, expect, test } from "vitest";
 import { createRandom } from "../../../lib/random.ts";
-import { exportedKeyBytes } from "../../../protocol/ledger/executed-keys-verification.ts";
-import { createHistory, eraBlocks } from "../../../protocol/ledger/receipt-history-tree.ts";
+import { exportedKeyBytes } from "../../../protocol/ledger/executed-keys/verification.ts";
+import { createHistory, eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
 import { testChain } from "../../../protocol/ledger/testing/chain.ts";
 import { syntheticBlocks } from "../../../protocol/ledger/testing/synthetic-blocks.ts";
 import { createSimDisk, type SimDisk } from "../../simulator/ports/sim-disk.ts";
-import type { KeyExport } from "../../storage/executed-key-export.ts";
-import { type DurableExecutedKeys, openExecutedKeys } from "../../storage/executed-keys.ts";
+import { type DurableExecutedKeys, openExecutedKeys } from "../../storage/executed-keys/executed-keys.ts";
+import type { KeyExport } from "../../storage/executed-keys/export.ts";
 import { StorageFaultError } from "../../storage/storage-errors.ts";
 import { bytesFrom } from "../../storage/testing.ts";
 import { receiveKeys } from "./executed-key-receiver.ts";

@@ -4,9 +4,9 @@ import {
   createKeyChecker,
   type KeyCursor,
   type KeysCheck,
-} from "../../../protocol/ledger/executed-keys-verification.ts";
-import { eraBlocks, type History } from "../../../protocol/ledger/receipt-history-tree.ts";
-import type { StagedKeys } from "../../storage/executed-key-staging.ts";
+} from "../../../protocol/ledger/executed-keys/verification.ts";
+import { eraBlocks, type History } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import type { StagedKeys } from "../../storage/executed-keys/staging.ts";
 
 /** Both functions return why the keys are wrong, or undefined. They reject with `StorageFaultError`. */
 export interface KeyReceiver {

@@ -20,11 +20,11 @@ import {
   encodeOutcome,
   receiversOf,
 } from "../../../protocol/ledger/block-outcome.ts";
-import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-execution.ts";
 import { chainSources } from "../../../protocol/ledger/chain-receipts.ts";
-import { transactionHash } from "../../../protocol/ledger/governance-transaction.ts";
-import { isReceived } from "../../../protocol/ledger/receipt-codes.ts";
-import { historyLeaf } from "../../../protocol/ledger/receipt-history-tree.ts";
+import { transactionHash } from "../../../protocol/ledger/governance/transaction.ts";
+import { encodeEntryOutcomes } from "../../../protocol/ledger/payments/bundle-execution.ts";
+import { isReceived } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { historyLeaf } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
 import {
   countUnsettled,
   keysDigest,
@@ -32,7 +32,7 @@ import {
   receiptLeaves,
   receiptSource,
   receiptsRoot,
-} from "../../../protocol/ledger/receipt-tree.ts";
+} from "../../../protocol/ledger/proofs/receipt-tree.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 
 /**

@@ -5,11 +5,11 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { readPending } from "../../../protocol/codec/pending-payment.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import { dayMs } from "../../../protocol/ledger/duplicate-window.ts";
-import { maxScheduleMs } from "../../../protocol/ledger/payment-rules.ts";
-import type { PendingEntry } from "../../../protocol/ledger/pending-table.ts";
-import { receiptCode } from "../../../protocol/ledger/receipt-codes.ts";
-import { retainedBytes, type SignedPayload } from "../../storage/retained-payload-store.ts";
+import { dayMs } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
+import { receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
+import { maxScheduleMs } from "../../../protocol/ledger/payments/rules.ts";
+import type { PendingEntry } from "../../../protocol/ledger/pending/table.ts";
+import { retainedBytes, type SignedPayload } from "../../storage/history/retained-payload-store.ts";
 import { StorageFaultError } from "../../storage/storage-errors.ts";
 import { longWaitMs, maxRetainedMessages, type NeededPayload } from "../execution/needed-payloads.ts";
 import { baseHeight } from "../execution/open-ledger.ts";

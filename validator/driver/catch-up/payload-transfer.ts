@@ -11,7 +11,11 @@ import {
 } from "../../../protocol/codec/private-payload.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { decodeSignedPayload, encodeSignedPayload, type SignedPayload } from "../../storage/retained-payload-store.ts";
+import {
+  decodeSignedPayload,
+  encodeSignedPayload,
+  type SignedPayload,
+} from "../../storage/history/retained-payload-store.ts";
 import type { NeededPayload } from "../execution/needed-payloads.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import type { DriverContext } from "../options.ts";

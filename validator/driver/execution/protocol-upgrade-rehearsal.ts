@@ -7,7 +7,7 @@
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/block-execution.ts";
-import { createMemoryKeys } from "../../../protocol/ledger/in-memory-executed-keys.ts";
+import { createMemoryKeys } from "../../../protocol/ledger/executed-keys/in-memory.ts";
 import { decodeSnapshot } from "../../../protocol/ledger/snapshot-codec.ts";
 import type { ExecutedKeys, Ledger } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";

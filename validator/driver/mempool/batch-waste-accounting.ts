@@ -1,7 +1,7 @@
 /** Measures the useful and wasted bytes in an executed block's batches, for their senders' quotas. */
 import type { PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { createOutcomeMatcher } from "../../../protocol/ledger/block-outcome.ts";
-import { consumesNoKey } from "../../../protocol/ledger/receipt-codes.ts";
+import { consumesNoKey } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { StoredBatch } from "./batch-cache.ts";
 import type { BatchUsage } from "./batch-storage-quotas.ts";

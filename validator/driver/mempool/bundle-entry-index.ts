@@ -4,7 +4,7 @@ import { matchesAt } from "../../../protocol/codec/binary-reader-writer.ts";
 import { entryOffset } from "../../../protocol/codec/payment-bundle.ts";
 import { creditBundle, entryLength, messageHeaderLength } from "../../../protocol/codec/payment-message.ts";
 import { randomBytes } from "../../../protocol/crypto/hash.ts";
-import { hashKey, hashSeed, seedWords } from "../../storage/executed-key-hash-table.ts";
+import { hashKey, hashSeed, seedWords } from "../../storage/executed-keys/hash-table.ts";
 
 /** Returns the entry for the institution's message with this id, as a view of the batch. */
 export type FindEntry = (institution: number, messageKey: Uint8Array) => Uint8Array | undefined;

@@ -3,7 +3,7 @@
  * so duplicates come first here as they do in the ledger.
  */
 import { creditBundle, type PaymentMessage, readRecord } from "../../../protocol/codec/payment-message.ts";
-import { isRemembered } from "../../../protocol/ledger/duplicate-window.ts";
+import { isRemembered } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import type { SubmitResult, ValidatorServices } from "../service-interfaces.ts";
 import type { IngressContext } from "./submission-validation.ts";
 

@@ -4,7 +4,7 @@ import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { messageIdOf } from "../../../protocol/codec/payment-message.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Digest, Height } from "../../../protocol/consensus/types.ts";
-import { archiveHeadroom } from "../../storage/archive-progress.ts";
+import { archiveHeadroom } from "../../storage/history/archive-progress.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { ChainView } from "../executed-state-view.ts";
 import { maxBatchesPerMember } from "../limits.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { blockHash } from "../../../protocol/codec/block.ts";
-import { finalityDocument, verifyFinality } from "../../../protocol/ledger/finality-proof.ts";
+import { finalityDocument, verifyFinality } from "../../../protocol/ledger/proofs/finality-proof.ts";
 import { startSwarm } from "../testing/swarm.ts";
 import { anchorOf } from "../testing/trust-anchor.ts";
 

@@ -4,7 +4,7 @@
  */
 import type { Header } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
-import type { FinalityProof } from "../../../protocol/ledger/finality-proof.ts";
+import type { FinalityProof } from "../../../protocol/ledger/proofs/finality-proof.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 

@@ -8,12 +8,17 @@ import { creditTransfer, readRecord } from "../../../protocol/codec/payment-mess
 import type { Block, Certificate, Digest, Header } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { type BlockOutcome, createOutcomeMatcher } from "../../../protocol/ledger/block-outcome.ts";
-import type { RangeMessage } from "../../../protocol/ledger/block-range-codec.ts";
 import { type ChainReceipts, chainSources } from "../../../protocol/ledger/chain-receipts.ts";
-import { transactionHash } from "../../../protocol/ledger/governance-transaction.ts";
-import type { HistoryPath } from "../../../protocol/ledger/receipt-history-tree.ts";
-import { type GovernanceReceipt, type ReceiptSource, receiptSource } from "../../../protocol/ledger/receipt-tree.ts";
-import { checkPaths, proveReceipt, satisfiesCoverage } from "../../../protocol/ledger/settlement-proof.ts";
+import { transactionHash } from "../../../protocol/ledger/governance/transaction.ts";
+import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/membership/validator-set-handover.ts";
+import type { RangeMessage } from "../../../protocol/ledger/proofs/block-range-codec.ts";
+import type { HistoryPath } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import {
+  type GovernanceReceipt,
+  type ReceiptSource,
+  receiptSource,
+} from "../../../protocol/ledger/proofs/receipt-tree.ts";
+import { checkPaths, proveReceipt, satisfiesCoverage } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import {
   decodeHandover,
   encodeHandover,
@@ -23,8 +28,7 @@ import {
   newestHandovers,
   type Proof,
   type ReceiptProof,
-} from "../../../protocol/ledger/settlement-proof-codec.ts";
-import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/validator-set-handover.ts";
+} from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import { readEraLeaves } from "../execution/receipt-history-store.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";

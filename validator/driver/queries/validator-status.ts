@@ -4,7 +4,7 @@ import { roundOf, type State } from "../../../protocol/consensus/state.ts";
 import type { Block, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
-import { currentStandings } from "../../../protocol/ledger/leader-reputation.ts";
+import { currentStandings } from "../../../protocol/ledger/membership/leader-reputation.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import type { SubmissionQueue } from "../mempool/submission-queue.ts";

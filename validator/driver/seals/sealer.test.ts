@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from "vitest";
 import { mlDsaSigner } from "../../../lib/keys/ml-dsa.ts";
 import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
-import { decodeProof } from "../../../protocol/ledger/settlement-proof.ts";
+import { decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import {
   decodeSeals,
   encodeSeals,

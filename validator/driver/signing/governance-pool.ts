@@ -12,10 +12,10 @@ import { ImmutableBoundedMap } from "../../../protocol/consensus/immutable-bound
 import type { State } from "../../../protocol/consensus/state.ts";
 import type { Block, GovernanceTransaction, Member } from "../../../protocol/consensus/types.ts";
 import { accountableKeys } from "../../../protocol/ledger/chain-state.ts";
-import { parseEvidence } from "../../../protocol/ledger/equivocation-evidence.ts";
-import { type AdmissionStatus, isSlashedOrRemoved, offenderOf } from "../../../protocol/ledger/governance-admission.ts";
-import { dueDecisions } from "../../../protocol/ledger/governance-proposals.ts";
-import { closesEpoch, parseTransaction, transactionHash } from "../../../protocol/ledger/governance-transaction.ts";
+import { type AdmissionStatus, isSlashedOrRemoved, offenderOf } from "../../../protocol/ledger/governance/admission.ts";
+import { dueDecisions } from "../../../protocol/ledger/governance/proposals.ts";
+import { closesEpoch, parseTransaction, transactionHash } from "../../../protocol/ledger/governance/transaction.ts";
+import { parseEvidence } from "../../../protocol/ledger/membership/equivocation-evidence.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { Network, PeerName } from "../io-interfaces.ts";

@@ -5,9 +5,9 @@
 import type { Member } from "../../../protocol/consensus/types.ts";
 import { computeThresholds } from "../../../protocol/consensus/voting-power.ts";
 import type { ChainState, ValidatorSet } from "../../../protocol/ledger/chain-state.ts";
-import { parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
-import { seatsOfSite } from "../../../protocol/ledger/site.ts";
-import { movedPower } from "../../../protocol/ledger/validator-set-changes.ts";
+import { parseTransaction } from "../../../protocol/ledger/governance/transaction.ts";
+import { movedPower } from "../../../protocol/ledger/membership/validator-set-changes.ts";
+import { seatsOfSite } from "../../../protocol/ledger/sites/site.ts";
 
 const powerOf = (members: readonly Member[]) => members.reduce((sum, { power }) => sum + power, 0);
 

@@ -5,9 +5,9 @@ import type { Digest, GovernanceTransaction } from "../../../protocol/consensus/
 import { digest, epoch, seatIndex, view } from "../../../protocol/consensus/types.ts";
 import type { BlsSigner } from "../../../protocol/crypto/bls.ts";
 import type { Signers } from "../../../protocol/crypto/quorum-certificate-verification.ts";
-import { provenGovernance } from "../../../protocol/ledger/chain-report-verification.ts";
-import { buildEvidence } from "../../../protocol/ledger/equivocation-evidence.ts";
-import { type ActionDocument, buildInstitutionTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { type ActionDocument, buildInstitutionTransaction } from "../../../protocol/ledger/governance/transaction.ts";
+import { buildEvidence } from "../../../protocol/ledger/membership/equivocation-evidence.ts";
+import { provenGovernance } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
 import { possessionOf } from "../../../protocol/seals/seal.ts";
 import { seeded } from "./payment-messages.ts";
 import type { Swarm } from "./swarm.ts";

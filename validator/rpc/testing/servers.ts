@@ -15,7 +15,7 @@ import {
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
 import { digest, height, zeroDigest } from "../../../protocol/consensus/types.ts";
-import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-execution.ts";
+import { encodeEntryOutcomes } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { parseConfig, type ValidatorConfig } from "../../config.ts";

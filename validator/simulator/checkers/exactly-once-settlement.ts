@@ -1,5 +1,5 @@
 /** Checks a client's view: every accepted payment settles, exactly once. */
-import { isRejection } from "../../../protocol/ledger/receipt-codes.ts";
+import { isRejection } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { type History, shortHash, type Violation } from "../run-history-types.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type ReceiptName, receiptCode } from "../../../protocol/ledger/receipt-codes.ts";
+import { type ReceiptName, receiptCode } from "../../../protocol/ledger/payments/receipt-codes.ts";
 import { checkPaidOnce } from "./paid-once.ts";
 import { type Event, history } from "./testing/histories.ts";
 

@@ -1,5 +1,5 @@
 /** Checks that a stolen key cannot prevent its revocation, and that nothing of it works afterwards. */
-import { parseTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { parseTransaction } from "../../../protocol/ledger/governance/transaction.ts";
 import type { History, Violation } from "../run-history-types.ts";
 
 /** In a world with a theft, only the thief signs for sites. */

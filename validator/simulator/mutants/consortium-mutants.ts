@@ -2,56 +2,56 @@
 import type { Mutant } from "./types.ts";
 
 const inLedger = (file: string) => `protocol/ledger/${file}.ts`;
-const hostile = { file: inLedger("hostile-site.test"), title: "a hostile site" };
-const sites = (title: string) => ({ file: inLedger("sites.test"), title });
-const proposals = (title: string) => ({ file: inLedger("governance-proposals.test"), title });
+const hostile = { file: inLedger("sites/hostile-site.test"), title: "a hostile site" };
+const sites = (title: string) => ({ file: inLedger("sites/sites.test"), title });
+const proposals = (title: string) => ({ file: inLedger("governance/proposals.test"), title });
 const edit = (file: string, search: string, replace = "false") => [{ file: inLedger(file), search, replace }];
 
 export const consortiumMutants: readonly Mutant[] = [
   {
     name: "site lowers its power",
     breaks: "a site's power moves only towards its weight",
-    edits: edit("site-limits", "to < Math.min(from, weight)"),
+    edits: edit("sites/limits", "to < Math.min(from, weight)"),
     test: hostile,
     failsWith: "Property failed",
   },
   {
     name: "site acts for another",
     breaks: "a site changes only itself",
-    edits: edit("site-limits", "action.site !== site.name"),
+    edits: edit("sites/limits", "action.site !== site.name"),
     test: hostile,
     failsWith: "Property failed",
   },
   {
     name: "site takes another's seat",
     breaks: "seats and their names belong to one site",
-    edits: edit("site-limits", "siteOfSeat(sites, set, seat) !== site"),
+    edits: edit("sites/limits", "siteOfSeat(sites, set, seat) !== site"),
     test: hostile,
     failsWith: "Property failed",
   },
   {
     name: "site enters a zone",
     breaks: "zones need governance",
-    edits: edit("site-limits", "!sameZones(seat.zones, zones)"),
+    edits: edit("sites/limits", "!sameZones(seat.zones, zones)"),
     test: hostile,
     failsWith: "Property failed",
   },
   {
     name: "site regains slashed power",
     breaks: "slashing lowers a site's weight",
-    edits: edit("site-changes", "region.weight - lost", "region.weight"),
+    edits: edit("sites/changes", "region.weight - lost", "region.weight"),
     test: sites("that was slashed"),
   },
   {
     name: "site card replayed",
     breaks: "a card admits once",
-    edits: edit("site-admission", "usedCards.includes(id)"),
+    edits: edit("sites/admission", "usedCards.includes(id)"),
     test: sites("is not replayed"),
   },
   {
     name: "site expelled without a handover",
     breaks: "more than F of the old set sign for the next",
-    edits: edit("site-changes", "quorum <= fault"),
+    edits: edit("sites/changes", "quorum <= fault"),
     test: sites("readers of proofs"),
   },
   {
@@ -63,19 +63,19 @@ export const consortiumMutants: readonly Mutant[] = [
   {
     name: "proposal keeps a removed key",
     breaks: "approvals end with their key",
-    edits: edit("governance-proposals", "keys.includes(key)", "true"),
+    edits: edit("governance/proposals", "keys.includes(key)", "true"),
     test: proposals("except those of removed keys"),
   },
   {
     name: "proposal room unlimited",
     breaks: "a key has eight open proposals",
-    edits: edit("governance-proposals", "own.length > maxOpenPerKey"),
+    edits: edit("governance/proposals", "own.length > maxOpenPerKey"),
     test: proposals("only its own room"),
   },
   {
     name: "proposal forgotten within an epoch",
     breaks: "all members judge a block alike",
-    edits: edit("governance-proposals", "each.closedEpoch && !block.closing"),
+    edits: edit("governance/proposals", "each.closedEpoch && !block.closing"),
     test: proposals("a block's validity"),
   },
 ];

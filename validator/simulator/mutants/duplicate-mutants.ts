@@ -5,39 +5,39 @@ export const duplicateMutants: readonly Mutant[] = [
   {
     name: "second reference ignored",
     breaks: "either key makes a duplicate",
-    edits: [{ file: "protocol/ledger/payment-keys.ts", search: "references.find(i) !== undefined", replace: "false" }],
-    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "either key makes" },
+    edits: [{ file: "protocol/ledger/payments/keys.ts", search: "references.find(i) !== undefined", replace: "false" }],
+    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "either key makes" },
   },
   {
     name: "funds before duplicates",
     breaks: "a settled payment is never reported as unfunded",
     edits: [
       {
-        file: "protocol/ledger/transfers.ts",
+        file: "protocol/ledger/accounts/transfers.ts",
         search: ": findDuplicate(context, payments, institution, i) ||",
         replace:
           ": validatePayment(rules, institution, record, at, false) || findDuplicate(context, payments, institution, i) ||",
       },
     ],
-    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "a duplicate before funds" },
+    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "a duplicate before funds" },
   },
   {
     name: "expiry before duplicates",
     breaks: "a settled payment is never reported as late",
     edits: [
       {
-        file: "protocol/ledger/transfers.ts",
+        file: "protocol/ledger/accounts/transfers.ts",
         search: "if (!codes.includes(duplicatePayment) && !codes.includes(duplicatePending)) codes",
         replace: "codes",
       },
     ],
-    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "a duplicate before funds" },
+    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "a duplicate before funds" },
   },
   {
     name: "an entry's expiry before duplicates",
     breaks: "a settled payment is never reported as late",
-    edits: [{ file: "protocol/ledger/bundle-execution.ts", search: "code === expired || ", replace: "" }],
-    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "a duplicate before funds" },
+    edits: [{ file: "protocol/ledger/payments/bundle-execution.ts", search: "code === expired || ", replace: "" }],
+    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "a duplicate before funds" },
   },
   {
     name: "admission before duplicates",
@@ -50,45 +50,45 @@ export const duplicateMutants: readonly Mutant[] = [
   {
     name: "forgotten dates accepted",
     breaks: "no date is accepted whose keys may be forgotten",
-    edits: [{ file: "protocol/ledger/payment-rules.ts", search: "if (date < dates.first)", replace: "if (false)" }],
+    edits: [{ file: "protocol/ledger/payments/rules.ts", search: "if (date < dates.first)", replace: "if (false)" }],
     test: { file: "validator/simulator/passing-days.test.ts", title: "days pass" },
     failsWith: "paid once",
   },
   {
     name: "future dates accepted",
     breaks: "no payment settles before its date opens",
-    edits: [{ file: "protocol/ledger/payment-rules.ts", search: "date <= dates.last && ", replace: "" }],
-    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "before its date" },
+    edits: [{ file: "protocol/ledger/payments/rules.ts", search: "date <= dates.last && ", replace: "" }],
+    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "before its date" },
   },
   {
     name: "keys kept for the expiry window",
     breaks: "keys are kept for the duplicate window",
     edits: [
       {
-        file: "protocol/ledger/duplicate-window.ts",
+        file: "protocol/ledger/executed-keys/duplicate-window.ts",
         search: "Math.max(windows.duplicateWindow, windows.expiryWindow)",
         replace: "windows.expiryWindow",
       },
     ],
-    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "for five days" },
+    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "for five days" },
   },
   {
     name: "raised window reopens dates",
     breaks: "a longer window does not bring keys back",
     edits: [
       {
-        file: "protocol/ledger/duplicate-window.ts",
+        file: "protocol/ledger/executed-keys/duplicate-window.ts",
         search: "Math.max(time - window, forgottenUntil)",
         replace: "time - window",
       },
     ],
-    test: { file: "protocol/ledger/duplicate-window.test.ts", title: "for five days" },
+    test: { file: "protocol/ledger/executed-keys/duplicate-window.test.ts", title: "for five days" },
   },
   {
     name: "heights of 32 bits",
     breaks: "a key has its full height",
     edits: [
-      { file: "protocol/ledger/executed-key-layout.ts", search: "newest - ((newest - low) >>> 0)", replace: "low" },
+      { file: "protocol/ledger/executed-keys/layout.ts", search: "newest - ((newest - low) >>> 0)", replace: "low" },
     ],
     test: { file: "validator/storage/large-heights.test.ts", title: "settles once around" },
   },

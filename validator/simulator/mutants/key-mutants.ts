@@ -5,7 +5,7 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "delegate survives revocation",
     breaks: "a revoked bank key's delegate keeps paying",
-    edits: [{ file: "protocol/ledger/institution-keys.ts", search: "delegate: undefined, ", replace: "" }],
+    edits: [{ file: "protocol/ledger/accounts/institution-keys.ts", search: "delegate: undefined, ", replace: "" }],
     scenario: "stolen-bank-key",
     seeds: 1,
     violates: ["revocation"],
@@ -14,7 +14,11 @@ export const keyMutants: readonly Mutant[] = [
     name: "revocation forestalled",
     breaks: "a thief who names governance's new key first keeps the stolen one",
     edits: [
-      { file: "protocol/ledger/institution-keys.ts", search: "institution.selfRotated === true", replace: "false" },
+      {
+        file: "protocol/ledger/accounts/institution-keys.ts",
+        search: "institution.selfRotated === true",
+        replace: "false",
+      },
     ],
     scenario: "stolen-bank-key",
     seeds: 1,
@@ -25,17 +29,19 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "an overlap that the thief chose outlasts the revocation",
     edits: [
       {
-        file: "protocol/ledger/institution-keys.ts",
+        file: "protocol/ledger/accounts/institution-keys.ts",
         search: "Math.min(each.until, ",
         replace: "Math.max(each.until, ",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "cannot prevent its revocation" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "cannot prevent its revocation" },
   },
   {
     name: "revoked key stays valid",
     breaks: "a revoked key signs no more payments",
-    edits: [{ file: "protocol/ledger/institution-keys.ts", search: "1_000 * overlapSeconds", replace: "86_400_000" }],
+    edits: [
+      { file: "protocol/ledger/accounts/institution-keys.ts", search: "1_000 * overlapSeconds", replace: "86_400_000" },
+    ],
     scenario: "random-key-theft",
     seeds: 4,
     violates: ["revocation"],
@@ -49,7 +55,7 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "operator sets any parameter",
     breaks: "an online key chooses parameters that flood or stall the chain",
-    edits: [{ file: "protocol/ledger/site-limits.ts", search: "value < min || value > max", replace: "false" }],
+    edits: [{ file: "protocol/ledger/sites/limits.ts", search: "value < min || value > max", replace: "false" }],
     scenario: "stolen-operator-key",
     seeds: 1,
     violates: ["no key ends the chain"],
@@ -67,7 +73,7 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "a leader that owns its seat ends an epoch with each block",
     edits: [
       {
-        file: "protocol/ledger/governance-authorization.ts",
+        file: "protocol/ledger/governance/authorization.ts",
         search: "time < limitsOf(now, transaction).notBefore",
         replace: "false",
       },
@@ -80,7 +86,7 @@ export const keyMutants: readonly Mutant[] = [
     name: "requests end with their epoch",
     breaks: "one owner's change voids another's request",
     edits: [
-      { file: "protocol/ledger/governance-authorization.ts", search: "replacesList ? now", replace: "true ? now" },
+      { file: "protocol/ledger/governance/authorization.ts", search: "replacesList ? now", replace: "true ? now" },
     ],
     scenario: "epoch-ending-owner",
     seeds: 1,
@@ -89,38 +95,46 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "learners survive revocation",
     breaks: "a revoked key's learners keep following the chain",
-    edits: [{ file: "protocol/ledger/requester-roles.ts", search: "!orphans.includes(peerKey)", replace: "true" }],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "takes its learners and open requests along" },
+    edits: [
+      { file: "protocol/ledger/governance/requester-roles.ts", search: "!orphans.includes(peerKey)", replace: "true" },
+    ],
+    test: {
+      file: "protocol/ledger/accounts/key-revocation.test.ts",
+      title: "takes its learners and open requests along",
+    },
   },
   {
     name: "bank names its certificate",
     breaks: "a thief's certificate outlasts the stolen key",
     edits: [
       {
-        file: "protocol/ledger/institution-keys.ts",
+        file: "protocol/ledger/accounts/institution-keys.ts",
         search: "isOwn && certificateSubject",
         replace: "false && certificateSubject",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "cannot name a certificate" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "cannot name a certificate" },
   },
   {
     name: "delegates share a day limit",
     breaks: "a revoked delegate has used up its successor's limit",
     edits: [
       {
-        file: "protocol/ledger/governance-action-handlers.ts",
+        file: "protocol/ledger/governance/action-handlers.ts",
         search: "accounts.columns.dayDelegated[i] = 0;",
         replace: "",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "does not use up the day's limit" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "does not use up the day's limit" },
   },
   {
     name: "learner key taken",
     breaks: "an owner takes the key that another seat is about to get",
-    edits: [{ file: "protocol/ledger/site-limits.ts", search: "holder !== id", replace: "false" }],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "takes neither the name, the key nor the room" },
+    edits: [{ file: "protocol/ledger/sites/limits.ts", search: "holder !== id", replace: "false" }],
+    test: {
+      file: "protocol/ledger/accounts/key-revocation.test.ts",
+      title: "takes neither the name, the key nor the room",
+    },
   },
   {
     name: "granted version never lapses",
@@ -132,7 +146,7 @@ export const keyMutants: readonly Mutant[] = [
   {
     name: "operator outgrows the owners",
     breaks: "an operator adds seats until the others are no quorum",
-    edits: [{ file: "protocol/ledger/site-limits.ts", search: "to > Math.max(from, weight)", replace: "false" }],
+    edits: [{ file: "protocol/ledger/sites/limits.ts", search: "to > Math.max(from, weight)", replace: "false" }],
     scenario: "operator-among-owners",
     seeds: 1,
     violates: ["no key ends the chain"],
@@ -142,43 +156,50 @@ export const keyMutants: readonly Mutant[] = [
     breaks: "a leader with a bank's key changes it without pause",
     edits: [
       {
-        file: "protocol/ledger/governance-action-handlers.ts",
+        file: "protocol/ledger/governance/action-handlers.ts",
         search: "now.time < (institution.notBefore ?? 0)",
         replace: "false",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "is held to its rate" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "is held to its rate" },
   },
   {
     name: "thief's payments always count",
     breaks: "a revoked key has used up the account's day limit",
     edits: [
       {
-        file: "protocol/ledger/governance-action-handlers.ts",
+        file: "protocol/ledger/governance/action-handlers.ts",
         search: "accounts.columns.dayTotal[index] = counted;",
         replace: "",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "governance exempts" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "governance exempts" },
   },
   {
     name: "revoked validator keys convict",
     breaks: "a thief convicts the seat after governance replaced its keys",
     edits: [
-      { file: "protocol/ledger/validator-set-changes.ts", search: 'authority === "governance"', replace: "false" },
+      {
+        file: "protocol/ledger/membership/validator-set-changes.ts",
+        search: 'authority === "governance"',
+        replace: "false",
+      },
     ],
-    test: { file: "protocol/ledger/equivocation-evidence.test.ts", title: "keys that governance revoked" },
+    test: { file: "protocol/ledger/membership/equivocation-evidence.test.ts", title: "keys that governance revoked" },
   },
   {
     name: "former keys convict all epoch",
     breaks: "a discarded volume convicts its seat a day later",
     edits: [
       {
-        file: "protocol/ledger/validator-set-changes.ts",
+        file: "protocol/ledger/membership/validator-set-changes.ts",
         search: "rotated.filter((keys) => isRecent(keys, height))",
         replace: "rotated",
       },
     ],
-    test: { file: "protocol/ledger/equivocation-evidence.test.ts", title: "former keys convict for a limited time" },
+    test: {
+      file: "protocol/ledger/membership/equivocation-evidence.test.ts",
+      title: "former keys convict for a limited time",
+    },
   },
 ];

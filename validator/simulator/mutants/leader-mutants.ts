@@ -155,7 +155,7 @@ export const leaderMutants: readonly Mutant[] = [
     breaks: "a transaction may close an epoch only once",
     edits: [
       {
-        file: "protocol/ledger/governance-proposals.ts",
+        file: "protocol/ledger/governance/proposals.ts",
         search: "if (findDecision(governance, id))",
         replace: "if (false)",
       },

@@ -7,71 +7,75 @@ export const ledgerMutants: readonly Mutant[] = [
     breaks: "at most two retired keys overlap",
     edits: [
       {
-        file: "protocol/ledger/institution-keys.ts",
+        file: "protocol/ledger/accounts/institution-keys.ts",
         search: "maxOverlappingKeys = 2",
         replace: "maxOverlappingKeys = Infinity",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "by any number of rotations" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "by any number of rotations" },
   },
   {
     name: "request in many forms",
     breaks: "a bank's request has one encoding",
     edits: [
       {
-        file: "protocol/ledger/governance-transaction.ts",
+        file: "protocol/ledger/governance/transaction.ts",
         search: "remaining !== 64",
         replace: "remaining % 64 !== 0",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "in one form only" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "in one form only" },
   },
   {
     name: "owner's learners survive",
     breaks: "a revoked owner's learners are dismissed",
     edits: [
       {
-        file: "protocol/ledger/requester-roles.ts",
+        file: "protocol/ledger/governance/requester-roles.ts",
         search: "had.get(role) !== undefined && had.get(role) !== has.get(role)",
         replace: "false",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "takes its operator, learners" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "takes its operator, learners" },
   },
   {
     name: "one request voids the others",
     breaks: "a request ends only by its own signer",
     edits: [
-      { file: "protocol/ledger/governance-authorization.ts", search: "replacesList ? now", replace: "true ? now" },
+      { file: "protocol/ledger/governance/authorization.ts", search: "replacesList ? now", replace: "true ? now" },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "voids no request of another" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "voids no request of another" },
   },
   {
     name: "new operator brings a new turn",
     breaks: "an owner gains no turns by naming operators",
     edits: [
-      { file: "protocol/ledger/requester-roles.ts", search: "isSite ? (last?.notBefore ?? 0) : 0", replace: "0" },
+      {
+        file: "protocol/ledger/governance/requester-roles.ts",
+        search: "isSite ? (last?.notBefore ?? 0) : 0",
+        replace: "0",
+      },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "cannot use up that turn" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "cannot use up that turn" },
   },
   {
     name: "operator ends epochs at any rate",
     breaks: "an operator's requests are rate-limited",
     edits: [
       {
-        file: "protocol/ledger/request-rate-limit.ts",
+        file: "protocol/ledger/governance/request-rate-limit.ts",
         search: "return Math.max(notBefore,",
         replace: "return 0 * Math.max(notBefore,",
       },
     ],
-    test: { file: "protocol/ledger/key-revocation.test.ts", title: "ends eight epochs at once" },
+    test: { file: "protocol/ledger/accounts/key-revocation.test.ts", title: "ends eight epochs at once" },
   },
   {
     name: "owner ends epochs at any rate",
     breaks: "an owner's requests are rate-limited",
     edits: [
       {
-        file: "protocol/ledger/request-rate-limit.ts",
+        file: "protocol/ledger/governance/request-rate-limit.ts",
         search: "return Math.max(notBefore,",
         replace: "return 0 * Math.max(notBefore,",
       },
@@ -82,7 +86,11 @@ export const ledgerMutants: readonly Mutant[] = [
     name: "bank changes keys at any rate",
     breaks: "a bank's requests are rate-limited",
     edits: [
-      { file: "protocol/ledger/institution-keys.ts", search: "notBefore: isOwn ?", replace: "notBefore: false ?" },
+      {
+        file: "protocol/ledger/accounts/institution-keys.ts",
+        search: "notBefore: isOwn ?",
+        replace: "notBefore: false ?",
+      },
     ],
     test: { file: "validator/driver/stolen-keys.test.ts", title: "requests are rate-limited" },
   },
@@ -91,19 +99,19 @@ export const ledgerMutants: readonly Mutant[] = [
     breaks: "governance needs its threshold",
     edits: [
       {
-        file: "protocol/ledger/governance-authorization.ts",
+        file: "protocol/ledger/governance/authorization.ts",
         search: "approvals.length < threshold",
         replace: "approvals.length < 1",
       },
     ],
-    test: { file: "protocol/ledger/governance-proposals.test.ts", title: "fewer keys than the threshold" },
+    test: { file: "protocol/ledger/governance/proposals.test.ts", title: "fewer keys than the threshold" },
   },
   {
     name: "forged message executed",
     breaks: "a message needs its institution's signature",
     edits: [
       {
-        file: "protocol/ledger/payment-message-execution.ts",
+        file: "protocol/ledger/payments/message-execution.ts",
         search: "!authentic() || !bytesEqual(message.chainId",
         replace: "!bytesEqual(message.chainId",
       },
@@ -115,18 +123,20 @@ export const ledgerMutants: readonly Mutant[] = [
     breaks: "an entry with a bad signature has no outcome",
     edits: [
       {
-        file: "protocol/ledger/bundle-execution.ts",
+        file: "protocol/ledger/payments/bundle-execution.ts",
         search: "if (!isInconclusiveCode(codes[i] as number)) outcomes",
         replace: "outcomes",
       },
     ],
-    test: { file: "protocol/ledger/bundle-execution.test.ts", title: "a forged bundle" },
+    test: { file: "protocol/ledger/payments/bundle-execution.test.ts", title: "a forged bundle" },
   },
   {
     name: "old bundle replayed",
     breaks: "a delegate's signature must be newer than its delegation",
-    edits: [{ file: "protocol/ledger/bundle-execution.ts", search: " || signed.at < delegation.since", replace: "" }],
-    test: { file: "protocol/ledger/bundle-execution.test.ts", title: "that is named again" },
+    edits: [
+      { file: "protocol/ledger/payments/bundle-execution.ts", search: " || signed.at < delegation.since", replace: "" },
+    ],
+    test: { file: "protocol/ledger/payments/bundle-execution.test.ts", title: "that is named again" },
   },
   {
     name: "forged proof refreshed",

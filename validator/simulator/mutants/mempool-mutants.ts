@@ -212,7 +212,7 @@ export const mempoolMutants: readonly Mutant[] = [
     breaks: "any institution of an unverified batch can be looked up",
     edits: [
       {
-        file: "validator/storage/executed-keys.ts",
+        file: "validator/storage/executed-keys/executed-keys.ts",
         search: "institution)) return undefined;",
         replace: "institution)) throw new RangeError(impossibleKey);",
       },

@@ -1,7 +1,7 @@
 /** Mutants of the ledger's rules for netting groups. */
 import type { Mutant } from "./types.ts";
 
-const file = "protocol/ledger/netting-execution.test.ts";
+const file = "protocol/ledger/netting/execution.test.ts";
 
 export const nettingMutants: readonly Mutant[] = [
   {
@@ -13,7 +13,7 @@ export const nettingMutants: readonly Mutant[] = [
   {
     name: "netting: a new writer keeps the generation",
     breaks: "no payment settles by both routes",
-    edits: [{ file: "protocol/ledger/netting-execution.ts", search: "? generation + 1 :", replace: "? generation :" }],
+    edits: [{ file: "protocol/ledger/netting/execution.ts", search: "? generation + 1 :", replace: "? generation :" }],
     test: { file, title: "only at a limited rate" },
   },
   {
@@ -92,7 +92,7 @@ export const nettingMutants: readonly Mutant[] = [
     name: "netting: order replayed",
     breaks: "an order executes once",
     edits: [
-      { file: "protocol/ledger/netting-execution.ts", search: "order.sequence !== member.sequence", replace: "false" },
+      { file: "protocol/ledger/netting/execution.ts", search: "order.sequence !== member.sequence", replace: "false" },
     ],
     test: { file, title: "prefunding executes once" },
   },
@@ -101,7 +101,7 @@ export const nettingMutants: readonly Mutant[] = [
     breaks: "prefunding returns",
     edits: [
       {
-        file: "protocol/ledger/netting-execution.ts",
+        file: "protocol/ledger/netting/execution.ts",
         search: "  holdPrefunding(table, before, netting);\n",
         replace: "",
       },

@@ -225,7 +225,7 @@ export const peerMutants: readonly Mutant[] = [
     breaks: "a message in a batch counts only with the signature of its institution",
     edits: [
       {
-        file: "protocol/ledger/payment-message-execution.ts",
+        file: "protocol/ledger/payments/message-execution.ts",
         search: "!authentic() || !bytesEqual(message.chainId",
         replace: "!bytesEqual(message.chainId",
       },

@@ -1,21 +1,23 @@
 /** Mutants of the rules for held, queued and scheduled payments. */
 import type { Mutant } from "./types.ts";
 
-const file = "protocol/ledger/pending-execution.test.ts";
+const file = "protocol/ledger/pending/execution.test.ts";
 
 export const pendingMutants: readonly Mutant[] = [
   {
     name: "held money spent again",
     breaks: "held money is not available",
     failsWith: "below its cap",
-    edits: [{ file: "protocol/ledger/payment-rules.ts", search: " - (columns.held[debtor] as number);", replace: ";" }],
+    edits: [
+      { file: "protocol/ledger/payments/rules.ts", search: " - (columns.held[debtor] as number);", replace: ";" },
+    ],
     test: { file, title: "twenty business days" },
   },
   {
     name: "late accept settles",
     breaks: "no hold settles at or after its deadline",
     edits: [
-      { file: "protocol/ledger/pending-execution.ts", search: "!isCancel && entry.deadline <= time", replace: "false" },
+      { file: "protocol/ledger/pending/execution.ts", search: "!isCancel && entry.deadline <= time", replace: "false" },
     ],
     test: { file, title: "checks the deadline itself" },
   },
@@ -24,7 +26,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "only the creditor's bank accepts",
     edits: [
       {
-        file: "protocol/ledger/pending-execution.ts",
+        file: "protocol/ledger/pending/execution.ts",
         search: "institution !== (isCancel || isReview ? entry.sender : entry.receiver)",
         replace: "false",
       },
@@ -36,7 +38,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "the debtor's bank cannot take a hold back",
     edits: [
       {
-        file: "protocol/ledger/pending-execution.ts",
+        file: "protocol/ledger/pending/execution.ts",
         search: "isCancel === (entry.reason === held || isReview)",
         replace: "!isCancel && entry.reason !== held && !isReview",
       },
@@ -48,7 +50,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "a copy of a pending payment is not paid",
     edits: [
       {
-        file: "protocol/ledger/transfers.ts",
+        file: "protocol/ledger/accounts/transfers.ts",
         search: "if (!entry) return 0;",
         replace: "if (!entry || table.has(entry)) return 0;",
       },
@@ -59,7 +61,7 @@ export const pendingMutants: readonly Mutant[] = [
     name: "limits not given back",
     breaks: "a rejected payment counts against no limit",
     edits: [
-      { file: "protocol/ledger/pending-execution.ts", search: "    restoreLimits(context, payment);\n", replace: "" },
+      { file: "protocol/ledger/pending/execution.ts", search: "    restoreLimits(context, payment);\n", replace: "" },
     ],
     test: { file, title: "gets its limit back" },
   },
@@ -68,7 +70,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "a delegate needs a right to decide",
     edits: [
       {
-        file: "protocol/ledger/bundle-execution.ts",
+        file: "protocol/ledger/payments/bundle-execution.ts",
         search: "delegation.decides ? applied : delegateLimit",
         replace: "applied",
       },
@@ -79,7 +81,7 @@ export const pendingMutants: readonly Mutant[] = [
     name: "urgent payment overtaken",
     breaks: "nothing that can wait passes an urgent payment",
     edits: [
-      { file: "protocol/ledger/payment-rules.ts", search: " || table.queueOf(debtor)?.first?.urgent", replace: "" },
+      { file: "protocol/ledger/payments/rules.ts", search: " || table.queueOf(debtor)?.first?.urgent", replace: "" },
     ],
     test: { file, title: "twenty business days" },
   },
@@ -92,7 +94,7 @@ export const pendingMutants: readonly Mutant[] = [
   {
     name: "thief's payments stay scheduled",
     breaks: "a revocation ends the key's pending payments",
-    edits: [{ file: "protocol/ledger/pending-execution.ts", search: "if (isRevoked)", replace: "if (false)" }],
+    edits: [{ file: "protocol/ledger/pending/execution.ts", search: "if (isRevoked)", replace: "if (false)" }],
     test: { file, title: "revoking a key" },
   },
   {
@@ -108,7 +110,7 @@ export const pendingMutants: readonly Mutant[] = [
     breaks: "a hold's proof never reads as settled",
     edits: [
       {
-        file: "protocol/ledger/settlement-proof.ts",
+        file: "protocol/ledger/proofs/settlement-proof.ts",
         search: "proof.codes[index % 32] !== 0",
         replace: "![0, 21].includes(proof.codes[index % 32])",
       },
@@ -119,7 +121,11 @@ export const pendingMutants: readonly Mutant[] = [
     name: "approvals booked",
     breaks: "only an executed proposal moves money",
     edits: [
-      { file: "protocol/ledger/bookings.ts", search: 'if (parsed.value.authority !== "approval") ', replace: "" },
+      {
+        file: "protocol/ledger/payments/bookings.ts",
+        search: 'if (parsed.value.authority !== "approval") ',
+        replace: "",
+      },
     ],
     test: { file, title: "not for each approval" },
   },

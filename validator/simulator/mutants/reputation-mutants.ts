@@ -8,53 +8,71 @@ export const reputationMutants: readonly Mutant[] = [
     edits: [
       { file: "protocol/consensus/leader-election.ts", search: "demotionFactor = 32", replace: "demotionFactor = 1" },
     ],
-    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "one view in 97" },
+    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "one view in 97" },
   },
   {
     name: "demotion beyond F",
     breaks: "Leaders: any power is demoted",
-    edits: [{ file: "protocol/ledger/leader-reputation.ts", search: "if (power > room) continue;", replace: "" }],
-    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "at most F power" },
+    edits: [
+      { file: "protocol/ledger/membership/leader-reputation.ts", search: "if (power > room) continue;", replace: "" },
+    ],
+    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "at most F power" },
   },
   {
     name: "demotion never ends",
     breaks: "Leaders: no seat recovers",
     edits: [
       {
-        file: "protocol/ledger/leader-reputation.ts",
+        file: "protocol/ledger/membership/leader-reputation.ts",
         search: "(fault ? -step : step)",
         replace: "(fault ? -step : 0)",
       },
     ],
-    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "and recovers" },
+    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "and recovers" },
   },
   {
     name: "leader scores itself",
     breaks: "Leaders: own reports count",
-    edits: [{ file: "protocol/ledger/leader-reputation.ts", search: "leader === header.proposer", replace: "false" }],
-    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "reports on itself" },
+    edits: [
+      {
+        file: "protocol/ledger/membership/leader-reputation.ts",
+        search: "leader === header.proposer",
+        replace: "false",
+      },
+    ],
+    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "reports on itself" },
   },
   {
     name: "demotions without a pause",
     breaks: "Leaders: every change ends an epoch",
-    edits: [{ file: "protocol/ledger/leader-reputation.ts", search: ">= minChangeIntervalMs", replace: ">= 0" }],
-    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "rate-limited" },
+    edits: [
+      { file: "protocol/ledger/membership/leader-reputation.ts", search: ">= minChangeIntervalMs", replace: ">= 0" },
+    ],
+    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "rate-limited" },
   },
   {
     name: "demotion under overload",
     breaks: "Leaders: a seat is demoted when all are slow",
     edits: [
-      { file: "protocol/ledger/leader-reputation.ts", search: " && isMajorityGood(reputation, config)", replace: "" },
+      {
+        file: "protocol/ledger/membership/leader-reputation.ts",
+        search: " && isMajorityGood(reputation, config)",
+        replace: "",
+      },
     ],
-    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "when all are slow" },
+    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "when all are slow" },
   },
   {
     name: "demotion outlasts its switch",
     breaks: "Leaders: governance cannot end it",
     edits: [
-      { file: "protocol/ledger/leader-reputation.ts", search: "set.parameters.reputationMargin > 0", replace: "true" },
+      {
+        file: "protocol/ledger/membership/leader-reputation.ts",
+        search: "set.parameters.reputationMargin > 0",
+        replace: "true",
+      },
     ],
-    test: { file: "protocol/ledger/leader-reputation.test.ts", title: "turns reputation off" },
+    test: { file: "protocol/ledger/membership/leader-reputation.test.ts", title: "turns reputation off" },
   },
   {
     name: "scores outside the root",

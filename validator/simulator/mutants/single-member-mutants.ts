@@ -79,7 +79,7 @@ export const singleMemberMutants: readonly Mutant[] = [
     breaks: "Governance in blocks: a bank's signature is not checked",
     edits: [
       {
-        file: "protocol/ledger/governance-admission.ts",
+        file: "protocol/ledger/governance/admission.ts",
         search: 'parsed.value.authority !== "institution") return false',
         replace: "true) return false",
       },
@@ -125,7 +125,9 @@ export const singleMemberMutants: readonly Mutant[] = [
   {
     name: "conviction leaves no tolerance",
     breaks: "Convictions: three seats of four are left",
-    edits: [{ file: "protocol/ledger/validator-set-changes.ts", search: "if (isNeeded || ", replace: "if (" }],
+    edits: [
+      { file: "protocol/ledger/membership/validator-set-changes.ts", search: "if (isNeeded || ", replace: "if (" },
+    ],
     test: { file: "validator/driver/conviction.test.ts", title: "that equivocates" },
   },
   {
@@ -133,12 +135,12 @@ export const singleMemberMutants: readonly Mutant[] = [
     breaks: "Convictions: old evidence ends further epochs",
     edits: [
       {
-        file: "protocol/ledger/governance-admission.ts",
+        file: "protocol/ledger/governance/admission.ts",
         search: "if (isSlashedOrRemoved(evidence.value.blsKey, now.set))",
         replace: "if (false)",
       },
     ],
-    test: { file: "protocol/ledger/equivocation-evidence.test.ts", title: "counts once" },
+    test: { file: "protocol/ledger/membership/equivocation-evidence.test.ts", title: "counts once" },
   },
   {
     name: "forged votes count as life",

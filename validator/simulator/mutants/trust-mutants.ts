@@ -7,7 +7,7 @@ export const trustMutants: readonly Mutant[] = [
     breaks: "a set expires by the verifier's clock",
     edits: [
       {
-        file: "protocol/ledger/settlement-proof.ts",
+        file: "protocol/ledger/proofs/settlement-proof.ts",
         search: "checkExpiry(anchor, clock)",
         replace: "checkExpiry(anchor, { ...clock, now: header.time })",
       },
@@ -17,7 +17,9 @@ export const trustMutants: readonly Mutant[] = [
   {
     name: "trust: headers from the future",
     breaks: "a header may not be ahead of the verifier's clock",
-    edits: [{ file: "protocol/ledger/settlement-proof.ts", search: "checkHeaderTime(header, clock) ??", replace: "" }],
+    edits: [
+      { file: "protocol/ledger/proofs/settlement-proof.ts", search: "checkHeaderTime(header, clock) ??", replace: "" },
+    ],
     test: { file: "validator/driver/retired-keys.test.ts", title: "dated in the verifier's future" },
   },
   {
@@ -25,26 +27,30 @@ export const trustMutants: readonly Mutant[] = [
     breaks: "more than F power of the trusted set must have signed, in earlier epochs too",
     edits: [
       {
-        file: "protocol/ledger/validator-set-handover.ts",
+        file: "protocol/ledger/membership/validator-set-handover.ts",
         search: "if (signed <= trustThreshold(trusted))",
         replace: "if (signed <= trustThreshold(trusted) && header.epoch > trusted.epoch)",
       },
     ],
-    test: { file: "protocol/ledger/settlement-proof.test.ts", title: "until its signers have left" },
+    test: { file: "protocol/ledger/proofs/settlement-proof.test.ts", title: "until its signers have left" },
   },
   {
     name: "trust: one key on every seat",
     breaks: "a trusted member counts once",
     edits: [
-      { file: "protocol/ledger/validator-set-handover.ts", search: ".size < set.members.length", replace: ".size < 0" },
+      {
+        file: "protocol/ledger/membership/validator-set-handover.ts",
+        search: ".size < set.members.length",
+        replace: ".size < 0",
+      },
     ],
-    test: { file: "protocol/ledger/settlement-proof.test.ts", title: "takes every seat of an invented set" },
+    test: { file: "protocol/ledger/proofs/settlement-proof.test.ts", title: "takes every seat of an invented set" },
   },
   {
     name: "trust: unproven banks",
     breaks: "both banks are under the state root",
-    edits: [{ file: "protocol/ledger/settlement-proof.ts", search: " ?? checkParties(proof)", replace: "" }],
-    test: { file: "protocol/ledger/settlement-proof.test.ts", title: "neither can be swapped" },
+    edits: [{ file: "protocol/ledger/proofs/settlement-proof.ts", search: " ?? checkParties(proof)", replace: "" }],
+    test: { file: "protocol/ledger/proofs/settlement-proof.test.ts", title: "neither can be swapped" },
   },
   {
     name: "trust: joining by an expired set",

@@ -8,7 +8,7 @@ const model = new URL("model.ts", import.meta.url).href;
 const sha2 = new URL("sha2.ts", import.meta.url).href;
 const ed25519 = new URL("../../../lib/keys/ed25519.ts", import.meta.url).href;
 const ed25519Model = new URL("ed25519.ts", import.meta.url).href;
-const eras = new URL("../../../protocol/ledger/era-length.ts", import.meta.url).href;
+const eras = new URL("../../../protocol/ledger/proofs/era-length.ts", import.meta.url).href;
 const shortEras = new URL("../short-eras.ts", import.meta.url).href;
 
 registerHooks({

@@ -589,7 +589,7 @@ export declare type MessageOutcome = Message<"validator.v1.MessageOutcome"> & {
   rejected: number;
 
   /**
-   * One reason byte per payment in order (protocol/ledger/receipt-codes.ts; 0 = settled); empty when all are settled.
+   * One reason byte per payment in order (protocol/ledger/payments/receipt-codes.ts; 0 = settled); empty when all are settled.
    *
    * @generated from field: bytes reasons = 6;
    */
@@ -1381,7 +1381,7 @@ export declare type Calendar = Message<"validator.v1.Calendar"> & {
   currency: string;
 
   /**
-   * Closed days, then the open and planned ones (protocol/ledger/business-days.ts).
+   * Closed days, then the open and planned ones (protocol/ledger/payments/business-days.ts).
    *
    * @generated from field: repeated validator.v1.BusinessDay days = 2;
    */

@@ -1,0 +1,101 @@
+/**
+ * Smoke runs of programs that normally take minutes or need other options. Each does real work and fails when the
+ * program is broken. doc-command-runner.test.ts compares the documented options with these.
+ */
+export const smokeCommands: Readonly<Record<string, string>> = {
+  image: "npm run image",
+  generate: "npm run generate",
+  format: "npm run format",
+  coverage: `
+npm run coverage -- lib/async --coverage.include='lib/async/*.ts'
+grep -q '^LH:[1-9]' .cache/coverage/lcov.info`,
+  simulate: `
+npm run simulate -- --seeds 1 --from 5000 --workers 1 --strategy twins --strategy equivocating-leader --members 7
+npm run simulate -- --large --seed 4
+npm run simulate -- --minutes 0.01
+npm run simulate -- --seed 42 --everything`,
+  explore: "npm run explore -- --scenario repair --max-states 500 --walks 1",
+  bench: `
+npm run bench -- --figure alone --runs 1 --seconds 1 --warmup 0 --soak 1 \\
+  --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles
+npm run bench -- --age 1m --rate 10 --runs 1 --seconds 1 --warmup 0 --soak 0.02
+npm run bench -- --figure documents --scenario post,grpc --window 20 --seconds 0.2 --warmup 0 --sweep out.svg
+npm run bench -- --figure sites --window 8 --runs 1 --seconds 1 --warmup 0
+npm run bench -- --help
+ls out.json .bench/profiles/*.cpuprofile`,
+  "bench:gateway": "npm run bench:gateway -- --pairs 1",
+  "bench:operator": "npm run bench:operator -- --swarms 2 --runs 1 --rest 1",
+  "bench:wan": "npm run bench:wan -- --honest --runs 1 --seconds 1 --warmup 0",
+};
+
+/** Commands for the swarm of `npm start`, after README.md's. */
+export const quickstartCommands = `
+npx swarm --version
+npx swarm check --today manifests/samples/pacs.008.001.02.xml
+npx swarm submit --today manifests/samples/camt.056.xml
+npx swarm submit --today manifests/samples/pacs.004.xml
+npx swarm status quickstart | grep "tolerates 1 of 4 validators"
+npx swarm scale quickstart --replicas 7 --wait
+npx swarm explain quickstart
+npx swarm verify-chain quickstart
+npx swarm anchor create anchor.json
+npx swarm anchor update anchor.json
+npx swarm refresh-proof proof.bin --anchor anchor.json
+# The chain does not know the trails of validators yet that joined a moment ago.
+until npx swarm audit verify; do sleep 1; done
+npx swarm audit show --view 5
+npx swarm completion bash | bash -n
+npx kubectl-swarm logs quickstart-eu-west-0 --tail 1 --kubeconfig .swarm/kubeconfig
+npx kubectl_complete-swarm status --kubeconfig .swarm/kubeconfig "" | grep quickstart
+npx swarm scale quickstart --replicas 4 --wait
+npx swarm apply -f manifests/quickstart.yaml
+npx swarm delete quickstart --wait`;
+
+/**
+ * Commands of the documentation that this suite does not run, each with the suite that does, or the reason why none
+ * does.
+ */
+export const coveredElsewhere: Readonly<Record<string, string>> = {
+  "kubectl apply --server-side": "e2e/kubernetes/api/swarm-lifecycle-scenarios.ts",
+  "npm run bench --peer": "a comparison benchmark that needs Go; run manually",
+  "npm run chaos": "e2e/faults/chaos/chaos.e2e.ts",
+  "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
+  "npm run check": "tools/run-checks-and-tests.ts runs its parts",
+  "npm run verify": "it runs this suite",
+  "npm start --banks": "e2e/sites/banks/banks.e2e.ts",
+  "npm start --file": "testkit/docs/devnet-process.ts",
+  "npm start --port-base": "testkit/docs/devnet-process.ts",
+  "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.test.ts",
+  "npx node e2e/kubernetes/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",
+  "npx node validator/main.ts --config": "every devnet",
+  "swarm calendar": "e2e/payments/schemes/statements.e2e.ts",
+  "swarm sql": "e2e/extensions/exports/postgres.e2e.ts",
+  "swarm statement": "e2e/payments/schemes/statements.e2e.ts",
+  "swarm audit --auditor --genesis": "cli/audit/sign-and-verify-day.slow.test.ts",
+  "swarm audit --keys --genesis --anchor -o": "cli/audit/sign-and-verify-day.slow.test.ts",
+  "swarm audit --html": "cli/audit/verify-trail-anchors.slow.test.ts",
+  "swarm audit --zone": "cli/audit/verify-trail-anchors.slow.test.ts",
+  "swarm anchor --genesis --fingerprint --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
+  "swarm anchor --validator": "cli/payments/trust-anchor-commands.slow.test.ts",
+  "swarm anchor --sealed --genesis --validator": "e2e/extensions/post-quantum/seals.e2e.ts",
+  "swarm refresh-proof --sealed": "e2e/extensions/post-quantum/seals.e2e.ts",
+  "swarm verify-proof --sealed": "e2e/extensions/post-quantum/seals.e2e.ts",
+  "swarm archive": "e2e/retention/age/age.e2e.ts",
+  "swarm card": "e2e/sites/sites.e2e.ts",
+  "swarm card -f --sign": "cli/sites/sites.slow.test.ts",
+  "swarm found --context --sign": "cli/sites/sites.slow.test.ts",
+  "swarm holds": "e2e/extensions/exports/screening-desk.e2e.ts",
+  "swarm invite": "e2e/sites/sites.e2e.ts",
+  "swarm keygen": "e2e/extensions/post-quantum/second-keys.e2e.ts",
+  "swarm netting": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting --genesis": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting --as --sign": "e2e/extensions/netting/commands.e2e.ts",
+  "swarm netting --currency --agent --agent-key --auditor-key --member --verifying-key":
+    "e2e/extensions/netting/commands.e2e.ts",
+  "swarm pause": "cli/swarms/rollout.test.ts",
+  "swarm promote": "cli/swarms/rollout.test.ts",
+  "swarm propose --account": "e2e/sites/sites.e2e.ts",
+  "swarm restart": "cli/swarms/replace-restart-hibernate-wake.test.ts",
+  "swarm resume": "cli/swarms/rollout.test.ts",
+  "swarm wake": "e2e/faults/operator/operator.e2e.ts",
+};

@@ -1,0 +1,122 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { docsDirectory, matchesOutput, readSections } from "../../testkit/docs/command-runner.ts";
+import { allSuites } from "../../tools/verify/suites.ts";
+import { coveredElsewhere, quickstartCommands, smokeCommands } from "./commands/smoke-commands.ts";
+
+const pages = [
+  "../README.md",
+  "../CONTRIBUTING.md",
+  "../CHANGELOG.md",
+  "../SECURITY.md",
+  ...readdirSync(docsDirectory, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".md")),
+];
+const sections = pages.flatMap(readSections);
+
+/** Links of the sections that suites run: `page.md#section`, or `page.md` for all of it. */
+const followed = readdirSync(join(import.meta.dirname, ".."), { recursive: true, encoding: "utf8" })
+  .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts"))
+  .flatMap((path) => [
+    ...readFileSync(join(import.meta.dirname, "..", path), "utf8").matchAll(/\brunDocCommands\(\s*"([^"]+)"/g),
+  ])
+  .map(([, link = ""]) => link);
+
+test("every command in docs/ is run verbatim by a suite", () => {
+  const withCommands = sections.filter(({ blocks }) => blocks.some(({ skipReason }) => skipReason === undefined));
+  expect(withCommands.length).toBeGreaterThan(10);
+  const unrun = withCommands.filter(
+    ({ link }) => !followed.includes(link) && !followed.includes(link.split("#")[0] ?? ""),
+  );
+  expect(unrun.map(({ link }) => link)).toEqual(["operations/on-call.md#names"]);
+});
+
+/** A command of the documentation: `program` in one spelling of several, options without their values. */
+interface Command {
+  readonly program: string;
+  readonly options: readonly string[];
+}
+
+/** Finds lines that begin with a program, possibly after variables. A synopsis (`[options]`) only names the program. */
+function parseCommands(text: string): readonly Command[] {
+  const line =
+    /^((?:\w+=(?:"[^"]*"|\S+) )*)((?:npm run|npm|npx node|npx swarm|kubectl swarm|swarm|npx|node|kubectl|helm|kind|skopeo) [\w./:-]+)(.*)/gm;
+  return [...text.replaceAll("\\\n", " ").matchAll(line)].map(([, variables = "", program = "", rest = ""]) => {
+    const words = rest.replace(/ #.*|.*\[options\]/, "");
+    return {
+      program: program.replace(/^(npx|kubectl) swarm/, "swarm"),
+      options: [...variables.matchAll(/\w+(?==)/g), ...words.matchAll(/(?<= )--?\w[\w-]*/g)].map(([word]) => word),
+    };
+  });
+}
+
+/** Commands that suites run, by program, with all of their options. */
+const run = new Map<string, Set<string>>();
+const tried = sections.flatMap(({ blocks }) =>
+  blocks.flatMap(({ commands, skipReason }) => (skipReason ? [] : [commands])),
+);
+const suites = allSuites.map(({ npm, env = {} }) =>
+  [...Object.entries(env).map(([name, value]) => `${name}=${value}`), "npm", ...npm].join(" "),
+);
+for (const { program, options } of [...suites, ...tried, ...Object.values(smokeCommands), quickstartCommands].flatMap(
+  parseCommands,
+))
+  run.set(program, new Set([...(run.get(program) ?? []), ...options]));
+
+/** Returns the program and options that no suite runs; undefined if all are covered. */
+function findUntestedUsage({ program, options }: Command): string | undefined {
+  const known = run.get(program);
+  const missing = options.filter((option) => !known?.has(option));
+  return known && missing.length === 0 ? undefined : [program, ...missing].join(" ");
+}
+
+test("all other commands in code blocks and all package.json scripts are run, possibly with a smaller workload", () => {
+  const { scripts, bin } = JSON.parse(readFileSync(join(docsDirectory, "../package.json"), "utf8"));
+  const programs = [
+    ...Object.keys(scripts)
+      .filter((name) => !/^pre/.test(name))
+      .map((name) => (name === "start" || name === "test" ? `npm ${name}` : `npm run ${name}`)),
+    ...Object.keys(bin).map((name) => (name === "swarm" ? "swarm status" : `npx ${name}`)),
+  ].map((program) => ({ program, options: [] }));
+  const documented = sections.flatMap(({ text }) =>
+    [...text.matchAll(/^```(\w*)[^\n]*\n(.*?)^```$/gms)].flatMap(([, language, block = ""]) =>
+      language === "sh" ? [] : parseCommands(block),
+    ),
+  );
+  expect(documented.length).toBeGreaterThan(60);
+  const left = [...documented, ...programs].flatMap((command) => findUntestedUsage(command) ?? []);
+  expect([...new Set(left)].toSorted()).toEqual(Object.keys(coveredElsewhere).toSorted());
+});
+
+test("untested blocks are few and each gives a reason", () => {
+  const untried = sections.flatMap(({ link, blocks }) =>
+    blocks.flatMap((each) => (each.skipReason ? [`${link}: ${each.skipReason}`] : [])),
+  );
+  expect(untried).toEqual([
+    "operations/hardware-keys.md#a-key-in-aws-kms: an AWS account",
+    "operations/install.md#the-image: a registry",
+    "operations/install.md#end-to-end-tests: kind",
+  ]);
+});
+
+test("on-call commands appear only in code blocks, since only those are run", () => {
+  const loose = ["operations/on-call.md", "operations/runbooks.md"].flatMap(readSections).flatMap(({ link, text }) => {
+    const prose = text.replace(/^```.*?^```$/gms, "");
+    return [...prose.matchAll(/`((?:kubectl|helm|swarm|openssl) [^`]+ [^`]+)`/g)].map(
+      ([, command]) => `${link}: ${command}`,
+    );
+  });
+  expect(loose).toEqual([]);
+  const others = ["operations/on-call.md", "operations/runbooks.md"].flatMap(
+    (page) => readFileSync(join(docsDirectory, page), "utf8").match(/^```(?!sh\n).+/gm) ?? [],
+  );
+  expect(others).toEqual([]);
+});
+
+test("command output is compared word by word, except for wildcards", () => {
+  expect(matchesOutput("NAME   READY\nproduction  True\n", "NAME READY\nproduction True\n")).toBe(true);
+  expect(matchesOutput("ready after 12.3 s\n", "ready after … s\n")).toBe(true);
+  expect(matchesOutput("not ready after 12.3 s\n", "ready after … s\n")).toBe(false);
+  expect(matchesOutput("a\nb\nc\n", "…\nc\n")).toBe(true);
+  expect(matchesOutput("a\nb\n", "a\n")).toBe(false);
+});

@@ -1,0 +1,149 @@
+/** The Fabric sink and the chaincode server. The tests build on each other, because a real channel cannot be emptied. */
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { partBytes } from "../../../exporter/fabric/chaincode/api.ts";
+import type { FabricConfig } from "../../../exporter/fabric/config.ts";
+import { createFabricSink } from "../../../exporter/fabric/sink.ts";
+import { positionOf } from "../../../exporter/journal.ts";
+import { CursorMovedError, type Sink, SinkRefusedError } from "../../../exporter/sink.ts";
+import { forgeries } from "../../../exporter/testing/forgeries.ts";
+import { responseOf } from "../../../exporter/testing/ranges.ts";
+import { epoch } from "../../../protocol/consensus/types.ts";
+import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
+import { encodeAnchor } from "../../../protocol/ledger/proofs/trust-anchor.ts";
+import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
+import { settleFirstCycle } from "../../../protocol/ledger/testing/netting.ts";
+import { createSignedChain, restorePoint, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
+import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { type Fabric, networkFromEnvironment, startFabric } from "./fabric-harness.ts";
+import { balancesOf, catchUp, nextCommit, pay, reopen } from "./sink-driver.ts";
+
+const directory = useLogDirectory("exports-fabric-");
+const defer = useCleanup();
+const real = networkFromEnvironment();
+const chain = createSignedChain();
+const textsOf = (...chains: SignedChain[]) => chains.map(({ genesis }) => canonicalJson(genesis));
+let fabric: Fabric;
+
+beforeAll(async () => {
+  fabric = await startFabric(directory, 14_010, canonicalJson(chain.genesis), real);
+  defer(fabric.close);
+});
+
+function sinkOf(changes: Partial<FabricConfig> = {}): Sink {
+  const sink = createFabricSink({ ...fabric.settings, ...changes });
+  onTestFinished(sink.close);
+  return sink;
+}
+
+/** The stored balances, and the sum of the journal, are the ledger's. */
+async function expectBooks(of: SignedChain, reversals = 0): Promise<void> {
+  const balances = balancesOf(of);
+  expect(await fabric.books()).toMatchObject({ height: of.ledger().executed.height, balances, reversals });
+  const sums = balances.map(() => 0n);
+  for (let at = (await fabric.client.books()).entries - 1; at >= 0; at--)
+    for (const { changes } of (await fabric.client.entry(at)).items)
+      for (const [account, change] of changes) sums[account]! += BigInt(change);
+  expect(sums).toEqual(balances);
+}
+
+test("the first writer cannot choose the chain", async () => {
+  const other = createSignedChain(testGenesis({ members: chain.genesis.members, chainName: "other" }));
+  pay(other, 1);
+  await expect(catchUp(sinkOf(), other)).rejects.toThrow(SinkRefusedError);
+  pay(chain, 10);
+  expect(await catchUp(sinkOf(), chain)).toEqual(await sinkOf().open());
+  await expectBooks(chain);
+});
+
+test("the chaincode refuses 1,000 changed or omitted records, a gap and a repetition", async () => {
+  const sink = sinkOf();
+  for (let i = 0; i < 3; i++) pay(chain, 50);
+  const commit = nextCommit(await sink.open(), chain);
+  const forged = [...forgeries(commit.response, 1_000)];
+  expect(forged).toHaveLength(1_000);
+  for (const { what, response } of forged)
+    await expect(sink.commit({ ...commit, response }), what).rejects.toThrow(SinkRefusedError);
+  for (const first of [1, 3])
+    await expect(sink.commit({ ...commit, response: responseOf(chain, first) })).rejects.toThrow("the books need 2");
+  await sink.commit(commit);
+  await expect(sink.commit(commit)).rejects.toThrow(CursorMovedError);
+  await expectBooks(chain);
+});
+
+test("the chaincode books the nets of a netting cycle", async () => {
+  settleFirstCycle(chain, 750);
+  await catchUp(sinkOf(), chain);
+  await expectBooks(chain);
+});
+
+test("of two exporters at once, one fails Fabric's validation", async () => {
+  const sinks = [sinkOf(), sinkOf()];
+  // The loser may also be endorsed too late, and is then refused by the chaincode.
+  for (let reason = "", round = 0; !reason.includes("MVCC_READ_CONFLICT"); round++) {
+    expect(round).toBeLessThan(50);
+    pay(chain, 10);
+    const commit = nextCommit((await Promise.all(sinks.map(reopen)))[0], chain);
+    const errors = (await Promise.all(sinks.map((sink) => sink.commit(commit).catch((error) => error)))).filter(
+      Boolean,
+    );
+    expect(errors).toEqual([expect.any(CursorMovedError)]);
+    reason = errors[0].message;
+  }
+  await expectBooks(chain);
+});
+
+test.skipIf(real)("only the writers' organization writes, and only to a peer with the expected name", async () => {
+  pay(chain, 1);
+  await expect(catchUp(sinkOf({ mspId: "OtherMSP" }), chain)).rejects.toThrow("not among the writers");
+  await expect(sinkOf({ serverName: "other" }).open()).rejects.toThrow(/altnames/);
+});
+
+test("a block larger than a transaction is staged in parts", async () => {
+  const sink = sinkOf();
+  pay(chain, 140_000);
+  const commit = nextCommit(await sink.open(), chain);
+  expect(commit.response.range.length).toBeGreaterThan(10 << 20);
+  const [{ submit }, position] = [fabric.client, positionOf(commit.before)];
+  await expect(submit("Stage", position, "129", "x")).rejects.toThrow("up to 128");
+  await expect(submit("Stage", position, "0", new Uint8Array(partBytes + 1))).rejects.toThrow("exceeds");
+  await submit("Stage", position, "0", "left by a killed exporter");
+  await expect(submit("AppendStaged", position, "1", "00")).rejects.toThrow(CursorMovedError);
+  await sink.commit(commit);
+  await expectBooks(chain);
+  expect([...(fabric.testPeer?.state.keys() ?? [])].filter((key) => key.startsWith("part/"))).toEqual([]);
+});
+
+test("with the members' newer anchor, retired keys prove nothing", async () => {
+  const { set } = createSignedChain(...restorePoint(chain.ledger())).anchor;
+  const anchor = encodeAnchor("test", { ...chain.anchor, set: { ...set, epoch: epoch(9) }, height: 1_000 });
+  await fabric.approve(textsOf(chain), { anchor });
+  pay(chain, 1);
+  await expect(catchUp(sinkOf(), chain)).rejects.toThrow("0 power of the trusted set of epoch 9");
+  await fabric.approve(textsOf(chain));
+});
+
+test("a restore needs the members' approval, and reverses each lost block once", async () => {
+  const sink = sinkOf();
+  const deeper = createSignedChain(...restorePoint(chain.ledger(), "deeper", 60_000));
+  pay(chain, 30);
+  const restored = createSignedChain(...restorePoint(chain.ledger()));
+  for (let i = 0; i < 105; i++) {
+    pay(chain, 2);
+    await catchUp(sink, chain);
+  }
+  await expect(catchUp(sink, restored)).rejects.toThrow("have not approved");
+  if (!real) {
+    await fabric.approve(textsOf(chain, restored), { organizations: 1 });
+    await expect(catchUp(sink, restored)).rejects.toThrow("have not approved");
+  }
+  await fabric.approve(textsOf(chain, restored));
+  await fabric.client.submit("Restore", positionOf(await reopen(sink)), restored.chainId);
+  expect((await fabric.books()).reversals).toBe(200);
+  await expect(catchUp(sink, chain)).rejects.toThrow("changing to a restored chain");
+  pay(restored, 7);
+  await catchUp(sink, restored);
+  await expectBooks(restored, 210);
+  await fabric.approve(textsOf(chain, deeper));
+  await catchUp(sink, deeper);
+  await expectBooks(deeper, 247);
+});

@@ -1,0 +1,64 @@
+/**
+ * `npm run e2e:chaos`: runs experiments of `chaos/` on a swarm of their own, as a person would. Every hypothesis has to
+ * hold.
+ */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { beforeEach } from "vitest";
+import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
+import { scenario, useCleanup } from "../../../testkit/scenario.ts";
+import { copyExperiments, findExceededBounds } from "../../scale-chaos-time-limits.ts";
+import { checkSchemas } from "./chaos-mesh-schema-generator.ts";
+import { assertSymptoms } from "./expected-symptoms.ts";
+
+const root = join(import.meta.dirname, "../../..");
+/** One experiment of each kind that works on one machine; `e2e:crashes` kills processes, `e2e:rollouts` delays links. */
+const experiments = ["region-partition", "io-fault", "clock-skew", "pod-kill"];
+
+scenario("chaos/schemas.json matches the Chaos Mesh CRDs", async () => {
+  assert(
+    checkSchemas(false),
+    "chaos/schemas.json is not what Chaos Mesh defines: node e2e/faults/chaos/write-schemas.ts",
+  );
+});
+
+const defer = useCleanup();
+let results: AsyncIterator<string>;
+// The selected experiments share one runner, which starts with the first of them.
+beforeEach(({ task }) => {
+  const selected = task.file.tasks.filter(({ name, mode }) => experiments.includes(name) && mode !== "skip");
+  if (task.name !== selected[0]?.name) return;
+  const files = copyExperiments(selected.map(({ name }) => name));
+  const runner = spawn(process.execPath, ["chaos/main.ts", "--output", "json", ...files], {
+    cwd: root,
+    stdio: ["ignore", "pipe", "inherit"],
+    // Nothing runs in this directory, so the runner starts a swarm of its own.
+    env: { ...process.env, SWARM_DIR: join(root, ".cache/e2e-chaos") },
+  });
+  const exited = once(runner, "exit");
+  defer(() => exited);
+  results = createInterface(runner.stdout)[Symbol.asyncIterator]();
+});
+
+for (const name of experiments)
+  scenario(name, async () => {
+    const watch = startStopwatch();
+    const { value, done } = await results.next();
+    if (done) throw new Error("the experiment did not run; see standard error");
+    const result = JSON.parse(value);
+    const { outcome, held, reason, measurements, safety } = result;
+    const violations = [
+      ...(result.failures ?? []),
+      ...(measurements ? findExceededBounds(result, watch().slowdown) : []),
+    ];
+    if (!held || violations.length > 0) throw new Error(`${outcome}: ${reason ?? violations.join("\n        ")}`);
+    assertSymptoms(result);
+    const { commitGap, settlementGap, recovery } = measurements;
+    return (
+      `commit gap ${commitGap} ms, settlement gap ${settlementGap} ms, recovery ${recovery} ms; ` +
+      `${safety.acknowledged} acknowledged messages settled, no double vote among ${safety.votes}`
+    );
+  });

@@ -1,0 +1,75 @@
+/**
+ * The devnet's operator, connected over HTTP, as a program that is killed right after its first write on which the next
+ * plan depends. Its last line on standard output names that write. Arguments: the swarm's name, the kubeconfig, the
+ * file of its ports, the first port, and `mortal` or `immortal`.
+ */
+import { readFileSync, writeSync } from "node:fs";
+import { flushCompileCache } from "node:module";
+import { parse } from "yaml";
+import { createAddresses } from "../../../../devnet/addresses.ts";
+import { startDevnetOperator } from "../../../../devnet/operator.ts";
+import { openPortAllocator } from "../../../../devnet/port-allocator.ts";
+import { type ApiClient, type ApiClientOptions, createApiClient } from "../../../../operator/kube/api-client.ts";
+import { systemClock } from "../../../../operator/kube/clock.ts";
+import { validatorSwarms } from "../../../../operator/kube/kinds.ts";
+import { createMetrics } from "../../../../operator/kube/metrics.ts";
+import { isRecord, pathOf, textAt } from "../../../../operator/kube/object-types-and-accessors.ts";
+import { operatorName } from "../../../../operator/objects/names.ts";
+
+// A killed process never writes its compile cache, so write it now.
+flushCompileCache();
+
+const namespace = "default";
+const [swarm = "", kubeconfig = "", file = "", base = "", mode = ""] = process.argv.slice(2);
+// The client library's own parser loads 17 MB of models, which would take half of the time of each of a hundred starts.
+const { clusters, users } = parse(readFileSync(kubeconfig, "utf8"));
+const [{ cluster }] = clusters;
+const ca = Buffer.from(cluster["certificate-authority-data"], "base64");
+const config: ApiClientOptions["config"] = {
+  getCurrentCluster: () => ({ name: "", skipTLSVerify: false, server: cluster.server }),
+  applyToHTTPSOptions: async (options) =>
+    void Object.assign(options, { ca, headers: { authorization: `Bearer ${users[0].user.token}` } }),
+};
+const api = createApiClient({ config, clock: systemClock, userAgent: operatorName });
+const path = pathOf(validatorSwarms, namespace, swarm);
+const memoryOf = (object: unknown) => {
+  const status = isRecord(object) ? object["status"] : undefined;
+  return JSON.stringify(isRecord(status) ? status["operatorState"] : undefined);
+};
+const signal = new AbortController().signal;
+const deadlineMs = 10_000;
+const now = await api.request({ method: "GET", path, signal, deadlineMs });
+const memory = now.kind === "ok" ? memoryOf(now.body) : "";
+
+/** Events, leases and explanations: no plan depends on them. */
+const isInformational = (to: string) => /\/(events|leases)(\/|$)|-(explain|anchor)$/.test(to);
+
+const versionOf = (object: unknown) => (isRecord(object) ? textAt(object["metadata"], "resourceVersion") : "");
+
+const crashingApi: ApiClient = {
+  ...api,
+  async request(request) {
+    const { method } = request;
+    if (method === "GET" || isInformational(request.path)) return api.request(request);
+    const found = await api.request({ method: "GET", path: request.path.replace(/\/status$/, ""), signal, deadlineMs });
+    const answer = await api.request(request);
+    if (answer.kind === "failed") return answer;
+    // A patch that changed nothing does not count as a write.
+    if (method === "PATCH" && found.kind === "ok" && versionOf(found.body) === versionOf(answer.body)) return answer;
+    if (request.path === `${path}/status` && memoryOf(answer.body) === memory) return answer;
+    writeSync(1, `${method} ${request.path.split("/").slice(-2).join("/")}\n`);
+    process.kill(process.pid, "SIGKILL");
+    return answer;
+  },
+};
+
+const operator = await startDevnetOperator({
+  api: mode === "mortal" ? crashingApi : api,
+  namespace,
+  addresses: createAddresses(openPortAllocator({ file, base: Number(base) })),
+  direct: true,
+  metrics: createMetrics(),
+  // The process lives only for seconds, and first needs every validator's report.
+  roundEveryMs: 200,
+});
+await operator.done;

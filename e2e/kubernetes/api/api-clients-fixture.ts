@@ -1,0 +1,113 @@
+/** Shared fixture of the API scenarios: API server clients. */
+import { join } from "node:path";
+import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
+import type { ProcessResult } from "../../../lib/testing/run-process.ts";
+import {
+  type ApiClient,
+  type ApiRequest,
+  type ApiResponse,
+  createApiClient,
+} from "../../../operator/kube/api-client.ts";
+import { systemClock } from "../../../operator/kube/clock.ts";
+import { swarmCheckpoints, validatorSwarms } from "../../../operator/kube/kinds.ts";
+import { KubeConfig } from "../../../operator/kube/kube-config.ts";
+import type { Kind, KubeObject } from "../../../operator/kube/object-types-and-accessors.ts";
+import { pathOf } from "../../../operator/kube/object-types-and-accessors.ts";
+import type { ApiServerAccess } from "../../../testkit/control-plane/control-plane.ts";
+
+export const namespace = "e2e";
+
+/** `P` is the part of the server that the scenarios need. */
+export interface Suite<P extends ApiServerAccess = ApiServerAccess> {
+  readonly plane: P;
+  readonly api: ApiClient;
+  /** Creates another client, with its own connections. */
+  readonly client: (userAgent: string) => ApiClient;
+  readonly send: (
+    method: ApiRequest["method"],
+    path: string,
+    body?: unknown,
+    query?: ApiRequest["query"],
+  ) => Promise<ApiResponse>;
+  readonly create: (kind: Kind, object: KubeObject) => Promise<ApiResponse>;
+  /** Runs kubectl; throws its message when it fails. */
+  readonly kubectl: (args: readonly string[], input?: string) => Promise<string>;
+  readonly close: () => void;
+}
+
+export function createSuite<P extends ApiServerAccess>(plane: P): Suite<P> {
+  const config = new KubeConfig();
+  config.loadFromFile(plane.kubeconfig);
+  const clients: ApiClient[] = [];
+  const client = (userAgent: string) => {
+    const created = createApiClient({ config, clock: systemClock, userAgent });
+    clients.push(created);
+    return created;
+  };
+  const api = client("e2e");
+  const signal = new AbortController().signal;
+  const send: Suite["send"] = (method, path, value, query) =>
+    api.request({
+      method,
+      path,
+      signal,
+      deadlineMs: 120_000,
+      ...(query ? { query } : {}),
+      ...(value === undefined
+        ? {}
+        : { body: { type: method === "PATCH" ? "application/merge-patch+json" : "application/json", value } }),
+    });
+
+  return {
+    plane,
+    api,
+    client,
+    send,
+    create: (kind, object) => send("POST", pathOf(kind, object.metadata.namespace), object),
+    async kubectl(args, input) {
+      const { code, stdout, stderr }: ProcessResult = await plane.kubectl(args, input);
+      if (code !== 0) throw new Error(`kubectl ${args.join(" ")}: ${stderr || stdout}`);
+      return stdout;
+    },
+    close: () => {
+      for (const one of clients) one.close();
+    },
+  };
+}
+
+/** Installs crds/, also over those of the chart, and resolves when the server serves both kinds. */
+export async function installCrds({ kubectl, send }: Suite): Promise<void> {
+  await kubectl(["apply", "--server-side", "--force-conflicts", "-f", join(import.meta.dirname, "../../../crds")]);
+  // `kubectl wait` fails for a definition that has no conditions yet.
+  for (const kind of [validatorSwarms, swarmCheckpoints])
+    await pollUntil(
+      `${kind.plural} are served`,
+      30_000,
+      async () => (await send("GET", pathOf(kind, "default"))).kind !== "failed",
+    );
+}
+
+/** Returns the body of a successful response; throws otherwise. */
+export function bodyOf(answer: ApiResponse): Readonly<Record<string, unknown>> {
+  if (answer.kind === "failed")
+    throw new Error(`${answer.failure.kind} ${answer.failure.status}: ${answer.failure.message}`);
+  return answer.body;
+}
+
+/**
+ * Resolves when the condition holds; throws after `timeoutMs` of scaled time. Polls, because events in another process
+ * cannot be awaited.
+ */
+export async function pollUntil(
+  what: string,
+  timeoutMs: number,
+  condition: () => boolean | Promise<boolean>,
+): Promise<number> {
+  const started = performance.now();
+  const until = scaledNow() + timeoutMs;
+  while (!(await condition())) {
+    if (scaledNow() > until) throw new Error(`not within ${timeoutMs} ms: ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
+  return Math.round(performance.now() - started);
+}

@@ -1,0 +1,172 @@
+/**
+ * The server's guarantees that the operator's writes depend on: field ownership, preconditions, garbage collection,
+ * Events.
+ */
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { expect } from "vitest";
+import { systemClock } from "../../../operator/kube/clock.ts";
+import { createEventRecorder } from "../../../operator/kube/event-recorder.ts";
+import { configMaps, events, pods } from "../../../operator/kube/kinds.ts";
+import {
+  arrayAt,
+  isRecord,
+  numberAt,
+  pathOf,
+  readObject,
+  type StoredObject,
+  textAt,
+} from "../../../operator/kube/object-types-and-accessors.ts";
+import { controllerReference } from "../../../operator/kube/owner-reference.ts";
+import { createWriter } from "../../../operator/kube/writer.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { bodyOf, namespace, pollUntil, type Suite } from "./api-clients-fixture.ts";
+
+const signal = new AbortController().signal;
+
+export function defineWriteScenarios(suite: Suite): void {
+  scenario("server-side apply: conflicts by field and manager, preconditions", () => testFieldOwnership(suite));
+  scenario("the garbage collector removes the dependents of a deleted owner", () => testGarbageCollection(suite));
+  scenario("Events: once, then a series", () => testEventSeries(suite));
+  scenario("a disruption budget refuses an eviction", () => testDisruptionBudget(suite));
+}
+
+const buildConfigMap = (name: string, data: Readonly<Record<string, string>>, extra: object = {}) => ({
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  metadata: { name, namespace, ...extra },
+  data,
+});
+
+async function testFieldOwnership(suite: Suite): Promise<string> {
+  const ours = createWriter({ api: suite.api, fieldManager: "ours", signal });
+  const theirs = createWriter({ api: suite.api, fieldManager: 'the "other" one', signal });
+  const first = await ours.apply(configMaps, buildConfigMap("shared", { a: "1", b: "1" }));
+  if (first.kind !== "applied") throw new Error(JSON.stringify(first));
+  assert(first.created, "not created");
+  const known = first.object.metadata.resourceVersion;
+  const again = await ours.apply(configMaps, buildConfigMap("shared", { a: "1", b: "1" }), { known });
+  assert(again.kind === "unchanged", JSON.stringify(again));
+
+  const conflicting = await theirs.apply(configMaps, buildConfigMap("shared", { a: "2" }));
+  const expected = { kind: "fields", fields: [{ field: ".data.a", manager: "ours" }] };
+  expect(conflicting.kind === "conflict" ? conflicting.conflict : conflicting).toEqual(expected);
+  const forced = await theirs.apply(configMaps, buildConfigMap("shared", { a: "2" }), { force: true });
+  assert(forced.kind === "applied", JSON.stringify(forced));
+  const back = await ours.apply(configMaps, buildConfigMap("shared", { a: "1", b: "1" }));
+  assert(back.kind === "conflict" && back.conflict.kind === "fields", JSON.stringify(back));
+  // An apply removes the manager's fields that it no longer contains, and keeps those of others.
+  const less = await ours.apply(configMaps, buildConfigMap("shared", {}));
+  assert(less.kind === "applied" && JSON.stringify(less.object["data"]) === '{"a":"2"}', JSON.stringify(less));
+
+  const old = await ours.apply(configMaps, buildConfigMap("shared", { c: "1" }, { resourceVersion: known }));
+  assert(old.kind === "conflict" && old.conflict.kind === "precondition", JSON.stringify(old));
+  const uid = "00000000-0000-4000-8000-000000000000";
+  const other = await ours.apply(configMaps, buildConfigMap("absent", { c: "1" }, { uid }));
+  assert(other.kind === "conflict", JSON.stringify(other));
+  const twice = await ours.create(configMaps, buildConfigMap("shared", {}));
+  assert(twice.kind === "conflict" && twice.conflict.kind === "exists", JSON.stringify(twice));
+  const unknown = await ours.apply(configMaps, { ...buildConfigMap("shared", {}), colour: "red" });
+  assert(unknown.kind === "invalid", JSON.stringify(unknown));
+  const wrong = await ours.remove(configMaps, { name: "shared", namespace, uid });
+  assert(wrong.kind === "conflict" && wrong.conflict.kind === "precondition", JSON.stringify(wrong));
+  const right = await ours.remove(configMaps, { name: "shared", namespace, uid: first.object.metadata.uid });
+  assert(right.kind === "applied", JSON.stringify(right));
+  const gone = await ours.remove(configMaps, { name: "shared", namespace, uid: first.object.metadata.uid });
+  assert(gone.kind === "gone", JSON.stringify(gone));
+  return "field conflict names .data.a and its manager; uid, resourceVersion, exists and unknown fields as classified";
+}
+
+async function testGarbageCollection(suite: Suite): Promise<string> {
+  const owner = await createConfigMap(suite, buildConfigMap("owner", {}));
+  const reference = controllerReference(owner);
+  for (let i = 0; i < 5; i++)
+    await createConfigMap(suite, buildConfigMap(`owned-${i}`, {}, { ownerReferences: [reference] }));
+  const wrongUidReference = { ...reference, uid: "00000000-0000-4000-8000-000000000000" };
+  await createConfigMap(suite, buildConfigMap("orphan", {}, { ownerReferences: [wrongUidReference] }));
+  const orphanMs = await pollUntil("the object with a dangling owner reference is deleted", 60_000, () =>
+    isAbsent(suite, "orphan"),
+  );
+  bodyOf(await suite.send("DELETE", pathOf(configMaps, namespace, "owner")));
+  const ms = await pollUntil("everything owned is gone", 60_000, async () => {
+    const left = await Promise.all([0, 1, 2, 3, 4].map((i) => isAbsent(suite, `owned-${i}`)));
+    return left.every(Boolean);
+  });
+  return `5 dependants gone after ${ms} ms, one of a wrong uid after ${orphanMs} ms`;
+}
+
+async function testEventSeries(suite: Suite): Promise<string> {
+  const object = await createConfigMap(suite, buildConfigMap("talked-about", {}));
+  const recorder = createEventRecorder({
+    api: suite.api,
+    clock: systemClock,
+    signal,
+    controller: "validatorswarm.io/operator",
+    instance: "operator-0",
+    uniqueId: () => randomBytes(8).toString("hex"),
+  });
+  const event = { type: "Normal", reason: "SeatAdded", action: "AddSeat", note: "Seat eu-west-1 votes." } as const;
+  for (let i = 0; i < 10; i++) recorder.report(object, event);
+  await recorder.flush();
+  assert(recorder.dropped() === 0, `${recorder.dropped()} dropped`);
+  const query = { fieldSelector: "reason=SeatAdded" };
+  const list = arrayAt(bodyOf(await suite.send("GET", pathOf(events, namespace), undefined, query)), "items");
+  const [only] = list;
+  assert(list.length === 1, `${list.length} Events for ten identical reports`);
+  const series = isRecord(only) ? only["series"] : undefined;
+  assert((numberAt(series, "count") ?? 0) >= 2, JSON.stringify(only));
+  const shown = await suite.kubectl(["describe", "-n", namespace, "configmap/talked-about"]);
+  assert(/SeatAdded/.test(shown) && shown.includes(event.note), shown);
+  return `one Event with a series of ${numberAt(series, "count")}, shown by kubectl describe`;
+}
+
+async function testDisruptionBudget(suite: Suite): Promise<string> {
+  const labels = { app: "budgeted" };
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "budgeted", namespace, labels },
+    spec: { containers: [{ name: "validator", image: "localhost/validator" }], nodeName: "node-a" },
+  };
+  bodyOf(await suite.create(pods, pod));
+  const ready = { type: "Ready", status: "True", lastTransitionTime: "2026-01-01T00:00:00Z" };
+  const status = { phase: "Running", conditions: [ready] };
+  bodyOf(await suite.send("PATCH", pathOf(pods, namespace, "budgeted", "status"), { status }));
+  const pdb = {
+    apiVersion: "policy/v1",
+    kind: "PodDisruptionBudget",
+    metadata: { name: "budgeted", namespace },
+    spec: { minAvailable: 1, selector: { matchLabels: labels } },
+  };
+  const path = `/apis/policy/v1/namespaces/${namespace}/poddisruptionbudgets`;
+  bodyOf(await suite.send("POST", path, pdb));
+  await pollUntil("the budget counts its pod", 60_000, async () => {
+    const found = bodyOf(await suite.send("GET", `${path}/budgeted`));
+    return numberAt(found["status"], "currentHealthy") === 1;
+  });
+  const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name: "budgeted", namespace } };
+  const evict = () => suite.send("POST", `${pathOf(pods, namespace, "budgeted")}/eviction`, eviction);
+  const refused = await evict();
+  assert(refused.kind === "failed" && refused.failure.status === 429, JSON.stringify(refused));
+  bodyOf(await suite.send("PATCH", `${path}/budgeted`, { spec: { minAvailable: 0 } }));
+  await pollUntil(
+    "the eviction is admitted once the budget is open",
+    60_000,
+    async () => (await evict()).kind === "ok",
+  );
+  bodyOf(await suite.send("DELETE", `${path}/budgeted`));
+  await suite.kubectl(["delete", "-n", namespace, "pod/budgeted", "--force", "--ignore-not-found"]);
+  return "429 with minAvailable 1, admitted with 0";
+}
+
+async function createConfigMap(suite: Suite, object: ReturnType<typeof buildConfigMap>): Promise<StoredObject> {
+  const stored = readObject(configMaps, bodyOf(await suite.create(configMaps, object)));
+  if (!stored) throw new Error(`${textAt(object.metadata, "name")} was not stored`);
+  return stored;
+}
+
+async function isAbsent(suite: Suite, name: string): Promise<boolean> {
+  const answer = await suite.send("GET", pathOf(configMaps, namespace, name));
+  return answer.kind === "failed" && answer.failure.status === 404;
+}

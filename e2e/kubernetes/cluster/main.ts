@@ -1,0 +1,41 @@
+/**
+ * `node e2e/kubernetes/cluster/main.ts up | down`: a Kubernetes cluster for development, with four nodes in four regions and this
+ * repository's image on each. `up` prints its address and returns; the cluster runs until `down` or the machine's
+ * shutdown.
+ */
+import { writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { buildBinary } from "../../../testkit/control-plane/build-kubernetes-binary.ts";
+import { commands, runDaemonCommand } from "../../../testkit/control-plane/daemon-up-down-commands.ts";
+import { buildPrograms } from "../../../testkit/programs/build-third-party-binaries.ts";
+import { buildImageLayers } from "../../../tools/image/layers.ts";
+import { buildOciArchive } from "../../../tools/image/oci-archive.ts";
+import { startCluster } from "./cluster.ts";
+
+const regions = ["eu-west", "us-east", "ap-south", "eu-north"];
+
+const [, , argument] = process.argv;
+const command = commands.find((each) => each === argument);
+if (command === undefined) {
+  console.error("usage: node e2e/kubernetes/cluster/main.ts up | down");
+  process.exit(2);
+}
+if (command === "up") {
+  await buildBinary(console.error);
+  await buildPrograms(["kube-router"], console.error);
+}
+await runDaemonCommand(command, {
+  name: "cluster",
+  async start() {
+    const binary = await buildBinary(console.error);
+    const { plane, nodes, load, stop } = await startCluster(binary, { regions }, console.error);
+    const archive = join(plane.directory, "image.tar");
+    writeFileSync(archive, buildOciArchive(await buildImageLayers()).bytes);
+    await load(archive);
+    const inside = nodes.map(({ name, pid }) => `# on ${name}: nsenter --target ${pid} --mount --net COMMAND`);
+    return {
+      message: [...inside, `export KUBECONFIG=${plane.kubeconfig} PATH=${dirname(binary.kubectl)}:$PATH`].join("\n"),
+      stop,
+    };
+  },
+});

@@ -1,0 +1,140 @@
+/** Builds the image with `npm run image`, and runs its programs as a container would. */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { promisify } from "node:util";
+import { beforeAll } from "vitest";
+import { textAt } from "../../../operator/kube/object-types-and-accessors.ts";
+import { mountPath, relativePath } from "../../../operator/objects/mounts.ts";
+import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { runContainer, type UnpackedImage, unpackImage } from "./minimal-container-runtime.ts";
+
+const root = join(import.meta.dirname, "../../..");
+
+export function defineImageScenarios(): void {
+  let directory: string;
+  beforeAll(() => {
+    directory = mkdtempSync(join(tmpdir(), "swarm-image-"));
+    return () => rmSync(directory, { recursive: true });
+  });
+  let unpacked: UnpackedImage | undefined;
+  scenario("two builds give the same bytes", async () => {
+    const first = parseBuildOutput(
+      await runDocCommands("operations/install.md#the-image", { directory: root, env: process.env }),
+    );
+    const second = await buildImage(join(directory, "b"), 0o077);
+    assert(first.digest === second.digest, `${first.digest} and ${second.digest}`);
+    assert(readFileSync(first.archive).equals(readFileSync(second.archive)), "the archives differ");
+    unpacked = unpackImage(first.archive, directory);
+    return `${first.digest}, ${first.sizes}`;
+  });
+  scenario("everything in it is listed, with its licence", async () => {
+    if (!unpacked) throw new Error("there is no image");
+    const { components } = JSON.parse(readFileSync(join(unpacked.root, "app/validator-swarm.cdx.json"), "utf8"));
+    const terms = new Set(readFileSync(join(unpacked.root, "app/LICENSES.txt"), "utf8").split("\n"));
+    const names: readonly string[] = components.map(
+      ({ name, version }: { readonly name: string; readonly version?: string }) =>
+        [name, version ?? []].flat().join(" "),
+    );
+    const without = names.filter((name) => !terms.has(name));
+    assert(names.length > 100 && without.length === 0, `of ${names.length} without a licence: ${without.join(", ")}`);
+    return `${names.length} components`;
+  });
+  scenario("every program runs from its files alone, read-only and unprivileged", async () => {
+    if (!unpacked) throw new Error("there is no image");
+    const expectedOutput = {
+      operator: "--image",
+      validator: "--config",
+      checkpoint: "verify",
+      gateway: "--config",
+      exporter: "--config",
+      netting: "--config",
+      chaincode: "--genesis",
+    };
+    for (const [program, word] of Object.entries(expectedOutput)) {
+      // The gateway has no `--help`: without arguments it names what it needs.
+      const args = program === "gateway" ? [] : ["--help"];
+      const { text } = await runToCompletion(unpacked, [`/app/${program}.mjs`, ...args]);
+      assert(text.includes(word), `${program}: ${text}`);
+    }
+    return Object.keys(expectedOutput).join(", ");
+  });
+  scenario("a validator makes its keys in its volume and ends on SIGTERM", () => {
+    if (!unpacked) throw new Error("there is no image");
+    return testKeyGeneration(unpacked, directory);
+  });
+  scenario("runs under an arbitrary UID, as on OpenShift", async () => {
+    if (!unpacked) throw new Error("there is no image");
+    const chosen = { ...unpacked, config: { ...unpacked.config, User: "1000650000:0" } };
+    const home = await runToCompletion(chosen, ["--print", "os.homedir()"]);
+    assert(home.code === 0 && home.text === "/\n", home.text);
+    const workDirectory = join(directory, "chosen");
+    mkdirSync(workDirectory);
+    return testKeyGeneration(chosen, workDirectory);
+  });
+}
+
+/** Uses an unusual umask and directory, which must not change the result. */
+async function buildImage(out: string, umask: number) {
+  mkdirSync(out);
+  const script = `umask ${umask.toString(8)}; exec "$0" "$@"`;
+  const command = ["-c", script, process.execPath, join(root, "tools/image/main.ts"), out];
+  return parseBuildOutput((await promisify(execFile)("sh", command)).stdout);
+}
+
+function parseBuildOutput(output: string) {
+  const [archive = "", digest = "", sizes = ""] = output.trimEnd().split("\n").slice(-3);
+  return { archive, digest, sizes };
+}
+
+async function runToCompletion(unpacked: UnpackedImage, args: readonly string[]) {
+  const child = runContainer(unpacked, args);
+  let text = "";
+  for (const stream of [child.stdout, child.stderr]) stream?.on("data", (chunk) => (text += chunk));
+  const [code] = await once(child, "close");
+  return { text, code };
+}
+
+async function testKeyGeneration(unpacked: UnpackedImage, directory: string): Promise<string> {
+  const mounts = { [mountPath("data")]: join(directory, "data"), [mountPath("config")]: join(directory, "config") };
+  for (const made of Object.values(mounts)) mkdirSync(made);
+  const [uid = 0, gid = 0] = unpacked.config.User.split(":").map(Number);
+  chownSync(join(directory, "data"), uid, gid);
+  const config = {
+    seat: "eu-west-0",
+    dataDir: relativePath("data"),
+    p2p: { listen: ["/ip4/0.0.0.0/tcp/0"] },
+    peers: [],
+    rpc: { host: "127.0.0.1", port: 0 },
+    metrics: { host: "0.0.0.0", port: 0 },
+  };
+  writeFileSync(join(directory, "config/config.json"), JSON.stringify(config));
+  const started = performance.now();
+  const child = runContainer(
+    unpacked,
+    ["/app/validator.mjs", "--config", `${mountPath("config")}/config.json`],
+    mounts,
+  );
+  const closed = once(child, "close");
+  child.stderr?.pipe(process.stderr);
+  if (!child.stdout) throw new Error("no output");
+  let key = "";
+  let took = 0;
+  for await (const text of createInterface(child.stdout)) {
+    const line: unknown = JSON.parse(text);
+    if (textAt(line, "event") !== "waiting-for-genesis") continue;
+    key = textAt(line, "blsKey");
+    took = performance.now() - started;
+    child.kill("SIGTERM");
+  }
+  const [code] = await closed;
+  assert(key !== "" && code === 0, `key ${key}, exit ${code}`);
+  const owner = statSync(join(directory, "data", "identity")).uid;
+  assert(owner === uid, `the keys are of user ${owner}`);
+  return `key ${key.slice(0, 12)}… after ${took.toFixed(0)} ms, exit code 0`;
+}

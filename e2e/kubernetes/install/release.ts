@@ -1,0 +1,103 @@
+/** Makes and verifies a release in a clone, as docs/operations/releases.md says, and runs the plugin by its name. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, expect } from "vitest";
+import { runProcess } from "../../../lib/testing/run-process.ts";
+import type { Tools } from "../../../testkit/control-plane/build-kubernetes-binary.ts";
+import { copySources } from "../../../testkit/docs/clean-checkout.ts";
+import { runDocCommands, type Terminal } from "../../../testkit/docs/command-runner.ts";
+import { installPackages } from "../../../testkit/programs/apt-packages.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import type { Suite } from "../api/api-clients-fixture.ts";
+
+export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tools): void {
+  const home = join(plane.directory, "release-home");
+  let clone: string;
+  const bin = join(home, ".local/bin");
+  const env = { PATH: `${bin}:${process.env["PATH"]}`, HOME: home, KUBECONFIG: plane.kubeconfig };
+  const files = join(home, "release");
+  const bank: Terminal = { directory: files, env };
+  beforeAll(() => {
+    installPackages(["minisign"], console.log);
+    clone = copySources();
+    mkdirSync(bin, { recursive: true });
+    symlinkSync(kubectl, join(bin, "kubectl"));
+    commitWorkingTree(clone, home);
+    execFileSync("minisign", ["-G", "-W", "-p", join(home, "validator-swarm.pub"), "-s", join(home, "release.key")]);
+  });
+
+  scenario("one command makes and signs it, the same bytes each time", async () => {
+    const outputDirectory = join(clone, "dist/release");
+    const make = async (directory: string) => {
+      await runDocCommands("operations/releases.md#make-a-release", { directory: clone, env });
+      cpSync(outputDirectory, directory, { recursive: true });
+      rmSync(outputDirectory, { recursive: true });
+    };
+    const again = join(home, "again");
+    for (const directory of [files, again]) await make(directory);
+    const names = readdirSync(files);
+    const differing = names.filter((name) => !readFileSync(join(files, name)).equals(readFileSync(join(again, name))));
+    assert(differing.length === 0, `${differing.join(", ")} differ in the second build`);
+    return names.join(", ");
+  });
+
+  scenario("a bank checks it without a network; a changed byte is refused", async () => {
+    cpSync(join(home, "validator-swarm.pub"), join(files, "validator-swarm.pub"));
+    const output = await runDocCommands("operations/releases.md#check-a-release", bank);
+    const [image = ""] = readdirSync(files).filter((name) => name.endsWith(".oci.tar"));
+    for (const name of [image, "SHA256SUMS", "SHA256SUMS.minisig"]) {
+      const file = join(files, name);
+      const before = readFileSync(file);
+      const after = Buffer.from(before);
+      after.writeUInt8(after.readUInt8(after.length >> 1) ^ 1, after.length >> 1);
+      writeFileSync(file, after);
+      await expect(runDocCommands("operations/releases.md#check-a-release", bank), name).rejects.toThrow();
+      writeFileSync(file, before);
+    }
+    return output.split("\n")[1] ?? "";
+  });
+
+  scenario("Helm accepts the packaged chart", async () => {
+    const [chart = ""] = readdirSync(files).filter((name) => /^validator-swarm-[\d.]+\.tgz$/.test(name));
+    const { code, stdout, stderr } = await runProcess(helm, ["template", "x", join(files, chart)], { env });
+    assert(code === 0 && stdout.includes("kind: CustomResourceDefinition"), stderr);
+    return chart;
+  });
+
+  scenario("plugin: kubectl finds it by its name, completes it, and its native code is bundled", async () => {
+    await runDocCommands("operations/install.md#the-plugin", bank);
+    const run = async (...args: readonly string[]) => {
+      const { code, stdout, stderr } = await runProcess("kubectl", args, {
+        env: { ...env, PATH: `${bin}:/usr/bin` },
+      });
+      return { code, text: stdout + stderr };
+    };
+    const help = await run("swarm", "--help");
+    assert(help.code === 0 && help.text.includes("Usage: kubectl swarm"), help.text);
+    const words = await run("__complete", "swarm", "sta");
+    assert(words.text.includes("status"), words.text);
+    // The command loads the signature library before it reads the proof, so this tests that the plugin contains it.
+    const proof = await run("swarm", "verify-proof", "none", "--genesis", "none");
+    assert(proof.text === "none cannot be read.\n", proof.text);
+    // The plugin also contains the program for keys in devices, which runs as a separate process.
+    const [module, pin] = ["/no-module.so", join(home, "pin")];
+    writeFileSync(pin, "1234");
+    const key = `pkcs11:token=a;object=b?module-path=${module}&pin-source=file:${pin}`;
+    const device = await run("swarm", "public-key", key);
+    assert(device.text.includes(`${module} is no PKCS #11 module`), device.text);
+    return help.text.split("\n")[0] ?? "";
+  });
+}
+
+/** Commits pending changes in the clone, so that they are tested too. */
+function commitWorkingTree(cwd: string, HOME: string): void {
+  const authorFlags = ["-c", "user.name=e2e", "-c", "user.email=e2e@example.org"];
+  for (const args of [
+    ["init", "--quiet"],
+    ["add", "--all"],
+    [...authorFlags, "commit", "--quiet", "--message", "e2e"],
+  ])
+    execFileSync("git", args, { cwd, env: { ...process.env, HOME } });
+}

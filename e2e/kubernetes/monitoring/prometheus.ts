@@ -1,0 +1,98 @@
+/** Runs a real Prometheus on this machine and queries it. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { stringify } from "yaml";
+import { z } from "zod";
+import { scaledNow } from "../../../lib/testing/cpu-speed-clock.ts";
+
+const startTimeoutMs = 20_000;
+
+export interface Series {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: number;
+}
+
+export interface Prometheus {
+  /** Runs an instant query. Throws Prometheus' error message. */
+  readonly query: (expr: string) => Promise<readonly Series[]>;
+  /** Names of the targets whose last scrape failed, with the reasons. */
+  readonly scrapeErrors: () => Promise<readonly string[]>;
+  readonly close: () => Promise<void>;
+}
+
+export interface PrometheusOptions {
+  readonly binary: string;
+  /** Directory for data, configuration and log. */
+  readonly directory: string;
+  /** Port on 127.0.0.1. */
+  readonly port: number;
+  /** `config` and `rules` have the structure of their files. */
+  readonly config: object;
+  readonly rules: object;
+}
+
+const vectorSchema = z.object({
+  data: z.object({
+    result: z.array(z.object({ metric: z.record(z.string(), z.string()), value: z.tuple([z.number(), z.string()]) })),
+  }),
+});
+const targetsSchema = z.object({
+  data: z.object({
+    activeTargets: z.array(z.object({ scrapeUrl: z.string(), health: z.string(), lastError: z.string() })),
+  }),
+});
+
+/** Resolves when Prometheus answers queries. */
+export async function startPrometheus(options: PrometheusOptions): Promise<Prometheus> {
+  const { binary, directory, port, config, rules } = options;
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, "rules.yaml"), stringify(rules));
+  writeFileSync(join(directory, "prometheus.yaml"), stringify({ ...config, rule_files: ["rules.yaml"] }));
+  const log = openSync(join(directory, "prometheus.log"), "a");
+  const child = spawn(
+    binary,
+    [
+      `--config.file=${join(directory, "prometheus.yaml")}`,
+      `--storage.tsdb.path=${join(directory, "data")}`,
+      `--web.listen-address=127.0.0.1:${port}`,
+    ],
+    { cwd: directory, stdio: ["ignore", log, log] },
+  );
+  closeSync(log);
+  const url = `http://127.0.0.1:${port}`;
+  const callApi = async (path: string, body?: URLSearchParams): Promise<unknown> => {
+    const response = await fetch(`${url}/api/v1/${path}`, body ? { method: "POST", body } : {});
+    if (!response.ok) throw new Error(`${path} ${body?.get("query") ?? ""}: ${await response.text()}`);
+    return response.json();
+  };
+  await waitUntilReady(`${url}/-/ready`, () => child.exitCode);
+  return {
+    async query(expr) {
+      const { data } = vectorSchema.parse(await callApi("query", new URLSearchParams({ query: expr })));
+      return data.result.map(({ metric, value: [, text] }) => ({ labels: metric, value: Number(text) }));
+    },
+    async scrapeErrors() {
+      const { data } = targetsSchema.parse(await callApi("targets?state=active"));
+      return data.activeTargets.flatMap(({ scrapeUrl, health, lastError }) =>
+        health === "up" ? [] : [`${scrapeUrl} ${health} ${lastError}`],
+      );
+    },
+    async close() {
+      if (child.exitCode !== null || child.signalCode !== null) return;
+      child.kill();
+      await once(child, "exit");
+    },
+  };
+}
+
+async function waitUntilReady(url: string, exitCode: () => number | null): Promise<void> {
+  for (const until = scaledNow() + startTimeoutMs; scaledNow() < until; await delay(50)) {
+    if (exitCode() !== null) throw new Error(`Prometheus ended with ${exitCode()}`);
+    const answer = await fetch(url).catch(() => undefined);
+    if (answer?.ok) return;
+  }
+  throw new Error(`Prometheus is not ready after ${startTimeoutMs} ms`);
+}

@@ -1,0 +1,124 @@
+/** The banks of the suite: they send files, ask for statuses, read their feeds, and record all that they are told. */
+import { sleepScaled } from "../../../lib/testing/cpu-speed-clock.ts";
+import { banks, openingBalance, type Swarm } from "../../faults/attacks/mtls-swarm-fixture.ts";
+import { type Bank, type GatewayResponse, openBank } from "../gateways/bank-client.ts";
+import type { Answer, Delivery, Observations } from "./oracle.ts";
+import { createFile, type Payment, type PaymentFile, statusRequestXml, toXml } from "./payment-files.ts";
+
+const retryMs = 100;
+
+/** Gateways are named by their index in the swarm. */
+export class RecordingBanks {
+  readonly answers: Answer[] = [];
+  /** Requests that have no final answer yet, with their last response. */
+  readonly waiting = new Map<object, string>();
+  private readonly deliveries: Delivery[] = [];
+  private readonly cursors = new Map<string, string>();
+  private readonly firstContents = new Map<string, string>();
+  private readonly reusedIds = new Set<string>();
+  private readonly clients = new Map<string, Bank>();
+  private readonly swarm: Swarm;
+  private readonly now: () => number;
+
+  constructor(swarm: Swarm, now: () => number) {
+    this.swarm = swarm;
+    this.now = now;
+    const { ca, certificates } = swarm.target;
+    for (const [role, bic] of Object.entries(banks))
+      this.clients.set(bic, openBank(ca, certificates[role as keyof typeof banks], "application/json, */*"));
+  }
+
+  close(): void {
+    for (const client of this.clients.values()) client.close();
+  }
+
+  /** Sends a file and awaits its outcome. Returns true if it is reported as settled. */
+  async submit(gateway: number, file: PaymentFile, how: string): Promise<boolean> {
+    const { from, messageId, entries } = file;
+    const [id, xml] = [`${from}/${messageId}`, toXml(file)];
+    if (!this.firstContents.has(id)) this.firstContents.set(id, xml);
+    if (this.firstContents.get(id) !== xml) this.reusedIds.add(id);
+    const first = await this.request(gateway, from, "/iso20022", xml);
+    const final = first.status === 202 ? await this.request(gateway, from, `/messages/${messageId}`) : first;
+    for (const response of new Set([first, final]))
+      for (const { payment } of entries) {
+        const verdict = verdictOf(response, payment);
+        const request = `${messageId} (${how}) at gateway ${gateway}: ${response.body}`;
+        if (response === final || verdict !== "ACTC")
+          this.answers.push({ payment, verdict, messageId, isSubmission: true, time: this.now(), request });
+      }
+    return entries.every(({ payment }) => verdictOf(final, payment) === "ACSC");
+  }
+
+  /** Asks about a file's last payment in every way, as its sender and as its receiver. */
+  async query(gateway: number, { from, messageId, entries }: PaymentFile): Promise<void> {
+    const { payment, uetr } = entries.at(-1)!;
+    const ask = async (bank: string, path: string, messageId?: string, body?: string) => {
+      const response = await this.request(gateway, bank, path, body);
+      const request = `${bank} asks ${path} at gateway ${gateway}: ${response.body}`;
+      const verdict = verdictOf(response, payment);
+      this.answers.push({ payment, verdict, messageId, isSubmission: false, time: this.now(), request });
+    };
+    await ask(from, `/messages/${messageId}`, messageId);
+    await ask(from, "/iso20022", undefined, statusRequestXml(payment, this.now()));
+    if (uetr !== undefined) for (const bank of [from, payment.to]) await ask(bank, `/payments/${uetr}`);
+  }
+
+  /** Returns a bank's balance in cents, and the height and time (ms) of the block that it is from. */
+  async account(gateway: number, bank: string): Promise<{ cents: number; height: number; time: number }> {
+    const { accounts, height, time } = JSON.parse((await this.request(gateway, bank, "/accounts")).body);
+    return { cents: toCents(accounts[0].balance), height, time: Date.parse(time) };
+  }
+
+  /** Returns everything so far. Feeds are in chain order, so each is complete once it has a last payment to itself. */
+  async observe(gateway: number): Promise<Observations> {
+    const gains = new Map<string, number>();
+    for (const bank of this.clients.keys()) {
+      const marker = createFile({ kind: "plain", from: bank, to: bank, cents: 1, created: this.now() });
+      if (!(await this.submit(gateway, marker, "end of the feed"))) throw new Error(this.answers.at(-1)?.request);
+      while (!this.deliveries.some(({ id }) => id === marker.entries[0]?.payment.id))
+        await this.readFeed(gateway, bank);
+      gains.set(bank, (await this.account(gateway, bank)).cents - openingBalance);
+    }
+    return { answers: this.answers, deliveries: this.deliveries, reusedIds: this.reusedIds, gains };
+  }
+
+  private async readFeed(gateway: number, bank: string): Promise<void> {
+    const path = `/institutions/${bank}/feed?wait=30&from=${this.cursors.get(bank) ?? 0}`;
+    const { status, body } = await this.request(gateway, bank, path);
+    if (status !== 200) throw new Error(`${path}: ${body}`);
+    for (const line of body.split("\n").filter(Boolean)) {
+      const { cursor, xml } = JSON.parse(line);
+      this.cursors.set(bank, cursor);
+      for (const [, id, amount] of xml.matchAll(/<EndToEndId>([^<]*).*?<IntrBkSttlmAmt Ccy="EUR">([^<]*)/g))
+        this.deliveries.push({ id, to: bank, cents: toCents(amount) });
+    }
+  }
+
+  /** Repeats a request as a bank does: after 429 and 503, and while a status is not final. */
+  private async request(gateway: number, bank: string, path: string, xml?: string): Promise<GatewayResponse> {
+    const key = {};
+    for (let last = "no response"; ; await sleepScaled(retryMs)) {
+      this.waiting.set(key, `${bank} ${path} at gateway ${gateway}: ${last}`);
+      const response = await this.clients.get(bank)!.send(this.swarm.gateways[gateway]!.clients, path, xml);
+      const { status, body } = response;
+      last = body;
+      if (status === 429 || status === 503 || (status === 200 && /"status":"AC(TC|SP)"/.test(body))) continue;
+      this.waiting.delete(key);
+      return { status, body: body.trim() };
+    }
+  }
+}
+
+const toCents = (amount: string): number => Number(amount.replace(".", ""));
+
+function verdictOf({ status, body }: GatewayResponse, { id }: Payment): string {
+  if (status === 404) return "not found";
+  if (status === 410) return "no longer known";
+  const report = JSON.parse(body);
+  const payments: { endToEndId?: string }[] = report.payments ?? [];
+  const own = payments.find(({ endToEndId = id }) => endToEndId === id) ?? (payments.length === 0 ? report : {});
+  if (own.status !== "RJCT") return String(own.status);
+  const reason = own.reason ?? report.reasons?.[0];
+  return reason?.message.includes("no longer known") ? "no longer known" : String(reason?.code);
+}

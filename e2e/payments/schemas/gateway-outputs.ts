@@ -1,0 +1,101 @@
+/** Collects everything that a gateway writes (answers, reports, deliveries) for valid and invalid files. */
+
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { pino } from "pino";
+import { openGateway } from "../../../gateway/gateway.ts";
+import { parseConfig } from "../../../gateway/runtime/config.ts";
+import { createGatewayServers } from "../../../gateway/servers.ts";
+import { BANKS, startSwarm } from "../../../gateway/testing/fake-swarm.ts";
+import { fetchChecked } from "../../../gateway/testing/openapi-client.ts";
+import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
+import { mutateDocument } from "./xml-document-mutator.ts";
+
+const cases = join(import.meta.dirname, "../../../gateway/cases");
+/** Time at which the cases were written. */
+const NOW = Date.UTC(2026, 11, 21, 0, 10, 5);
+
+/** Returns the documents by the name of their message. */
+export async function collectGatewayOutputs(
+  random: (below: number) => number,
+  mutated: number,
+): Promise<ReadonlyMap<string, readonly string[]>> {
+  const log = pino({ level: "silent" });
+  const folder = mkdtempSync(join(tmpdir(), "outputs-"));
+  const swarm = await startSwarm();
+  // A late instant payment gets its rejection only once the chain's time has passed its deadline.
+  swarm.pass(NOW);
+  const institutions = BANKS.map((bic, at) => {
+    writeFileSync(join(folder, bic), createHash("sha256").update(`${at}`).digest("hex"));
+    return { bic, keyFile: join(folder, bic) };
+  });
+  const config = parseConfig({
+    listen: { port: 0 },
+    validators: swarm.validators,
+    institutions,
+    dataDir: join(folder, "data"),
+    allowInsecureInstitutionHeader: true,
+  });
+  if (config.kind === "invalid") throw new Error(config.message);
+  const opened = await openGateway(config.config, log, () => NOW);
+  if (opened.kind === "invalid") throw new Error(opened.message);
+  const { gateway } = opened;
+  const { server } = await createGatewayServers(gateway, log);
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const until = async (holds: () => boolean) => {
+    while (!holds()) await delay(5);
+  };
+  await until(() => gateway.notReady() === undefined);
+
+  const written = new Map<string, string[]>();
+  const collect = (xml: string) => {
+    const name = /xmlns="urn:iso:std:iso:20022:tech:xsd:([^"]+)"/.exec(xml)?.[1];
+    if (name === undefined) throw new Error(`the gateway answered with no ISO 20022 message: ${xml}`);
+    written.set(name, [...(written.get(name) ?? []), xml]);
+  };
+  for (const [at, file] of buildInputFiles(random, mutated).entries()) {
+    const headers = { "x-institution": BANKS[0], "content-type": "application/xml" };
+    collect(await (await fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: file })).text());
+    if (at % 50 === 0) swarm.settle((payment) => (payment % 3 === 2 ? 9 : 0), NOW);
+  }
+  const last = swarm.settle(() => 0, NOW);
+  await until(() => last.messages.length === 0 || gateway.store.height >= Number(last.height));
+  for (const bic of BANKS)
+    for (const feed of ["feed", "reports"]) {
+      const answer = await fetchChecked(`${base}/institutions/${bic}/${feed}?limit=1000`, {
+        headers: { "x-institution": bic },
+      });
+      for (const line of (await answer.text()).split("\n").filter(Boolean)) collect(JSON.parse(line).xml);
+    }
+
+  server.close();
+  server.closeAllConnections();
+  await gateway.close();
+  await swarm.close();
+  rmSync(folder, { recursive: true });
+  return written;
+}
+
+function buildInputFiles(random: (below: number) => number, mutated: number): readonly string[] {
+  const sent = readdirSync(cases).filter((name) => name.endsWith(".xml"));
+  const texts = sent.map((name) => readFileSync(join(cases, name), "utf8"));
+  for (let at = 0; at < mutated; at++) {
+    const uetr = `7d3c5a10-0000-4000-8000-${String(at).padStart(12, "0")}`;
+    const payment = { date: at % 2 === 0 ? "2026-12-21" : "2026-12-20", transactionId: `T-${at}` };
+    const version = 2 + (at % 12);
+    const payments = [
+      { ...payment, uetr: version < 8 ? undefined : uetr },
+      { ...payment, transactionId: `U-${at}`, uetr: undefined },
+    ];
+    const file = writeFile({ version, messageId: `M-${at}`, creationTime: "2026-12-21T00:10:00Z", payments });
+    texts.push(at % 3 === 0 ? file : mutateDocument(file, random));
+  }
+  return texts;
+}

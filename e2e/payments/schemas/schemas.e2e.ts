@@ -1,0 +1,88 @@
+/**
+ * `npm run e2e:schemas`: compares the gateway's validation against the official schemas with a third-party checker's,
+ * and validates what the gateway writes. DOCUMENTS sets how many documents of each version of pacs.008 are compared;
+ * other messages get a fifth.
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, expect, test } from "vitest";
+import { orderTypeOf } from "../../../gateway/iso20022/message-table.ts";
+import { parseCreditTransfer } from "../../../gateway/iso20022/pacs008-parser.ts";
+import { expectNoFaults, scenario } from "../../../testkit/scenario.ts";
+import { generateDocument } from "./document-generator.ts";
+import { collectGatewayOutputs } from "./gateway-outputs.ts";
+import { deliverGenerated } from "./generated-deliveries.ts";
+import { supportedMessages } from "./official-schemas.ts";
+import { createSeededRandom } from "./random.ts";
+import { renderTables, tablesFile } from "./table-generator.ts";
+import { mutateDocument } from "./xml-document-mutator.ts";
+import { installXmllint, validateGatewayOutput, validateWithXmllint } from "./xmllint.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const documentCount = Number(process.env["DOCUMENTS"] ?? 2_000);
+
+beforeAll(() => void installXmllint());
+
+test("the tables are those of the schemas", () => {
+  if (readFileSync(join(root, tablesFile), "utf8") !== renderTables())
+    throw new Error(`${tablesFile} is stale: run node e2e/payments/schemas/write-tables.ts`);
+});
+
+for (const message of supportedMessages.filter((name) => !name.startsWith("head.")))
+  scenario(`${message}: the gateway and libxml2 agree`, () =>
+    compareWithXmllint(message, message.startsWith("pacs.008") ? documentCount : Math.ceil(documentCount / 5)),
+  );
+
+for (const message of supportedMessages.filter(orderTypeOf))
+  scenario(`${message}: any valid transaction is delivered with its details, and stays valid`, () => {
+    const deliveries = deliverGenerated(message, createSeededRandom(2), 200);
+    expect(deliveries.length).toBeGreaterThan(3);
+    return expectNoFaults(
+      `${deliveries.length} deliveries`,
+      validateWithXmllint(message, deliveries).filter((one) => one !== undefined),
+    );
+  });
+
+scenario("everything that a gateway writes is valid", async () =>
+  [...(await collectGatewayOutputs(createSeededRandom(1), 600))]
+    .map(([message, all]) => expectNoFaults(`${all.length} valid ${message}`, validateGatewayOutput(message, all)))
+    .join(", "),
+);
+
+const OWN_RULES =
+  /more transactions than|not supported here|only one such|a decision is|the status is missing|the (IBAN|BIC) is wrong|the amount is finer/;
+
+/** The gateway has to refuse whatever the schema refuses; it may refuse more only by rules that no schema contains. */
+function compareWithXmllint(message: string, count: number): string {
+  const random = createSeededRandom(Number(message.slice(-2)));
+  const documents = Array.from({ length: count }, (_, at) => {
+    const valid = generateDocument(message, random);
+    return at % 8 === 0 ? valid : mutateDocument(valid, random);
+  });
+  const verdicts = validateWithXmllint(message, documents);
+  let compared = 0;
+  const faults = documents.flatMap((document, at) => {
+    const own = faultOf(document);
+    // The gateway stopped at one of its own rules, so it says nothing about the schema.
+    if (own !== undefined && OWN_RULES.test(own)) return [];
+    compared += 1;
+    const reference = verdicts[at];
+    if ((own === undefined) === (reference === undefined)) return [];
+    return [`${reference === undefined ? `wrongly rejected: ${own}` : `wrongly accepted: ${reference}`}\n${document}`];
+  });
+  const refused = verdicts.filter((verdict) => verdict !== undefined).length;
+  if (compared < count / 4) faults.push(`only ${compared} documents were compared`);
+  return expectNoFaults(`${count} documents, ${refused} of them invalid, ${compared} compared`, faults);
+}
+
+/** The gateway's fault for a document, if a schema could express it. */
+function faultOf(document: string): string | undefined {
+  const parsed = parseCreditTransfer(Buffer.from(document));
+  if (parsed.kind === "declined") return parsed.description;
+  if (parsed.kind !== "parsed") return parsed.kind === "refused" ? parsed.finding.message : undefined;
+  const { findings, transactions } = parsed.transfer;
+  const all = [...findings, ...transactions.flatMap((transaction) => transaction.findings)];
+  const nonSchemaErrors = /^(the IBAN is wrong|the BIC is wrong|the amount is finer|the payment's details are longer)/;
+  const found = all.find((finding) => !nonSchemaErrors.test(finding.message));
+  return found && `${found.element}: ${found.message}`;
+}

@@ -1,0 +1,151 @@
+/** The sample bank and its guide, against `npm start`. */
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { creditor, debtor } from "../../../devnet/view/send-instant-payments.ts";
+import { bookDeliveries, decideRequests, openBooks, readCredits } from "../../../examples/bank/bank.ts";
+import { connect } from "../../../examples/bank/gateway.ts";
+import { instantPayment } from "../../../examples/bank/messages.ts";
+import { runProcess } from "../../../lib/testing/run-process.ts";
+import { runDocCommands } from "../../../testkit/docs/command-runner.ts";
+import { startDevnetProcess } from "../../../testkit/docs/devnet-process.ts";
+import { useLogDirectory } from "../../../testkit/scenario.ts";
+import { apiTypesHeader } from "../../../tools/gateway-api-types.ts";
+
+const portBase = 18_000;
+const url = `http://127.0.0.1:${portBase}`;
+const root = join(import.meta.dirname, "../../..");
+const directory = useLogDirectory("sample-bank-");
+const env = { ...process.env, SWARM_DIR: directory, PORT_BASE: String(portBase), GATEWAY: url, BOOKS: directory };
+const terminal = { directory: root, env, names: "integration/connect-a-bank.md#set-up" };
+const start = ["devnet/start.ts", "--port-base", String(portBase)];
+const read = (file: string) => readFileSync(join(directory, file), "utf8");
+const eventually = (check: () => void) => vi.waitFor(check, { timeout: 120_000 });
+
+function connectAs(bic: string) {
+  const finished = new AbortController();
+  onTestFinished(() => finished.abort());
+  return connect({ url, bic, log: () => {}, signal: finished.signal });
+}
+
+describe("the quickstart", () => {
+  beforeAll(async () => {
+    const devnet = await startDevnetProcess(directory, portBase);
+    await devnet.waitForLine(/the sample banks have stopped/);
+    return devnet.stop;
+  });
+
+  test("serves the document from which the sample's types were generated", async () => {
+    await runDocCommands("integration/connect-a-bank.md#set-up", terminal);
+    await runDocCommands("integration/connect-a-bank.md#generate-a-client", terminal);
+    const committed = readFileSync(join(root, "examples/bank/api.d.ts"), "utf8");
+    expect(committed).toBe(apiTypesHeader(read("openapi.json")) + read("api.d.ts"));
+  });
+
+  test("runs the guide, and the debtor's bank books the return", async ({ onTestFailed }) => {
+    await runDocCommands("integration/connect-a-bank.md#send-an-instant-payment", terminal);
+    onTestFailed(() => void process.kill(Number(read("stockholm.pid"))));
+    await runDocCommands("integration/connect-a-bank.md#decide-on-payments-to-you", terminal);
+    await runDocCommands("integration/connect-a-bank.md#book-what-arrives", terminal);
+    await runDocCommands("integration/connect-a-bank.md#return-a-payment", terminal);
+    await runDocCommands("integration/connect-a-bank.md#fetch-a-statement", terminal);
+    const books = openBooks(":memory:");
+    bookDeliveries(connectAs(debtor.bic), books).catch(() => {});
+    const returned = { uetr: read("paid").slice(0, 36), message: "pacs.004.001.09", amount: "25.00", currency: "EUR" };
+    await eventually(() => expect(readCredits(books).at(-1)).toMatchObject(returned));
+  });
+
+  test("the bank decides 20 requests concurrently", async () => {
+    const allAsked = Promise.withResolvers<string>();
+    let asked = 0;
+    decideRequests(connectAs(creditor.bic), () => {
+      if (++asked === 20) allAsked.resolve("ACCP");
+      return allAsked.promise;
+    }).catch(() => {});
+    const { send } = connectAs(debtor.bic);
+    const sent = Array.from({ length: 20 }, () => send(instantPayment(randomUUID(), debtor, creditor, "1.00")));
+    expect(await Promise.all(sent)).toMatchObject(sent.map(() => ({ status: "ACSC" })));
+  });
+
+  test("`swarm submit` waits through a hold but not for funds, and `swarm balance` shows the queue", async () => {
+    const swarm = (...args: string[]) => runProcess(process.execPath, ["cli/main.ts", ...args], { cwd: root, env });
+    const submit = (xml: string) => {
+      writeFileSync(join(directory, "payment.xml"), xml);
+      return swarm("submit", join(directory, "payment.xml"));
+    };
+    const from = { ...debtor, bic: "QSWBUS33XXX" };
+    const pay = () => instantPayment(randomUUID(), from, creditor, "99000000.00").replace(/<PmtTpInf>.*/, "");
+    const instant = pay().replace("</PmtId>", "$&<PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>");
+    expect(await submit(instant)).toMatchObject({ code: 1, stdout: expect.stringContaining("AB05") });
+    await connectAs(from.bic).send(pay());
+    expect(await submit(pay())).toMatchObject({ code: 5, stdout: expect.stringContaining("waits for funds until") });
+    expect((await swarm("balance", from.bic)).stdout).toMatch(/^EUR +\S+ +0\.00 +99,000,000\.00 /m);
+  });
+
+  test("the bank books each settled payment once, though it is killed five times while it books", killWhileBooking);
+});
+
+async function killWhileBooking(): Promise<void> {
+  const { send } = connectAs(debtor.bic);
+  const serve = () => spawn(process.execPath, ["examples/bank/main.ts", creditor.bic, "serve"], { cwd: root, env });
+  const settled: string[] = [];
+  let kills = 0;
+  const payers = Array.from({ length: 8 }, async () => {
+    while (kills < 5 || settled.length < 50) {
+      const uetr = randomUUID();
+      if ((await send(instantPayment(uetr, debtor, creditor, "0.07"))).status === "ACSC") settled.push(uetr);
+    }
+  });
+  for (; kills < 5; kills++) {
+    const [bank, before] = [serve(), settled.length];
+    const ended = once(bank, "exit");
+    for await (const line of createInterface(bank.stderr))
+      if (line.startsWith("booked") && settled.length > before) bank.kill("SIGKILL");
+    expect(await ended).toEqual([null, "SIGKILL"]);
+  }
+  const bank = serve();
+  onTestFinished(() => void bank.kill());
+  await Promise.all(payers);
+  using books = openBooks(join(directory, `${creditor.bic}.sqlite`));
+  const booked = () => readCredits(books).flatMap(({ uetr, amount }) => (amount === "0.07" ? uetr : []));
+  await eventually(() => expect(booked().sort()).toEqual(settled.sort()));
+}
+
+test("a second start on the same chain shows the four outcomes again", async () => {
+  const { code, stdout, stderr } = await runProcess(process.execPath, [...start, "--once"], { cwd: root, env });
+  expect([code, stderr]).toEqual([0, ""]);
+  expect(stdout).toMatch(/An earlier start.*accepted +ACSC.*refused +RJCT AC04.*timed out +RJCT AB05.*returned +ACSC/s);
+});
+
+test("the guide's banks pay over mutual TLS, each at its own site", async () => {
+  const sites = spawn(process.execPath, [...start, "--banks", "4"], {
+    cwd: root,
+    env,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const ended = once(sites, "exit");
+  onTestFinished(async () => {
+    sites.kill("SIGINT");
+    await ended;
+  });
+  let isReady = false;
+  for await (const line of createInterface(sites.stdout)) {
+    isReady = line.includes("the console is at");
+    if (isReady) break;
+  }
+  expect(isReady).toBe(true);
+  await runDocCommands("integration/connect-a-bank.md#use-mutual-tls", terminal);
+  expect(read("stockholm.log")).toMatch(/^booked pacs\.008/m);
+  // The console reads other sites' accounts too.
+  let events = "";
+  const { body } = await fetch(`http://127.0.0.1:${portBase + 1}/events`, { signal: AbortSignal.timeout(60_000) });
+  for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
+    events += chunk;
+    if (/"accounts".*\n/.test(events)) break;
+  }
+  expect(events).toContain(`{"bic":"${creditor.bic}","currency":"EUR","name":"","balance":"100000025.00"`);
+});

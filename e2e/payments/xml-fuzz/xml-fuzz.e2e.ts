@@ -1,0 +1,191 @@
+/**
+ * `npm run e2e:documents`: sends documents of every shape that the schemas admit through a swarm of real processes,
+ * half of them with one change. A document that libxml2 finds valid has to settle, or be refused for a reason that no
+ * schema covers. Any other has to be refused with an answer that names the fault. Every answer, report and delivery has
+ * to be valid itself. DOCUMENTS sets their number.
+ */
+
+import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll } from "vitest";
+import type { Devnet } from "../../../devnet/devnet.ts";
+import { fetchChecked, loadContract } from "../../../gateway/testing/openapi-client.ts";
+import { scaledNow, withScaledTimeout } from "../../../lib/testing/cpu-speed-clock.ts";
+import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { startQuickstart } from "../../faults/rollouts/harness.ts";
+import { supportedMessages } from "../schemas/official-schemas.ts";
+import { createSeededRandom } from "../schemas/random.ts";
+import { mutateDocument } from "../schemas/xml-document-mutator.ts";
+import { installXmllint, validateGatewayOutput, validateWithXmllint } from "../schemas/xmllint.ts";
+import { generatePaymentDocument, payee, payer } from "./payment-generator.ts";
+import { findChangedElements } from "./xml-diff.ts";
+
+const portBase = 25_200;
+/** Documents that are sent at the same time. */
+const senders = 8;
+/** Response time limit, in scaled time. */
+const maxResponseMs = 1_000;
+const settleTimeoutMs = 60_000;
+/** Longest allowed turn of the gateway's event loop, ms of CPU time. */
+const maxLoopBlockMs = 50;
+/** Messages for violations of a schema: no valid document may be refused with one. */
+const schemaErrorPattern =
+  /not well-formed|out of order|not admitted (here|between)|too often|its alternative|empty or longer|none of|have the form|no such (date|time)/;
+
+interface TestDocument {
+  readonly xml: string;
+  /** Fault that libxml2 reports. */
+  readonly fault: string | undefined;
+  /** Names of the elements that a mutation touched. */
+  readonly changed: readonly string[];
+  response: string;
+  ms: number;
+}
+
+const directory = useLogDirectory("documents-");
+const defer = useCleanup();
+let documents: readonly TestDocument[];
+let reports: readonly string[];
+let deliveries: readonly string[];
+let base: Devnet["view"]["endpoints"]["gateway"];
+/** The gateway's longest event loop turn in each second, ms. */
+let turnsMs: readonly number[];
+
+beforeAll(async () => {
+  installXmllint();
+  documents = generateDocuments(Number(process.env["DOCUMENTS"] ?? 10_000));
+  const programs = { gateway: join(import.meta.dirname, "gateway-event-loop-monitor.ts") };
+  const devnet = await startQuickstart({ portBase, directory, programs });
+  defer(() => devnet.close());
+  base = devnet.view.endpoints.gateway;
+  // Loaded now, so that it counts towards neither response times nor event loop turns.
+  await loadContract(base);
+  const [turns = ""] = globSync(join(directory, "pods/*/quickstart-gateway-*/root/turns"));
+  writeFileSync(turns, "");
+  const left = documents.values();
+  await Promise.all(Array.from({ length: senders }, () => sendDocuments(left)));
+  const accepted = documents.filter(({ response }) => /<GrpSts>(ACTC|PART)</.test(response)).length;
+  reports = await withScaledTimeout(
+    settleTimeoutMs,
+    () => "not everything has settled",
+    readFeed(payer, "reports", accepted),
+  );
+  deliveries = await readFeed(payee, "feed", 0);
+  // The first second includes the start.
+  turnsMs = readFileSync(turns, "utf8").split("\n").slice(1).map(Number);
+});
+
+scenario("valid documents settle", () => {
+  const reportsById = new Map(reports.map((xml) => [originalMessageIdOf(xml), xml]));
+  const valid = documents.filter(({ fault }) => fault === undefined);
+  const lastOf = ({ response }: TestDocument) => reportsById.get(originalMessageIdOf(response)) ?? response;
+  const others = valid.filter((one) => !lastOf(one).includes("<TxSts>ACSC<"));
+  return expectNoFaults(
+    `${valid.length} valid documents: all settled but ${others.length}, which other rules than the schemas' refuse`,
+    others
+      .filter(
+        (one) => one.changed.length === 0 || !lastOf(one).includes("RJCT") || schemaErrorPattern.test(lastOf(one)),
+      )
+      .map((one) => `${lastOf(one)}\n${one.xml}`),
+  );
+});
+
+scenario("invalid documents are rejected with their fault", () => {
+  const invalid = documents.filter(({ fault }) => fault !== undefined);
+  return expectNoFaults(
+    `${invalid.length} invalid documents: each answer names the fault`,
+    invalid
+      .filter((one) => !namesChangedElement(one))
+      .map(({ xml, response, fault }) => `${fault}\n${response}\n${xml}`),
+  );
+});
+
+scenario("every response, report and delivery is valid", () => {
+  const outputs = [...documents.map(({ response }) => response), ...reports, ...deliveries];
+  return [...Map.groupBy(outputs, (xml) => /xsd:([^"]+)"/.exec(xml)?.[1] ?? "none")]
+    .map(([message, all]) => expectNoFaults(`${all.length} valid ${message}`, validateGatewayOutput(message, all)))
+    .join(", ");
+});
+
+scenario("every response arrives in time", () => {
+  const slowest = Math.max(...documents.map(({ ms }) => ms));
+  return expectNoFaults(
+    `the slowest answer took ${slowest.toFixed(0)} ms`,
+    slowest < maxResponseMs ? [] : [`${maxResponseMs} ms at most`],
+  );
+});
+
+scenario("no document blocks the gateway's event loop", () => {
+  // Because other load can inflate CPU times, one second above the limit is tolerated.
+  const [longest = 0, next = 0] = turnsMs.toSorted((one, other) => other - one);
+  return expectNoFaults(
+    `the gateway's longest turn took ${longest.toFixed(0)} ms, that of any other second ${next.toFixed(0)} ms at most`,
+    next < maxLoopBlockMs ? [] : [`${maxLoopBlockMs} ms at most`],
+  );
+});
+
+/** Writes the same number of documents for each version. */
+function generateDocuments(count: number): readonly TestDocument[] {
+  const messages = supportedMessages.filter((name) => name.startsWith("pacs.008."));
+  const day = new Date().toISOString().slice(0, 10);
+  return messages.flatMap((message, version) => {
+    const random = createSeededRandom(version + 1);
+    const written = Array.from({ length: Math.ceil(count / messages.length) }, (_, at) => {
+      const order = generatePaymentDocument(message, random, version * count + at, day);
+      const xml = at % 2 === 0 ? order : mutateDocument(order, random);
+      return { xml, changed: findChangedElements(order, xml) };
+    });
+    const faults = validateWithXmllint(
+      message,
+      written.map(({ xml }) => xml),
+    );
+    return written.map((each, at) => ({ ...each, fault: faults[at], response: "", ms: 0 }));
+  });
+}
+
+async function sendDocuments(remaining: Iterator<TestDocument>): Promise<void> {
+  const headers = { "x-institution": payer, "content-type": "application/xml" };
+  for (let next = remaining.next(); !next.done; next = remaining.next()) {
+    const start = scaledNow();
+    const answer = await fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: next.value.xml });
+    next.value.response = await answer.text();
+    next.value.ms = scaledNow() - start;
+  }
+}
+
+/** The documents of a feed, once there are that many. */
+async function readFeed(bic: string, feed: "feed" | "reports", count: number): Promise<readonly string[]> {
+  const entries: string[] = [];
+  for (let from = "0", isComplete = false; !isComplete; ) {
+    const url = `${base}/institutions/${bic}/${feed}?limit=1000&from=${from}&wait=${entries.length < count ? 5 : 0}`;
+    const answer = await fetchChecked(url, { headers: { "x-institution": bic } });
+    const lines = (await answer.text())
+      .split("\n")
+      .filter(Boolean)
+      .map((line) => JSON.parse(line));
+    entries.push(...lines.map(({ xml }) => xml));
+    from = lines.at(-1)?.cursor ?? from;
+    isComplete = lines.length === 0 && entries.length >= count;
+  }
+  return entries;
+}
+
+/** The id of the message that a report is about. */
+function originalMessageIdOf(report: string): string {
+  return /<OrgnlMsgId>([^<]*)/.exec(report)?.[1] ?? "";
+}
+
+/** Whether one of the last two elements of a path in the answer was changed. */
+function namesChangedElement({ response, changed, fault = "" }: TestDocument): boolean {
+  if (!/<(Tx|Grp)Sts>RJCT</.test(response)) return false;
+  if (/^(parser|namespace) error/.test(fault)) return response.includes("<Cd>FF01<");
+  const paths = [...response.matchAll(/<AddtlInf>([^:]+):/g)].map(([, path = ""]) =>
+    path.replace(/\/@.*|\[\d+\]/g, ""),
+  );
+  return paths.some((path) =>
+    path
+      .split("/")
+      .slice(-2)
+      .some((name) => changed.includes(name)),
+  );
+}

@@ -1,0 +1,109 @@
+/** Executes a block's governance transactions. */
+
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { isEvidence } from "../../consensus/governance-transaction-header.ts";
+import type { Digest, GovernanceTransaction, Header } from "../../consensus/types.ts";
+import type { Accounts } from "../accounts/accounts.ts";
+import type { ChainState, ValidatorSet } from "../chain-state.ts";
+import type { EvidenceCrypto } from "../membership/equivocation-evidence.ts";
+import { checkEvidence, parseEvidence } from "../membership/equivocation-evidence.ts";
+import type { ProvesPossession } from "../membership/validator-set-changes.ts";
+import { checkStillAccountable, findAccountableMember } from "../membership/validator-set-changes.ts";
+import type { NettingCrypto } from "../netting/execution.ts";
+import type { GovernanceReceipt } from "../proofs/receipt-tree.ts";
+import type { Rules } from "../rules-by-version.ts";
+import { checkAuthorization, checkTurn, signersOf } from "./authorization.ts";
+import { checkUndecided, recordApprovals, recordDecision } from "./proposals.ts";
+import { updateRoles } from "./requester-roles.ts";
+import { closesEpoch, isProposal, parseTransaction, transactionHash } from "./transaction.ts";
+
+/** Signature checks from `crypto/`. The ledger is pure and decides only what the results mean. */
+export interface LedgerCrypto extends NettingCrypto {
+  readonly verifyEd25519: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+  /** For institutions and governance, whose keys may require a second signature (`lib/keys/hybrid.ts`). */
+  readonly verifySignature: LedgerCrypto["verifyEd25519"];
+  readonly verifyBls: EvidenceCrypto["verifyBls"];
+  readonly provesPossession: ProvesPossession;
+}
+
+export interface GovernanceContext {
+  readonly chainId: Digest;
+  readonly chainName: string;
+  readonly accounts: Accounts;
+  readonly rules: Rules;
+  readonly crypto: LedgerCrypto;
+  /** Header of the block that carries the transactions. */
+  readonly header: Header;
+  /** The validator set at the start of the block. */
+  readonly before: ValidatorSet;
+}
+
+/** Executes a transaction on the state that the previous one left. It is granted unless a rule refuses it. */
+export function executeGovernance(
+  state: ChainState,
+  transaction: GovernanceTransaction,
+  context: GovernanceContext,
+): { readonly state: ChainState; readonly receipt: GovernanceReceipt } {
+  const { chainId, chainName, accounts, rules, crypto, header, before } = context;
+  const hash = transactionHash(transaction.bytes);
+  const toResult = (reason: string, next = state) => ({
+    state: next,
+    receipt: { hash, granted: reason === "", reason },
+  });
+  if (isEvidence(transaction.bytes)) {
+    const applied = applyEvidence(state, transaction.bytes, context);
+    return typeof applied === "string" ? toResult(applied) : toResult("", applied);
+  }
+  const parsed = parseTransaction(transaction.bytes);
+  if (parsed.kind === "refused") return toResult(parsed.error.reason);
+  const signed = parsed.value;
+  const { action, authority } = signed;
+  const { height, time } = header;
+  if (!rules.knows(action)) return toResult("the rules in force have no such action");
+  const fault =
+    (isProposal(signed) ? checkUndecided(state.governance, signed, time) : checkTurn(state, signed, time)) ||
+    checkAuthorization(state, chainId, signed, crypto.verifySignature);
+  if (fault !== "") return toResult(fault);
+  const authorized = (reason: string, next = state) => ({
+    state: next,
+    receipt: { ...toResult(reason).receipt, signers: signersOf(state, signed) },
+  });
+  if (signed.authority === "approval") {
+    const governance = recordApprovals(state.governance, signed);
+    return typeof governance === "string" ? authorized(governance) : authorized("", { ...state, governance });
+  }
+  const closedEpoch = closesEpoch(action);
+  if (closedEpoch && !header.closing) return toResult("only a block that closes its epoch may carry it");
+  const result = rules.govern(state, accounts, action, before, crypto, { chainName, height, time, authority });
+  if (result.kind === "granted") for (const account of result.opened ?? []) accounts.open(account);
+  const [reason, changed] = result.kind === "refused" ? [result.reason, state] : ["", result.state];
+  const next = closedEpoch ? updateRoles(state, changed, signed, time) : changed;
+  if (!isProposal(signed)) return authorized(reason, next);
+  // A refused proposal ends too. Otherwise anyone could submit it again: to close epochs, or when it would be granted.
+  const decision = {
+    id: signed.id,
+    expiresAt: signed.expiresAt,
+    granted: reason === "",
+    closedEpoch,
+    transaction: bytesToHex(hash),
+  };
+  return authorized(reason, { ...next, governance: recordDecision(next.governance, decision) });
+}
+
+/** Records a proven offender, for the epoch that follows this block. Returns the reason if it is refused. */
+function applyEvidence(
+  state: ChainState,
+  bytes: Uint8Array,
+  { chainId, crypto, header }: GovernanceContext,
+): ChainState | string {
+  const evidence = parseEvidence(bytes);
+  if (evidence.kind === "refused") return evidence.error.reason;
+  const reason =
+    checkEvidence(evidence.value, { chainId, ...state.set }, crypto) ||
+    checkStillAccountable(evidence.value.blsKey, state.set, header.height);
+  if (reason !== "") return reason;
+  const offender = findAccountableMember(evidence.value.blsKey, state.set);
+  const { offenders } = state.set;
+  if (!offender || offender.power === 0 || offenders.includes(offender.id)) return "it was proven before";
+  return { ...state, set: { ...state.set, offenders: [...offenders, offender.id] } };
+}

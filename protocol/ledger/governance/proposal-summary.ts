@@ -1,0 +1,100 @@
+/** Says in one line what a governance action does. */
+
+import { isNettingAction, type NettingAction } from "../../netting/actions.ts";
+import { currencyOf } from "../accounts/currencies.ts";
+import type { SeatChanges } from "../membership/seat-changes.ts";
+import { powerIn } from "../sites/site.ts";
+import type { Action } from "./transaction.ts";
+
+function money({ amount, currency }: { readonly amount: number; readonly currency: string }): string {
+  const { digits = 0 } = currencyOf(currency) ?? {};
+  const text = String(amount).padStart(digits + 1, "0");
+  return `${digits === 0 ? text : `${text.slice(0, -digits)}.${text.slice(-digits)}`} ${currency}`;
+}
+
+const accountOf = ({ institution, name }: { readonly institution: string; readonly name?: string | undefined }) =>
+  name ? `${institution} (${name})` : institution;
+
+const countSeats = ({ members, remove }: SeatChanges) => `add or change ${members.length}, remove ${remove.length}`;
+
+function summarizeNetting(action: NettingAction): string {
+  switch (action.kind) {
+    case "open-netting-group":
+      return `Open the ${action.currency} netting group ${action.group} with ${action.terms.members.length} members`;
+    case "change-netting-group":
+      return `Change the netting group ${action.group}`;
+    case "close-netting-group":
+      return `Close the netting group ${action.group}`;
+    case "prefund-netting":
+      return `Prefund ${action.bic} in the netting group ${action.group}`;
+    case "give-netting-notice":
+      return `Give notice for ${action.bic} in the netting group ${action.group}`;
+    case "register-netting-writer":
+      return `Register a writer of ${action.bic} in the netting group ${action.group}`;
+    case "settle-cycle":
+      return `Settle cycle ${action.cycle} of the netting group ${action.group}`;
+  }
+}
+
+export function summarizeAction(action: Action): string {
+  if (isNettingAction(action)) return summarizeNetting(action);
+  switch (action.kind) {
+    case "add-institution":
+      return `Add the institution ${action.institution.bic}`;
+    case "set-lei":
+      return `Set the LEI of ${action.bic} to ${action.lei}`;
+    case "suspend-institution":
+      return `Suspend ${action.bic}`;
+    case "resume-institution":
+      return `Resume ${action.bic}`;
+    case "rotate-institution":
+      return `Replace the key of ${action.bic}`;
+    case "delegate-institution":
+      return `${action.delegate ? "Name" : "Revoke"} the delegate of ${action.bic}`;
+    case "route-parties":
+      return action.through ? `Route parties through ${action.through}` : "Remove the routes of parties";
+    case "open-account":
+      return `Open an account for ${accountOf(action.account)} with ${money({ ...action.account, amount: action.account.openingBalance })}`;
+    case "fund":
+      return `Fund ${accountOf(action)} with ${money(action)}`;
+    case "withdraw":
+      return `Withdraw ${money(action)} from ${accountOf(action)}`;
+    case "relimit":
+      return `Change the ${action.currency} limits of ${accountOf(action)}`;
+    case "configure-account":
+      return `Change the settings of the ${action.currency} account of ${accountOf(action)}`;
+    case "set-calendar":
+      return `Plan ${action.days.length} business days for ${action.currency}`;
+    case "set-duplicate-window":
+      return `Set the duplicate window to ${action.days} days`;
+    case "set-members":
+      return `Change the validator set: ${countSeats(action)}`;
+    case "rotate-seat":
+      return `Replace the keys of seat ${action.seat}`;
+    case "set-seats":
+      return `Change the seats of site ${action.site}: ${countSeats(action)}`;
+    case "set-site-profile":
+      return `Replace the addresses and certificate authorities of site ${action.site}`;
+    case "set-site-operator":
+      return `${action.operator ? "Name" : "Revoke"} the operator of site ${action.site}`;
+    case "admit-site":
+      return `Admit site ${action.card.content.site.name} with weight ${powerIn(action.card.content.seats)}${action.accounts?.length ? ", and open accounts" : ""}`;
+    case "expel-site":
+      return `Expel site ${action.site}`;
+    case "change-site":
+      return `Change site ${action.site}: ${Object.keys(action)
+        .filter((field) => field !== "kind" && field !== "site")
+        .join(", ")}`;
+    case "change-learners":
+    case "set-learners":
+      return "Change the validators that follow without a vote";
+    case "set-parameters":
+      return "Change consensus parameters";
+    case "activate-protocol":
+      return `Use protocol version ${action.version} once the sites know it`;
+    case "require-second-keys":
+      return action.required ? "Require second keys of all signers" : "Make second keys optional";
+    case "set-governance":
+      return `Replace the governance set by ${action.threshold} of ${action.keys.length} keys`;
+  }
+}

@@ -1,0 +1,306 @@
+/**
+ * Executes bundles. Each entry is a message with one payment, signed by the delegate of its institution. It has the
+ * same result as that message would, adds the same executed keys, and does not affect other entries. This is on the hot
+ * path, like `transfers.ts`.
+ */
+
+import { bytesEqual, copyWords, toHex, viewOf } from "../../codec/binary-reader-writer.ts";
+import { entryOffset, readEntry, readEntryFields } from "../../codec/payment-bundle.ts";
+import {
+  creditTransfer,
+  entryHashesOf,
+  entryLength,
+  multipleInstitutions,
+  type PaymentMessage,
+} from "../../codec/payment-message.ts";
+import { type Fence, isFenced } from "../../netting/fence.ts";
+import { currencyOf } from "../accounts/currencies.ts";
+import { applyTransfer, findDuplicate, recordWords, type TransferContext } from "../accounts/transfers.ts";
+import type { InstitutionState } from "../chain-state.ts";
+import { messageHashKind, messageKeyKind } from "../executed-keys/kinds.ts";
+import { openKeyColumn } from "../executed-keys/lookup.ts";
+import { admitPending, applyDecision } from "../pending/execution.ts";
+import type { ColumnKeys, ExecutedKeys, MessageOutcome } from "../types.ts";
+import { openPaymentColumns, type PaymentColumns } from "./keys.ts";
+import { consumesMessageId, consumesNoKey, isPending, isReceived, receiptCode } from "./receipt-codes.ts";
+import {
+  amountAt,
+  creditorAt,
+  currencyAt,
+  debtorAt,
+  decodeAt,
+  isCustomerTransferAt,
+  isDecisionAt,
+  type ValidationInputs,
+  validatePayment,
+} from "./rules.ts";
+
+const settled = receiptCode("settled");
+const unknownInstitution = receiptCode("unknown-institution");
+const repeatedMessage = receiptCode("repeated-message");
+const badSignature = receiptCode("bad-signature");
+const expired = receiptCode("expired");
+const delegateLimit = receiptCode("delegate-limit");
+const fenced = receiptCode("fenced");
+const held = receiptCode("held");
+const applied = receiptCode("applied");
+
+/** The payments that an institution lets its delegate sign: limits in minor units, by ISO 4217 number. */
+interface Delegation {
+  /** Key of the delegate, hexadecimal. */
+  readonly key: string;
+  /** Bundles signed before this time are void, ms: naming a key again must not revive refused payments. */
+  readonly since: number;
+  readonly decides: boolean;
+  readonly limits: ReadonlyMap<number, { readonly payment: number; readonly day: number }>;
+}
+
+/** Delegations by the institution's index; undefined if it has no delegate. */
+export type Delegations = readonly (Delegation | undefined)[];
+
+export function delegationsOf(institutions: readonly InstitutionState[]): Delegations {
+  /** One string for equal keys. */
+  const shared = new Map(institutions.map(({ delegate }) => [delegate?.key, delegate?.key]));
+  return institutions.map(({ delegate, delegatedAt = 0 }) => {
+    if (!delegate) return undefined;
+    const limits = delegate.limits.map(({ currency, perPaymentLimit, perDayLimit = Number.POSITIVE_INFINITY }) => {
+      return [currencyOf(currency)?.numeric ?? 0, { payment: perPaymentLimit, day: perDayLimit }] as const;
+    });
+    return {
+      key: shared.get(delegate.key) ?? delegate.key,
+      since: delegatedAt,
+      decides: delegate.decides === true,
+      limits: new Map(limits),
+    };
+  });
+}
+
+export interface EntriesContext extends TransferContext {
+  /** How long after the block's time an entry may expire, ms. */
+  readonly expiryWindow: number;
+  readonly delegations: Delegations;
+  /** By the institution's index; undefined if it has no netting writer. */
+  readonly fences: readonly (Fence | undefined)[];
+}
+
+const words = entryLength / 4;
+const institutionWord = entryOffset.institution / 4;
+const tokenWord = entryOffset.fencingToken / 4;
+const expiryWord = entryOffset.expiry / 4;
+/** Entries in one step, about a millisecond. */
+const entriesPerStep = 256;
+
+/**
+ * Executes the entries of a bundle whose signature is valid, and writes a code for each. `entryHashes`: 32 bytes each.
+ * `position`: that of the first entry in its block. Yields between steps, so that votes do not wait for a whole bundle.
+ */
+export function* transferEntries(
+  context: EntriesContext,
+  message: PaymentMessage,
+  entryHashes: Uint8Array,
+  position: number,
+  codes: Uint8Array,
+): Generator<void, void> {
+  const { keys, height, rules } = context;
+  const entry = recordWords(message);
+  const signer = toHex(message.header.messageKey);
+  // The delegations' own string, so that each entry compares a reference instead of 64 characters.
+  const by = context.delegations.find((each) => each?.key === signer)?.key ?? signer;
+  const signed = { by, at: message.header.expiry };
+  const known = keysOf(keys, message, entry, entryHashes);
+  const transferEntry = (i: number) => {
+    const at = i * words;
+    const sender = entry[at + institutionWord] as number;
+    const isKnown = sender < context.delegations.length;
+    let code =
+      isKnown && wasEntryExecuted(known, i) ? repeatedMessage : validateEntry(context, rules, signed, entry, at);
+    if (code === applied) code = applyDecision(context, sender, decodeAt(entry, at), true);
+    // A payment that has settled is a duplicate before anything else, but only its institution is told so.
+    else if (code === expired || !consumesNoKey(code)) code = findDuplicate(context, known.payments, sender, i) || code;
+    if (isReceived(code)) {
+      known.payments.use(i, height, position + i, code);
+      applyTransfer(context, entry, at, code);
+    } else if (isPending(code))
+      code = admitPending(context, decodeAt(entry, at), code, envelopeOf(message, entryHashes, i, position + i));
+    if (code === settled || isPending(code)) {
+      const debtor = debtorAt(entry, at);
+      const sum = (rules.columns.dayDelegated[debtor] as number) + amountAt(entry, at);
+      rules.columns.dayDelegated[debtor] = Math.min(sum, Number.MAX_SAFE_INTEGER);
+    }
+    if (consumesMessageId(code)) known.ids.insert(i, height, position + i, code === settled ? 0 : 1);
+    else if (!consumesNoKey(code)) known.rejections.insert(i, height, position + i, 0);
+    codes[i] = code;
+  };
+  for (let i = 0; i < codes.length; i++) {
+    if (i > 0 && i % entriesPerStep === 0) yield;
+    transferEntry(i);
+  }
+}
+
+function envelopeOf({ header: { zone }, records }: PaymentMessage, hashes: Uint8Array, i: number, position: number) {
+  const { messageKey, institution: sender, expiry } = readEntryFields(records.subarray(i * entryLength));
+  const message = hashes.subarray(32 * i, 32 * i + 32);
+  return { sender, messageKey, expiry, zone, delegated: true, message, index: 0, position };
+}
+
+interface EntryKeys {
+  readonly payments: PaymentColumns;
+  readonly ids: ColumnKeys;
+  /** Hashes of rejected entries. */
+  readonly rejections: ColumnKeys;
+}
+
+function keysOf(keys: ExecutedKeys, message: PaymentMessage, entry: Uint32Array, entryHashes: Uint8Array): EntryKeys {
+  const institutions = new Uint32Array(entry.length / words);
+  for (let i = 0; i < institutions.length; i++) institutions[i] = entry[i * words + institutionWord] as number;
+  const inEntries = { institutions, source: message.records, stride: entryLength };
+  const inHashes = { institutions, source: entryHashes, stride: 32 };
+  return {
+    payments: openPaymentColumns(keys, message, institutions),
+    ids: openKeyColumn(keys, { kind: creditTransfer | messageKeyKind, ...inEntries, offset: entryOffset.messageKey }),
+    rejections: openKeyColumn(keys, { kind: creditTransfer | messageHashKind, ...inHashes, offset: 0 }),
+  };
+}
+
+/** Returns whether the entry was executed before, in another bundle or as a message signed by its institution. */
+const wasEntryExecuted = ({ ids, rejections }: EntryKeys, i: number): boolean =>
+  ids.find(i) !== undefined || rejections.find(i) !== undefined;
+
+/** Returns whether every entry is in a block up to the keys' height, or has expired at this time. */
+export function areEntriesExecutedOrExpired(keys: ExecutedKeys, message: PaymentMessage, time: number): boolean {
+  const { header, records } = message;
+  const known = keysOf(keys, message, recordWords(message), entryHashesOf(message));
+  for (let i = 0; i < header.count; i++)
+    if (readEntry(records, i).expiry > time && !wasEntryExecuted(known, i)) return false;
+  return true;
+}
+
+/** Returns `applied` for a decision that the delegate may sign, which the caller then executes. */
+function validateEntry(
+  context: EntriesContext,
+  rules: ValidationInputs,
+  signed: { readonly by: string; readonly at: number },
+  entry: Uint32Array,
+  at: number,
+): number {
+  const { delegations, expiryWindow, fences } = context;
+  const { time } = rules;
+  const institution = entry[at + institutionWord] as number;
+  if (institution >= delegations.length) return unknownInstitution;
+  const delegation = delegations[institution];
+  if (delegation?.key !== signed.by || signed.at < delegation.since) return badSignature;
+  const expiry = (entry[at + expiryWord + 1] as number) * 0x1_0000_0000 + (entry[at + expiryWord] as number);
+  if (expiry <= time || expiry > time + expiryWindow) return expired;
+  if (isDecisionAt(entry, at)) return delegation.decides ? applied : delegateLimit;
+  if (isFenced(fences[institution], entry[at + tokenWord] as number, time) && isCustomerTransferAt(entry, at))
+    return fenced;
+  const code = validatePayment(rules, institution, entry, at, false);
+  return (code === settled || isPending(code)) && isAboveLimits(delegation, rules, entry, at) ? delegateLimit : code;
+}
+
+function isAboveLimits(
+  { limits }: Delegation,
+  { columns, days }: ValidationInputs,
+  entry: Uint32Array,
+  at: number,
+): boolean {
+  const limit = limits.get(currencyAt(entry, at));
+  const amount = amountAt(entry, at);
+  if (!limit || amount > limit.payment) return true;
+  const debtor = debtorAt(entry, at);
+  const signed = columns.day[debtor] === days.day[currencyAt(entry, at)] ? (columns.dayDelegated[debtor] as number) : 0;
+  return signed + amount > limit.day;
+}
+
+/** Length of an entry's outcome in bytes. */
+export const entryOutcomeLength = 72;
+/** Offsets in an entry's outcome, after its institution. */
+export const outcomeOffset = { credited: 4, messageKey: 8, name: 40 } as const;
+
+/**
+ * Encodes each entry's institution and creditor, for readers of settlements: institution u32, institution u32 that
+ * receives it or is asked (0xffffffff: none), messageKey 32, the entry's hash 32.
+ */
+export function encodeEntryOutcomes(
+  message: PaymentMessage,
+  entryHashes: Uint8Array,
+  codes: Uint8Array,
+  institutionOf: (account: number) => number,
+): Uint8Array {
+  const entry = recordWords(message);
+  const outcomes = new Uint8Array(entryOutcomeLength * codes.length);
+  const [view, records, hashes] = [viewOf(outcomes), viewOf(message.records), viewOf(entryHashes)];
+  for (let i = 0; i < codes.length; i++) {
+    const at = entryOutcomeLength * i;
+    const credited =
+      isReceived(codes[i] as number) || codes[i] === held
+        ? institutionOf(creditorAt(entry, i * words))
+        : multipleInstitutions;
+    view.setUint32(at, entry[i * words + institutionWord] as number, true);
+    view.setUint32(at + outcomeOffset.credited, credited, true);
+    copyWords(records, i * entryLength + entryOffset.messageKey, view, at + outcomeOffset.messageKey, 8);
+    copyWords(hashes, 32 * i, view, at + outcomeOffset.name, 8);
+  }
+  return outcomes;
+}
+
+/** Returns the outcome of the message that entry `i` of a bundle stands for. */
+export function readEntryOutcome(entries: Uint8Array, codes: Uint8Array, i: number): MessageOutcome {
+  const bytes = entries.subarray(i * entryOutcomeLength, (i + 1) * entryOutcomeLength);
+  const view = viewOf(bytes);
+  const credited = view.getUint32(outcomeOffset.credited, true);
+  return {
+    institution: view.getUint32(0, true),
+    messageKey: bytes.subarray(outcomeOffset.messageKey, outcomeOffset.name),
+    messageHash: bytes.subarray(outcomeOffset.name),
+    payments: 1,
+    settled: codes[i] === settled ? 1 : 0,
+    codes: codes.subarray(i, i + 1),
+    creditors: isReceived(codes[i] as number) ? [credited] : [],
+    ...(codes[i] === held && { asked: [credited] }),
+  };
+}
+
+/**
+ * Returns whether an entry with this code leaves its message undecided: any sender could have submitted the entry, or
+ * the institution has to sign the payment itself.
+ */
+export const isInconclusiveCode = (code: number): boolean => consumesNoKey(code) || code === delegateLimit;
+
+/**
+ * Returns whether a block leaves a message other than a bundle undecided: any member could have included a copy with a
+ * bad signature, and the institution's own may follow.
+ */
+export const isUndecided = ({ entries, codes }: Pick<MessageOutcome, "entries" | "codes">): boolean =>
+  !entries && codes.every(consumesNoKey);
+
+/** Returns the outcomes of the messages that a block's message decides: itself, or those that its entries stand for. */
+export function outcomesOf(message: MessageOutcome): readonly MessageOutcome[] {
+  const { entries, codes } = message;
+  if (!entries) return isUndecided(message) ? [] : [message];
+  const outcomes: MessageOutcome[] = [];
+  for (let i = 0; i < codes.length; i++)
+    if (!isInconclusiveCode(codes[i] as number)) outcomes.push(readEntryOutcome(entries, codes, i));
+  return outcomes;
+}
+
+/** Returns the index of the entry with this hash (`name`), or else this message key; −1 if none decides its outcome. */
+export function findEntryOutcome(
+  { entries, codes }: Pick<MessageOutcome, "entries" | "codes">,
+  sought: { readonly institution?: number; readonly messageKey?: Uint8Array; readonly name?: Uint8Array },
+): number {
+  if (!entries) return -1;
+  const view = viewOf(entries);
+  const { institution, messageKey, name } = sought;
+  const at = name ? outcomeOffset.name : outcomeOffset.messageKey;
+  const bytes = name ?? messageKey;
+  if (!bytes) return -1;
+  const first = viewOf(bytes).getUint32(0, true);
+  for (let i = 0; i < codes.length; i++) {
+    const start = i * entryOutcomeLength;
+    if (view.getUint32(start + at, true) !== first || isInconclusiveCode(codes[i] as number)) continue;
+    if (institution !== undefined && view.getUint32(start, true) !== institution) continue;
+    if (bytesEqual(entries.subarray(start + at, start + at + 32), bytes)) return i;
+  }
+  return -1;
+}

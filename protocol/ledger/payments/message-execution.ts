@@ -1,0 +1,165 @@
+/** Executes the payment messages of one block, each once, and collects their receipts and outcomes. */
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { bytesEqual } from "../../codec/binary-reader-writer.ts";
+import { creditBundle, entryHashesOf, messageIdOf, type PaymentMessage } from "../../codec/payment-message.ts";
+import type { Header } from "../../consensus/types.ts";
+import { isFenced, newestWriters } from "../../netting/fence.ts";
+import type { Accounts } from "../accounts/accounts.ts";
+import { hasCustomerTransfer, recordWords, rejectExpired, rejectFenced } from "../accounts/transfers.ts";
+import { askedBy } from "../block-outcome.ts";
+import type { ChainState } from "../chain-state.ts";
+import { type BlockTime, openDates } from "../executed-keys/duplicate-window.ts";
+import { messageHashKind, messageKeyKind } from "../executed-keys/kinds.ts";
+import type { BlockContext } from "../pending/execution.ts";
+import type { PendingTable } from "../pending/table.ts";
+import { consumedKeyKind, countUnsettled, type ReceiptSource, receiptSource } from "../proofs/receipt-tree.ts";
+import type { Rules } from "../rules-by-version.ts";
+import type { ExecutedKeys, Ledger, MessageOutcome } from "../types.ts";
+import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-execution.ts";
+import { openDaysAt } from "./open-days.ts";
+import { receiptCode } from "./receipt-codes.ts";
+
+export interface Payments {
+  readonly context: BlockContext;
+  readonly apply: Ledger["apply"];
+  /** The messages executed so far, in order. */
+  readonly sources: readonly ReceiptSource[];
+  readonly outcomes: readonly MessageOutcome[];
+}
+
+export interface PaymentsOptions {
+  readonly header: Header;
+  readonly rules: Rules;
+  /** The state stays the same until the block's end, because governance runs after payments. */
+  readonly state: ChainState;
+  readonly accounts: Accounts;
+  readonly table: PendingTable;
+  readonly keys: ExecutedKeys;
+  readonly restoredHeight: number;
+  /** The newest block whose keys are forgotten. */
+  readonly forgotten: BlockTime;
+}
+
+interface InstitutionTables {
+  /** 1 for each suspended institution, by index. */
+  readonly suspended: Uint8Array;
+  readonly delegations: Delegations;
+}
+
+/** Rebuilt only after governance changed an institution, because the state then has a new array. */
+const tablesCache = new WeakMap<ChainState["institutions"], InstitutionTables>();
+
+function getInstitutionTables(institutions: ChainState["institutions"]): InstitutionTables {
+  const before = tablesCache.get(institutions);
+  if (before) return before;
+  const suspended = Uint8Array.from(institutions, (institution) => (institution.suspended ? 1 : 0));
+  const made = { suspended, delegations: delegationsOf(institutions) };
+  tablesCache.set(institutions, made);
+  return made;
+}
+
+function openContext({ header, state, accounts, table, keys, forgotten, restoredHeight }: PaymentsOptions) {
+  const { height, time } = header;
+  const { institutions, expiryWindow } = state;
+  const { suspended, delegations } = getInstitutionTables(institutions);
+  const dates = openDates(time, state.duplicateWindow, forgotten.time);
+  const days = openDaysAt(state.calendars, time);
+  const rules = { count: accounts.count, columns: accounts.columns, suspended, time, days, dates, table };
+  const writers = newestWriters(state.netting);
+  const fences = writers.size > 0 ? institutions.map(({ bic }) => writers.get(bic)?.fence) : [];
+  return { rules, accounts, keys, height, institutions, restoredHeight, ended: [], expiryWindow, delegations, fences };
+}
+
+export function openPayments(options: PaymentsOptions): Payments {
+  const { rules, state, accounts, keys } = options;
+  const { height, time } = options.header;
+  const { institutions, zones, expiryWindow } = state;
+  const chainId = hexToBytes(state.chainId);
+  const common = openContext(options);
+  const institutionOf = (account: number) => accounts.columns.institution[account] as number;
+  const sources: ReceiptSource[] = [];
+  const outcomes: MessageOutcome[] = [];
+  let nextPosition = 0;
+
+  function executeMessage(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean): void {
+    const { kind, institution, messageKey, count, atomic, expiry, fencingToken = 0 } = message.header;
+    // A message that was executed before keeps its first result. It gets no second receipts and no second chance. This
+    // comes before the check of its signature, which takes far longer.
+    if (institution < institutions.length && wasExecuted(message, messageHash)) return;
+    const codes = new Uint8Array(count);
+    const credited = new Uint8Array(institutions.length);
+    const refusal = refusalOf(message, authentic);
+    if (refusal !== undefined) codes.fill(refusal);
+    else if (expiry <= time || expiry > time + expiryWindow) rejectExpired(common, message, codes);
+    else if (isFenced(common.fences[institution], fencingToken, time) && hasCustomerTransfer(message))
+      rejectFenced(common, message, codes);
+    else {
+      const transfer = atomic ? rules.transferAll : rules.transferEach;
+      transfer({ ...common, messageHash, credited }, message, recordWords(message), nextPosition, codes);
+    }
+    const consumed = consumedKeyKind(codes);
+    if (consumed === "id")
+      keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition, countUnsettled(codes));
+    if (consumed === "bytes") keys.add(kind | messageHashKind, institution, messageHash, 0, height, nextPosition);
+    recordOutcome(message, messageHash, codes, credited);
+  }
+
+  function wasExecuted({ header: { kind, institution, messageKey } }: PaymentMessage, messageHash: Uint8Array) {
+    return (
+      keys.find(kind | messageKeyKind, institution, messageKey, 0) !== undefined ||
+      keys.find(kind | messageHashKind, institution, messageHash, 0) !== undefined
+    );
+  }
+
+  /** Returns why the whole message is rejected; undefined if its payments are to be validated one by one. */
+  function refusalOf({ header: message }: PaymentMessage, authentic: () => boolean): number | undefined {
+    const institution = institutions[message.institution];
+    if (!institution || message.zone > zones.length) return receiptCode("unknown-institution");
+    if (!authentic() || !bytesEqual(message.chainId, chainId)) return receiptCode("bad-signature");
+    return undefined;
+  }
+
+  function* executeBundle(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {
+    const codes = new Uint8Array(message.header.count);
+    const credited = new Uint8Array(institutions.length);
+    const hashes = entryHashesOf(message);
+    if (message.header.zone > zones.length) codes.fill(receiptCode("unknown-institution"));
+    else if (!authentic() || !bytesEqual(message.header.chainId, chainId)) codes.fill(receiptCode("bad-signature"));
+    else yield* rules.transferEntries({ ...common, messageHash, credited }, message, hashes, nextPosition, codes);
+    // A bundle with only repeated entries gets no second receipts, like any message that was executed before.
+    if (codes.every((code) => code === receiptCode("repeated-message"))) return;
+    recordOutcome(message, messageHash, codes, credited, encodeEntryOutcomes(message, hashes, codes, institutionOf));
+  }
+
+  function recordOutcome(
+    message: PaymentMessage,
+    messageHash: Uint8Array,
+    codes: Uint8Array,
+    credited: Uint8Array,
+    entries?: Uint8Array,
+  ): void {
+    const { institution, count } = message.header;
+    const settled = count - countUnsettled(codes);
+    nextPosition += count;
+    sources.push(receiptSource(message, messageHash, codes));
+    const creditors: number[] = [];
+    for (let i = 0; i < credited.length; i++) if (credited[i] === 1) creditors.push(i);
+    const messageKey = messageIdOf(message.header, messageHash).slice();
+    const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, creditors };
+    outcomes.push({ ...outcome, ...(entries && { entries }), ...askedBy(message, codes, institutionOf) });
+  }
+
+  return {
+    context: common,
+    sources,
+    outcomes,
+    *apply({ messages, hashes }, authentic) {
+      for (const [i, message] of messages.entries()) {
+        const given = [message, hashes[i] as Uint8Array, () => authentic(i)] as const;
+        if (message.header.kind === creditBundle) yield* executeBundle(...given);
+        else executeMessage(...given);
+        yield;
+      }
+    },
+  };
+}

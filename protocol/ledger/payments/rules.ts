@@ -1,0 +1,176 @@
+/**
+ * Judges one record against the accounts, on words read in place. This is the hot path: it allocates nothing unless the
+ * record has a time, or a date that has not opened.
+ */
+import { type PaymentRecord, readRecord, recordLength } from "../../codec/payment-message.ts";
+import { accountMask, recordFlag, recordTypes } from "../../codec/record-types.ts";
+import { type AccountColumns, maxBalance } from "../accounts/accounts.ts";
+import { dayMs, type OpenDates } from "../executed-keys/duplicate-window.ts";
+import type { PendingTable } from "../pending/table.ts";
+import { type OpenDays, openingOf } from "./open-days.ts";
+import { receiptCode } from "./receipt-codes.ts";
+
+const settled = receiptCode("settled");
+const unknownDebtor = receiptCode("unknown-debtor");
+const unknownCreditor = receiptCode("unknown-creditor");
+const notTheOwner = receiptCode("not-the-owner");
+const wrongCurrency = receiptCode("wrong-currency");
+const zeroAmount = receiptCode("zero-amount");
+const amountTooLarge = receiptCode("amount-too-large");
+const paymentLimit = receiptCode("payment-limit");
+const dayLimit = receiptCode("day-limit");
+const insufficientFunds = receiptCode("insufficient-funds");
+const suspended = receiptCode("suspended");
+const forgottenDate = receiptCode("forgotten-date");
+const futureDate = receiptCode("future-date");
+const held = receiptCode("held");
+const queued = receiptCode("queued");
+const scheduled = receiptCode("scheduled");
+const underReview = receiptCode("under-review");
+const delivered = receiptCode("delivered");
+const rejectTime = receiptCode("reject-time");
+const notAllowed = receiptCode("not-allowed");
+
+const liquidityTransfer = recordTypes.indexOf("liquidity-transfer");
+const notice = recordTypes.indexOf("notice");
+
+/** How far ahead a payment may be scheduled, ms. */
+export const maxScheduleMs = 10 * dayMs;
+
+/** How long a payment may be under review, ms. It covers the four closing days of Easter. */
+export const maxReviewMs = 7 * dayMs;
+
+/** The 32-bit words of a record: debtor, creditor, amount low and high, currency with the flags above it. */
+const debtorWord = 4;
+const creditorWord = 5;
+const amountLowWord = 6;
+const amountHighWord = 7;
+const currencyWord = 8;
+export const dateWord = 9;
+
+export const debtorAt = (record: Uint32Array, at: number): number => record[at + debtorWord]! & accountMask;
+export const creditorAt = (record: Uint32Array, at: number): number => record[at + creditorWord]! & accountMask;
+const hasTimesAt = (record: Uint32Array, at: number): boolean =>
+  (record[at + debtorWord]! | record[at + creditorWord]!) >>> 20 !== 0 ||
+  (record[at + amountHighWord]! | record[at + currencyWord]!) >>> 24 !== 0;
+
+/** Returns the amount, in minor units, of the payment whose record begins at word `at`. */
+export const amountAt = (record: Uint32Array, at: number): number =>
+  (record[at + amountHighWord]! & 0xff_ffff) * 0x1_0000_0000 + (record[at + amountLowWord] as number);
+export const currencyAt = (record: Uint32Array, at: number): number => (record[at + currencyWord] as number) & 0xffff;
+const flagsAt = (record: Uint32Array, at: number): number => (record[at + currencyWord] as number) >>> 16;
+export const isDecisionAt = (record: Uint32Array, at: number): boolean =>
+  (flagsAt(record, at) & recordFlag.type) > notice && (flagsAt(record, at) & recordFlag.reserved) === 0;
+
+export const isCustomerTransferAt = (record: Uint32Array, at: number): boolean =>
+  (flagsAt(record, at) & recordFlag.type) === 0;
+
+export const decodeAt = ({ buffer, byteOffset }: Uint32Array, at: number): PaymentRecord =>
+  readRecord(new Uint8Array(buffer, byteOffset + 4 * at, recordLength), 0);
+
+/** The values that `validatePayment` reads. They stay the same objects during a block's payments. */
+export interface ValidationInputs {
+  readonly count: number;
+  readonly columns: AccountColumns;
+  /** 1 for each suspended institution, by index. */
+  readonly suspended: Uint8Array;
+  /** Time of the block, ms. */
+  readonly time: number;
+  readonly days: OpenDays;
+  readonly dates: OpenDates;
+  readonly table: PendingTable;
+}
+
+/**
+ * Returns the result that the record which begins at word `at` would have on the accounts as they are. It checks neither
+ * for duplicates nor for room among the pending payments.
+ */
+export function validatePayment(
+  rules: ValidationInputs,
+  institution: number,
+  record: Uint32Array,
+  at: number,
+  atomic: boolean,
+): number {
+  const { count, columns, suspended: stopped, dates } = rules;
+  const date = record[at + dateWord] as number;
+  // Any other reason would tell the bank that the payment is unpaid, which is not known for such a date.
+  if (date < dates.first) return forgottenDate;
+  if (stopped[institution] === 1) return suspended;
+  const flags = flagsAt(record, at);
+  const type = flags & recordFlag.type;
+  if (type > notice || flags & recordFlag.reserved) return notAllowed;
+  const mayWait = !atomic && type < liquidityTransfer && !(flags & recordFlag.instant);
+  if (flags & recordFlag.review && !mayWait) return notAllowed;
+  const timing = validateTiming(rules, record, at, mayWait);
+  if (timing !== settled && timing !== scheduled) return timing;
+  const debtor = debtorAt(record, at);
+  const creditor = creditorAt(record, at);
+  if (debtor >= count) return unknownDebtor;
+  if (creditor >= count) return unknownCreditor;
+  if (columns.institution[debtor] !== institution) return notTheOwner;
+  if (stopped[columns.institution[creditor] as number] === 1) return suspended;
+  if (type === notice) return delivered;
+  if (type === liquidityTransfer && (columns.institution[creditor] !== institution || debtor === creditor))
+    return notAllowed;
+  const currency = currencyAt(record, at);
+  if (columns.currency[debtor] !== currency || columns.currency[creditor] !== currency) return wrongCurrency;
+  const amount = amountAt(record, at);
+  if (amount > maxBalance) return amountTooLarge;
+  if (amount === 0) return zeroAmount;
+  if (amount > (columns.perPaymentLimit[debtor] as number)) return paymentLimit;
+  if (flags & recordFlag.review) return underReview;
+  if (timing === scheduled) return scheduled;
+  const spent = columns.day[debtor] === rules.days.day[currency] ? (columns.dayTotal[debtor] as number) : 0;
+  if (spent + amount > (columns.perDayLimit[debtor] as number)) return dayLimit;
+  if (spent + amount > maxBalance) return amountTooLarge;
+  // Two banks behind one account need no funds to pay each other.
+  const funds = debtor === creditor ? settled : validateFunds(rules, debtor, creditor, amount, mayWait);
+  const isAsked = (flags & (recordFlag.type | recordFlag.instant)) === recordFlag.instant;
+  if (funds !== settled || !isAsked || columns.confirmInstant[creditor] === 0) return funds;
+  if ((columns.held[debtor] as number) + amount > maxBalance) return amountTooLarge;
+  return atomic ? notAllowed : held;
+}
+
+/** Returns `settled` if the record's date and times let it execute now. */
+function validateTiming({ time, days, dates }: ValidationInputs, record: Uint32Array, at: number, mayWait: boolean) {
+  const date = record[at + dateWord] as number;
+  if (!hasTimesAt(record, at) && date <= dates.last && date <= (days.date[currencyAt(record, at)] ?? date))
+    return settled;
+  const payment = decodeAt(record, at);
+  const opening = openingOf(days.calendars, payment);
+  if (payment.rejectAt && 1_000 * payment.rejectAt <= Math.max(time, opening)) return rejectTime;
+  if (opening <= time) return date > dates.last ? futureDate : settled;
+  return mayWait && opening <= time + maxScheduleMs ? scheduled : futureDate;
+}
+
+function validateFunds(
+  { columns, table }: ValidationInputs,
+  debtor: number,
+  creditor: number,
+  amount: number,
+  mayWait: boolean,
+): number {
+  const free = (columns.balance[debtor] as number) - (columns.held[debtor] as number);
+  const isShort = free - amount < -(columns.debitCap[debtor] as number);
+  if (mayWait && columns.queue[debtor] === 1 && (isShort || table.queueOf(debtor)?.first?.urgent)) return queued;
+  if (isShort) return insufficientFunds;
+  return (columns.balance[creditor] as number) + amount > maxBalance ? amountTooLarge : settled;
+}
+
+/** Counts an amount against the account's day limit, after starting its sums again if a new business day has opened. */
+export function countToday({ columns, days }: ValidationInputs, account: number, amount: number): void {
+  const day = days.day[columns.currency[account] as number] as number;
+  if (columns.day[account] !== day) {
+    columns.day[account] = day;
+    columns.dayTotal[account] = 0;
+    columns.dayDelegated[account] = 0;
+  }
+  columns.dayTotal[account] = (columns.dayTotal[account] as number) + amount;
+}
+
+export function moveMoney({ balance }: AccountColumns, debtor: number, creditor: number, amount: number): void {
+  if (debtor === creditor) return;
+  balance[debtor] = (balance[debtor] as number) - amount;
+  balance[creditor] = (balance[creditor] as number) + amount;
+}

@@ -1,0 +1,256 @@
+/** Begins and ends pending payments within one block (docs/reference/pending-payments.md). */
+
+import { readReasonCode } from "../../codec/decision-record.ts";
+import { creditTransfer, type PaymentRecord, recordLength } from "../../codec/payment-message.ts";
+import { holdDeadline, idOf, type PendingPayment, type Resolution, readPending } from "../../codec/pending-payment.ts";
+import { recordFlag, termsOffset } from "../../codec/record-types.ts";
+import { type Accounts, maxBalance } from "../accounts/accounts.ts";
+import type { ChainState } from "../chain-state.ts";
+import { referenceKind, resolutionKeyKind } from "../executed-keys/kinds.ts";
+import { businessDayAt } from "../payments/business-days.ts";
+import { findResolution } from "../payments/keys.ts";
+import { calendarOf, dayOf, openingOf } from "../payments/open-days.ts";
+import { receiptCode } from "../payments/receipt-codes.ts";
+import { resolutionDetail } from "../payments/resolution-keys.ts";
+import { countToday, maxReviewMs, moveMoney, type ValidationInputs, validatePayment } from "../payments/rules.ts";
+import type { ExecutedKeys } from "../types.ts";
+import type { Lane, PendingEntry, PendingTable } from "./table.ts";
+
+const settled = receiptCode("settled");
+const held = receiptCode("held");
+const queued = receiptCode("queued");
+const scheduled = receiptCode("scheduled");
+const underReview = receiptCode("under-review");
+
+/** Payments that one block takes up because their deadline has come. The others follow, earliest first. */
+export const maxDuePerBlock: Readonly<Record<Lane, number>> = { holds: 4_096, waiting: 2_048 };
+
+/** The deadline of a payment that a revocation or a restore has ended. It is due before all others. */
+export const voided = 0;
+
+/** What the payments of one block share. */
+export interface BlockContext {
+  readonly rules: ValidationInputs;
+  readonly accounts: Accounts;
+  readonly keys: ExecutedKeys;
+  readonly height: number;
+  readonly institutions: ChainState["institutions"];
+  /** Height of the checkpoint from which the chain was restored; 0 if it was not. */
+  readonly restoredHeight: number;
+  /** The payments that have ended in this block so far. */
+  readonly ended: { readonly entry: PendingEntry; readonly resolution: Resolution }[];
+}
+
+/** Where a record stands. `message` and `index`: as in `Origin`. */
+export interface Envelope extends Pick<PendingPayment, "sender" | "messageKey" | "position" | "zone" | "delegated"> {
+  readonly message: Uint8Array;
+  readonly index: number;
+  readonly expiry: number;
+}
+
+/** Returns the deadline of a payment that is queued, scheduled or put under review at this time. */
+function waitingDeadline(calendars: ChainState["calendars"], time: number, record: PaymentRecord, reason: number) {
+  if (reason === scheduled) return openingOf(calendars, record);
+  const end =
+    reason === underReview ? time + maxReviewMs : businessDayAt(calendarOf(calendars, record.currency), time).closesAt;
+  return record.rejectAt ? Math.min(end, 1_000 * record.rejectAt) : end;
+}
+
+/** Enters a payment for which `validatePayment` gave this reason. Returns the reason, or else a rejection. */
+export function admitPending(context: BlockContext, record: PaymentRecord, reason: number, envelope: Envelope): number {
+  const { rules, height } = context;
+  const { table, time, days } = rules;
+  const { sender, messageKey, position, zone, delegated, message, index, expiry } = envelope;
+  const deadline =
+    reason === held ? holdDeadline(expiry, time, record) : waitingDeadline(days.calendars, time, record, reason);
+  const isCounted = reason === held || reason === queued;
+  const day = isCounted ? (days.day[record.currency] as number) : 0;
+  const receiver = rules.columns.institution[record.creditor] as number;
+  const origin = { height, message, index };
+  const payment = {
+    record,
+    sender,
+    receiver,
+    messageKey,
+    origin,
+    time,
+    position,
+    zone,
+    reason,
+    deadline,
+    day,
+    delegated,
+  };
+  if (!table.hasRoom(payment, rules.suspended.length)) return receiptCode("too-many-pending");
+  // An id is too short to rule out that a sender finds two messages of its own with the same one.
+  const id = idOf(payment);
+  if (table.index.byId(id) || findResolution(context.keys, id)) return receiptCode("not-allowed");
+  table.add(payment);
+  countToday(rules, record.debtor, isCounted ? record.amount : 0);
+  context.accounts.touch(record.debtor);
+  return reason;
+}
+
+/** Ends a pending payment. The caller moves the money of one that settles. */
+export function resolve(context: BlockContext, entry: PendingEntry, code: number, reasonCode = ""): void {
+  const payment = readPending(entry.bytes);
+  context.rules.table.remove(entry);
+  context.ended.push({ entry, resolution: { payment, code, reasonCode } });
+  context.accounts.touch(entry.debtor);
+  if (code === settled) context.accounts.touch(entry.creditor);
+  else {
+    context.rules.table.index.freeKeys(entry);
+    restoreLimits(context, payment);
+  }
+}
+
+/** Governance may have lowered the sums meanwhile, and a later delegate has a sum of its own. */
+function restoreLimits({ rules: { columns, days }, institutions }: BlockContext, payment: PendingPayment): void {
+  const { debtor, amount, currency } = payment.record;
+  const subtract = (sums: Float64Array, day: number) => {
+    if (columns.day[debtor] === day) sums[debtor] = Math.max(0, (sums[debtor] as number) - amount);
+  };
+  subtract(columns.dayTotal, payment.day);
+  if (payment.delegated && (institutions[payment.sender]?.delegatedAt ?? 0) < payment.time)
+    subtract(columns.dayDelegated, dayOf(payment.time, calendarOf(days.calendars, currency)));
+}
+
+export const isSuspended = ({ suspended }: ValidationInputs, { sender, receiver }: PendingEntry): boolean =>
+  suspended[sender] === 1 || suspended[receiver] === 1;
+
+/** Executes an institution's accept, reject or cancel, and returns its receipt code. */
+export function applyDecision(
+  context: BlockContext,
+  institution: number,
+  decision: PaymentRecord,
+  byDelegate = false,
+): number {
+  const { table, time, columns, suspended } = context.rules;
+  if (suspended[institution] === 1) return receiptCode("suspended");
+  const entry = table.index.byId(decision.uetr);
+  if (!entry || !table.has(entry)) return receiptCode("not-pending");
+  const isCancel = decision.type === "cancel";
+  const isReview = entry.reason === underReview;
+  if (institution !== (isCancel || isReview ? entry.sender : entry.receiver)) return receiptCode("not-the-owner");
+  const { debtor, creditor, amount, currency } = decision;
+  const isSame = debtor === entry.debtor && creditor === entry.creditor && amount === entry.amount;
+  if (!isSame || currency !== columns.currency[debtor] || isCancel === (entry.reason === held || isReview))
+    return receiptCode("not-allowed");
+  // A release moves the bank's own money, past the limits of its delegate.
+  if (isReview && byDelegate) return receiptCode("delegate-limit");
+  // More holds may be due than one block times out.
+  if (!isCancel && entry.deadline <= time) {
+    takeUpDue(context, entry);
+    return receiptCode("not-pending");
+  }
+  if (isReview) endReview(context, entry, decision.type === "accept");
+  else if (decision.type === "accept") settleHold(context, entry);
+  else
+    resolve(
+      context,
+      entry,
+      receiptCode(isCancel ? "cancelled" : "refused-by-creditor"),
+      readReasonCode(decision.reference),
+    );
+  return receiptCode("applied");
+}
+
+function endReview(context: BlockContext, entry: PendingEntry, isReleased: boolean): void {
+  // A review may outlast the duplicate window. The table has held the payment's keys, so no copy has settled.
+  const rules = { ...context.rules, dates: { ...context.rules.dates, first: 0 } };
+  if (isReleased) judgeAgain({ ...context, rules }, entry);
+  else resolve(context, entry, receiptCode("review-rejected"));
+}
+
+function settleHold(context: BlockContext, entry: PendingEntry): void {
+  const { columns } = context.rules;
+  const { debtor, creditor, amount } = entry;
+  if (isSuspended(context.rules, entry)) resolve(context, entry, receiptCode("suspended"));
+  else if (debtor !== creditor && (columns.balance[creditor] as number) + amount > maxBalance)
+    resolve(context, entry, receiptCode("amount-too-large"));
+  else {
+    moveMoney(columns, debtor, creditor, amount);
+    resolve(context, entry, settled);
+  }
+}
+
+/** Rejects a payment whose deadline has come, or judges it if it was scheduled. */
+export function takeUpDue(context: BlockContext, entry: PendingEntry): void {
+  if (entry.deadline === voided)
+    resolve(context, entry, receiptCode(entry.height <= context.restoredHeight ? "chain-restored" : "key-revoked"));
+  else if (entry.reason === held) resolve(context, entry, receiptCode("timed-out"));
+  else if (entry.reason === scheduled) judgeAgain(context, entry);
+  else {
+    const isOwnLimit = readPending(entry.bytes).record.rejectAt === entry.deadline / 1_000;
+    const late = entry.reason === underReview ? "review-expired" : "day-closed";
+    resolve(context, entry, receiptCode(isOwnLimit ? "reject-time" : late));
+  }
+}
+
+/** Judges a payment that is due or was released. Its stored record stays as it was signed. */
+function judgeAgain(context: BlockContext, entry: PendingEntry): void {
+  const { rules } = context;
+  const { debtor, creditor, amount } = entry;
+  const record = entry.bytes.slice(0, recordLength);
+  record[termsOffset.flags]! &= ~recordFlag.review;
+  const code = validatePayment(rules, entry.sender, new Uint32Array(record.buffer), 0, false);
+  if (code === settled || code === queued) countToday(rules, debtor, amount);
+  if (code === settled) moveMoney(rules.columns, debtor, creditor, amount);
+  if (code === queued || code === scheduled) {
+    const payment = readPending(entry.bytes);
+    const deadline = waitingDeadline(rules.days.calendars, rules.time, payment.record, code);
+    const day = code === queued ? (rules.columns.day[debtor] as number) : 0;
+    rules.table.replace(entry, { ...payment, reason: code, deadline, day });
+    context.accounts.touch(debtor);
+  } else {
+    // The table has held its keys, so it is known to be unpaid however old its date is.
+    resolve(context, entry, code === receiptCode("forgotten-date") ? receiptCode("reject-time") : code);
+  }
+}
+
+/** Runs before a block's messages. */
+export function takeUpAllDue(context: BlockContext): void {
+  const { table, time } = context.rules;
+  for (const lane of ["holds", "waiting"] as const)
+    for (let left = maxDuePerBlock[lane]; left > 0; left--) {
+      const entry = table.nextDue(lane);
+      if (!entry || entry.deadline > time) break;
+      takeUpDue(context, entry);
+    }
+}
+
+/** Adds the executed keys of the block's resolutions, and returns those. `first`: the position after its messages. */
+export function commitResolutions({ rules, keys, height, ended }: BlockContext, first: number): Resolution[] {
+  return ended.map(({ entry, resolution }, i) => {
+    const id = idOf(resolution.payment);
+    keys.add(resolutionKeyKind, 0, id, 0, height, first + i, resolutionDetail(resolution));
+    rules.table.index.freeId(id);
+    if (resolution.code !== settled) return resolution;
+    const { uetr, reference, creditor } = resolution.payment.record;
+    keys.add(creditTransfer, entry.sender, uetr, 0, height, first + i, creditor);
+    if (reference) keys.add(creditTransfer | referenceKind, entry.sender, reference, 0, height, first + i, creditor);
+    rules.table.index.freeKeys(entry);
+    return resolution;
+  });
+}
+
+/** Moves the deadlines that a governance transaction in a block of this time has changed. */
+export function followGovernance(table: PendingTable, before: ChainState, after: ChainState, time: number): void {
+  const move = (entry: PendingEntry, deadline: number) => {
+    if (deadline !== entry.deadline) table.replace(entry, { ...readPending(entry.bytes), deadline });
+  };
+  if (after.calendars !== before.calendars)
+    for (const entry of table.entries())
+      if ((entry.reason === queued || entry.reason === scheduled) && entry.deadline > time)
+        move(entry, waitingDeadline(after.calendars, time, readPending(entry.bytes).record, entry.reason));
+  if (after.institutions === before.institutions) return;
+  for (const [sender, { retired, delegate }] of after.institutions.entries()) {
+    // What a thief has scheduled must not outlive the stolen key.
+    const was = before.institutions[sender];
+    const isRotated = retired !== was?.retired;
+    const isRevoked = isRotated ? retired?.every(({ until }) => until <= time) : was?.delegate && !delegate;
+    if (isRevoked)
+      for (const entry of table.list(sender))
+        if (entry.sender === sender && (isRotated || readPending(entry.bytes).delegated)) move(entry, voided);
+  }
+}

@@ -1,0 +1,241 @@
+/**
+ * The table of pending payments (docs/internals/state-root.md). Its state is the payment in each slot. Every order and
+ * sum follows from that, so a ledger restored from a snapshot goes on like one that executed all blocks.
+ */
+import { flatHash } from "../../codec/flat-hash.ts";
+import { encodePending, idOf, type PendingPayment, readPending } from "../../codec/pending-payment.ts";
+import type { Accounts } from "../accounts/accounts.ts";
+import { receiptCode } from "../payments/receipt-codes.ts";
+import { createSlotTree, maxSlots } from "../slot-tree.ts";
+import { SortedList } from "../sorted-list.ts";
+import { createPendingIndex } from "./pending-index.ts";
+
+const held = receiptCode("held");
+const queued = receiptCode("queued");
+const underReview = receiptCode("under-review");
+
+/** Of one institution: the holds that it is asked about, its own payments under review, or those and all it has sent. */
+export type PendingFilter = "to-decide" | "under-review" | "all";
+
+/** Holds have room and a budget of their own, so that files which wait cannot delay instant payments. */
+export type Lane = "holds" | "waiting";
+const laneOf = (reason: number): Lane => (reason === held ? "holds" : "waiting");
+
+export const pendingLimits = { holds: 65_536, waiting: 65_536, perAccount: 16_384 } as const;
+
+export interface PendingSlot {
+  readonly slot: number;
+  /** Result of `encodePending`. */
+  readonly bytes: Uint8Array;
+}
+
+/** A payment's place in the chain: its origin's height, and its position in that block. */
+export interface Arrival {
+  readonly height: number;
+  readonly position: number;
+}
+
+/** A slot with the fields that orders and queues read. Decoded payments would take three times the memory. */
+export interface PendingEntry
+  extends PendingSlot,
+    Arrival,
+    Pick<PendingPayment, "sender" | "receiver" | "reason" | "deadline">,
+    Pick<PendingPayment["record"], "debtor" | "creditor" | "amount"> {
+  readonly urgent: boolean;
+}
+
+export interface AccountTotals {
+  /** Minor units. */
+  readonly held: number;
+  readonly queued: bigint;
+  readonly queuedPayments: number;
+}
+
+const byArrival = (a: Arrival, b: Arrival) => a.height - b.height || a.position - b.position;
+const byDeadline = (a: PendingEntry, b: PendingEntry) => a.deadline - b.deadline || byArrival(a, b);
+const byPriority = (a: PendingEntry, b: PendingEntry) => Number(b.urgent) - Number(a.urgent) || byArrival(a, b);
+const ascending = (a: number, b: number) => a - b;
+
+const createLane = () => ({
+  deadlines: new SortedList<PendingEntry>(byDeadline),
+  bySender: new Map<number, number>(),
+  byAccount: new Map<number, number>(),
+});
+
+const addTo = (counts: Map<number, number>, key: number, change: number) =>
+  counts.set(key, (counts.get(key) ?? 0) + change);
+
+function listOf(lists: Map<number, SortedList<PendingEntry, Arrival>>, institution: number) {
+  if (!lists.has(institution)) lists.set(institution, new SortedList(byArrival));
+  return lists.get(institution)!;
+}
+
+export class PendingTable {
+  readonly index = createPendingIndex<PendingEntry>();
+  /** Accounts with queued payments. */
+  readonly queueing = new SortedList<number>(ascending);
+  private readonly accounts: Accounts;
+  private readonly tree = createSlotTree();
+  private readonly slots: (PendingEntry | undefined)[] = [];
+  private readonly free = new SortedList<number>(ascending);
+  private readonly lanes = { holds: createLane(), waiting: createLane() };
+  private readonly queues = new Map<number, { readonly entries: SortedList<PendingEntry>; sum: bigint }>();
+  private readonly sent = new Map<number, SortedList<PendingEntry, Arrival>>();
+  private readonly asked: typeof this.sent = new Map();
+  private readonly reviewed: typeof this.sent = new Map();
+  private readonly committed = new Map<number, AccountTotals>();
+  private readonly touched = new Set<number>();
+  private queuedCount = 0;
+  private reviewCount = 0;
+
+  /** Keeps the column `held` of the accounts. `stored`: ascending. */
+  constructor(accounts: Accounts, stored: readonly PendingSlot[] = []) {
+    this.accounts = accounts;
+    for (const { slot, bytes } of stored) {
+      while (this.slots.length < slot) this.free.add(this.slots.push(undefined) - 1);
+      this.add(readPending(bytes), slot);
+    }
+  }
+
+  get counts() {
+    const { holds, waiting } = this.lanes;
+    return {
+      held: holds.deadlines.size,
+      queued: this.queuedCount,
+      scheduled: waiting.deadlines.size - this.queuedCount - this.reviewCount,
+      "under-review": this.reviewCount,
+    };
+  }
+
+  /** Half of a lane is open to all senders. The other half is reserved, in equal shares for each of `institutions`. */
+  hasRoom({ reason, sender, record }: PendingPayment, institutions: number): boolean {
+    const { deadlines, bySender, byAccount } = this.lanes[laneOf(reason)];
+    const limit = pendingLimits[laneOf(reason)];
+    if (deadlines.size >= limit || (byAccount.get(record.debtor) ?? 0) >= pendingLimits.perAccount) return false;
+    return (
+      deadlines.size < limit / 2 || (bySender.get(sender) ?? 0) < Math.max(1, Math.floor(limit / 2 / institutions))
+    );
+  }
+
+  /** Puts the payment into the lowest free slot. */
+  add(payment: PendingPayment, slot = this.free.first ?? this.slots.length): void {
+    const { sender, receiver, reason, deadline, position } = payment;
+    const { debtor, creditor, amount, urgent = false } = payment.record;
+    const { height } = payment.origin;
+    const bytes = encodePending(payment);
+    const entry = {
+      slot,
+      bytes,
+      height,
+      position,
+      sender,
+      receiver,
+      reason,
+      deadline,
+      debtor,
+      creditor,
+      amount,
+      urgent,
+    };
+    this.free.delete(slot);
+    this.slots[slot] = entry;
+    this.tree.set(slot, flatHash(bytes));
+    this.index.add(entry, idOf(payment));
+    this.update(entry, "add");
+  }
+
+  /** Frees the entry's slot and held money. Its id and keys stay in `index` until the caller frees them. */
+  remove(entry: PendingEntry): void {
+    this.free.add(entry.slot);
+    this.slots[entry.slot] = undefined;
+    this.tree.set(entry.slot);
+    this.update(entry, "delete");
+  }
+
+  replace(entry: PendingEntry, payment: PendingPayment): void {
+    this.remove(entry);
+    this.index.freeKeys(entry);
+    this.add(payment, entry.slot);
+  }
+
+  has(entry: PendingEntry): boolean {
+    return this.slots[entry.slot] === entry;
+  }
+
+  private update(entry: PendingEntry, change: "add" | "delete"): void {
+    const { sender, receiver, debtor, creditor, amount, reason } = entry;
+    const sign = change === "add" ? 1 : -1;
+    const lane = this.lanes[laneOf(reason)];
+    lane.deadlines[change](entry);
+    addTo(lane.bySender, sender, sign);
+    addTo(lane.byAccount, debtor, sign);
+    listOf(this.sent, sender)[change](entry);
+    if (reason === held) listOf(this.asked, receiver)[change](entry);
+    if (reason === underReview) {
+      listOf(this.reviewed, sender)[change](entry);
+      this.reviewCount += sign;
+    }
+    this.touched.add(debtor);
+    if (reason === held && debtor !== creditor) this.accounts.columns.held[debtor]! += sign * amount;
+    if (reason !== queued) return;
+    const queue = this.queues.get(debtor) ?? { entries: new SortedList<PendingEntry>(byPriority), sum: 0n };
+    this.queues.set(debtor, queue);
+    if (queue.entries.size === 0) this.queueing.add(debtor);
+    queue.entries[change](entry);
+    if (queue.entries.size === 0) this.queueing.delete(debtor);
+    queue.sum += BigInt(sign * amount);
+    this.queuedCount += sign;
+  }
+
+  /** Returns the lane's entry with the earliest deadline. */
+  nextDue(lane: Lane): PendingEntry | undefined {
+    return this.lanes[lane].deadlines.first;
+  }
+
+  /** Returns the account's queued payments: urgent ones first, then by arrival. */
+  queueOf(account: number): SortedList<PendingEntry> | undefined {
+    return this.queues.get(account)?.entries;
+  }
+
+  /** Returns the institution's entries by arrival. */
+  list(
+    institution: number,
+    from: Arrival = { height: 0, position: 0 },
+    count = maxSlots,
+    filter: PendingFilter = "all",
+  ) {
+    const sources = { "to-decide": [this.asked], "under-review": [this.reviewed], all: [this.asked, this.sent] };
+    const found = sources[filter].flatMap((lists) => {
+      const own = lists.get(institution);
+      return own?.take(own.rank(from), count) ?? [];
+    });
+    return [...new Set(found)].sort(byArrival).slice(0, count);
+  }
+
+  /** Reserves money of an account for something other than a payment. A negative amount releases it. */
+  hold(account: number, amount: number): void {
+    this.accounts.columns.held[account]! += amount;
+    this.touched.add(account);
+  }
+
+  /** Returns all entries by slot. */
+  entries(): PendingEntry[] {
+    return this.slots.filter((entry) => entry !== undefined);
+  }
+
+  /** Returns an account's sums as of the newest root, without changes by the current block. */
+  totals(account: number): AccountTotals {
+    return this.committed.get(account) ?? { held: 0, queued: 0n, queuedPayments: 0 };
+  }
+
+  /** Returns the bare root over the slots, 32 bytes. */
+  root(): Uint8Array {
+    for (const account of this.touched) {
+      const { sum = 0n, entries } = this.queues.get(account) ?? {};
+      const reserved = this.accounts.columns.held[account] as number;
+      this.committed.set(account, { held: reserved, queued: sum, queuedPayments: entries?.size ?? 0 });
+    }
+    this.touched.clear();
+    return this.tree.root();
+  }
+}

@@ -1,0 +1,83 @@
+/** Proves to a reader who trusts genesis that a block is final (docs/reference/formats.md, Final block). */
+import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
+import { z } from "zod";
+import { blockHash, decodeHeader, encodeHeader, headerLength } from "../../codec/block.ts";
+import { decodeCertificate, encodeCertificate } from "../../codec/certificate.ts";
+import type { Certificate, EpochConfig, Header } from "../../consensus/types.ts";
+import {
+  finalizes,
+  type Refused,
+  refuse,
+  type TrustAnchor,
+  verifyHandover,
+} from "../membership/validator-set-handover.ts";
+import { decodeHandover, maxHandovers } from "./settlement-proof-codec.ts";
+
+export interface FinalityProof {
+  /** Headers of the block and of those after it up to the certified one, each the parent of the next. */
+  readonly headers: readonly Header[];
+  readonly finalization: Certificate;
+  /** Handovers from genesis to the validator set of the last header's epoch, which is included. */
+  readonly handovers: readonly Uint8Array[];
+}
+
+/** Maximum headers in one proof. One proof covers all blocks of a checkpoint. */
+const maxHeaders = 2_048;
+
+const hex = z.string().regex(/^([0-9a-f]{2})+$/);
+const finalitySchema = z.object({
+  headers: z
+    .array(hex.length(2 * headerLength))
+    .min(1)
+    .max(maxHeaders),
+  finalization: hex.max(8_192),
+  handovers: z.array(hex).max(maxHandovers),
+});
+/** A proof as JSON. Nothing of it may be used before `verifyFinality` accepts it. */
+export type FinalityDocument = z.infer<typeof finalitySchema>;
+
+export const finalityDocument = ({ headers, finalization, handovers }: FinalityProof): FinalityDocument => ({
+  headers: headers.map((header) => bytesToHex(encodeHeader(header))),
+  finalization: bytesToHex(encodeCertificate(finalization)),
+  handovers: handovers.map(bytesToHex),
+});
+
+export interface Finality extends FinalityProof {
+  readonly kind: "final";
+  /** The epoch whose validator set signed. */
+  readonly config: EpochConfig;
+}
+
+/** Verifies that every header of the document is final. Otherwise returns the reason. `anchor`: genesis. */
+export function verifyFinality(document: unknown, anchor: TrustAnchor): Finality | Refused {
+  const parsed = finalitySchema.safeParse(document);
+  if (!parsed.success) return refuse("it is no proof of a final block");
+  const headers: Header[] = [];
+  for (const text of parsed.data.headers) {
+    const header = decodeHeader(hexToBytes(text));
+    if (header.kind === "refused") return refuse(header.error.reason);
+    const before = headers.at(-1);
+    if (before && header.value.parent !== blockHash(before)) return refuse("its headers are no chain");
+    headers.push(header.value);
+  }
+  const last = headers.at(-1) as Header;
+  if (last.chainId !== anchor.config.chainId) return refuse("it is of another chain");
+  const certificate = decodeCertificate(hexToBytes(parsed.data.finalization));
+  if (certificate.kind === "refused") return refuse(certificate.error.reason);
+  const finalization = certificate.value;
+  if (!finalizes(last, finalization)) return refuse("the certificate does not finalize the block");
+
+  const handovers = parsed.data.handovers.map(hexToBytes);
+  let config = anchor.config;
+  for (const bytes of handovers) {
+    const handover = decodeHandover(bytes);
+    if (!handover) return refuse("a handover has an invalid layout");
+    const trusted = verifyHandover(anchor, config, handover);
+    if (trusted.kind === "refused") return trusted;
+    ({ config } = trusted);
+  }
+  if (config.epoch !== last.epoch) return refuse(`it does not lead to the validator set of epoch ${last.epoch}`);
+  if (!anchor.verifyCertificate(finalization, config))
+    return refuse(`it is not signed by a quorum of epoch ${last.epoch}`);
+  return { kind: "final", headers, finalization, handovers, config };
+}

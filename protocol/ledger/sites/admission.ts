@@ -1,0 +1,54 @@
+/** Admits a site by its card. Its seats begin as learners, and its operator then takes the granted weight. */
+import type { ChainState, LedgerSet } from "../chain-state.ts";
+import type { ActionOf } from "../governance/transaction.ts";
+import { type ActionResult, refuse } from "../membership/validator-set-changes.ts";
+import { type CardContent, cardId } from "./card.ts";
+import { keysWithOwner, resizeGovernance, withSites } from "./changes.ts";
+import { defaultMaxSeats, hasPrefixOf, maxUsedCards, type Site, soleSite } from "./site.ts";
+
+/** The caller has checked the card, and added its institutions. */
+export function admitSite(state: ChainState, action: ActionOf<"admit-site">): ActionResult {
+  const { set, governance } = state;
+  const { site, seats } = action.card.content;
+  const { sites = [], usedCards = [] } = governance;
+  if (sites.some(({ name }) => name === site.name)) return refuse(`there is already a site ${site.name}`);
+  const id = cardId(site.name, seats);
+  if (usedCards.includes(id))
+    return refuse(`the card of ${site.name} was used before: a site returns with new validator keys and a new card`);
+  const unknown = site.institutions.find((bic) => !state.institutions.some((each) => each.bic === bic));
+  if (unknown !== undefined) return refuse(`${unknown} is neither on the chain nor on the card`);
+  const taken = set.members.find((member) => hasPrefixOf(site, member.id));
+  if (taken) return refuse(`the seat ${taken.id} has a name that would belong to ${site.name}`);
+  const keys = keysWithOwner(governance.keys, site.owner);
+  const governors = resizeGovernance(governance, keys, action.threshold);
+  if (governors.threshold > keys.length) return refuse("the threshold is above the number of keys");
+
+  const requiresAll = set.members.every(({ region }) => Object.hasOwn(set.requiredRegions, region));
+  const { requiredRegions = Object.fromEntries(requiresAll ? site.regions.map(({ name }) => [name, 1]) : []) } = action;
+  const maxSeats = Math.max(site.maxSeats ?? defaultMaxSeats, seats.length);
+  const next = {
+    ...state,
+    set: { ...set, learners: withLearners(set, action.card.content) },
+    governance: { ...governance, ...governors, usedCards: [...usedCards, id].slice(-maxUsedCards) },
+  };
+  return withSites(next, [...formerSites(state, site), { ...site, maxSeats, requiredOnceSeated: requiredRegions }]);
+}
+
+/** A sole site has served every institution, also those added after genesis. It keeps those that the new one leaves. */
+function formerSites({ governance: { sites = [] }, set, institutions }: ChainState, joining: Site): readonly Site[] {
+  const sole = soleSite(sites, set);
+  if (!sole) return sites;
+  const unclaimed = institutions.map(({ bic }) => bic).filter((bic) => !joining.institutions.includes(bic));
+  return [{ ...sole, institutions: [...new Set([...sole.institutions, ...unclaimed])] }];
+}
+
+/**
+ * A card is public before it is approved, so another site may have registered its peer keys. That must not block the
+ * admission: a learner gives the key up, and the new site replaces a key that a seat has used.
+ */
+function withLearners({ learners, usedKeys }: LedgerSet, { site, seats }: CardContent): LedgerSet["learners"] {
+  const admitted = seats
+    .filter(({ peerKey }) => !usedKeys.includes(peerKey))
+    .map(({ id, peerKey }) => ({ id, peerKey, seat: id, site: site.name }));
+  return [...learners.filter(({ peerKey }) => !admitted.some((each) => each.peerKey === peerKey)), ...admitted];
+}

@@ -1,0 +1,135 @@
+/** What a site's keys may ask for. They sign alone, so they must gain no power and leave the chain governable. */
+import { operatorRanges } from "../../consensus/parameters.ts";
+import type { Member, Parameters } from "../../consensus/types.ts";
+import type { LedgerSet, ValidatorSet } from "../chain-state.ts";
+import { canonicalJson } from "../genesis.ts";
+import type { Action, ActionOf, SiteRole } from "../governance/transaction.ts";
+import { maxLearnersOfSeat, maxMembers } from "../membership/seat-limits.ts";
+import { seatsAfter } from "./changes.ts";
+import {
+  defaultMaxSeats,
+  powerIn,
+  type Site,
+  sameZones,
+  seatAllowance,
+  seatsOfSite,
+  siteOfSeat,
+  soleSite,
+} from "./site.ts";
+
+/** Returns why the key in this role of the site may not ask for the action; "" if it may. */
+export function checkSiteLimits(
+  sites: readonly Site[],
+  set: ValidatorSet | LedgerSet,
+  site: Site,
+  role: SiteRole,
+  action: Action,
+): string {
+  const isSole = soleSite(sites, set) === site;
+  const maxSeats = Math.max(
+    isSole ? maxMembers : (site.maxSeats ?? defaultMaxSeats),
+    seatsOfSite(set, site.name).length,
+  );
+  const checkOwn = (seats: readonly string[]) => {
+    const foreign = seats.find((seat) => siteOfSeat(sites, set, seat) !== site);
+    return foreign === undefined ? "" : `${foreign} is not a seat of ${site.name}`;
+  };
+  const reserved = `${action.kind} is the governance set's to ask for`;
+  if ("site" in action && action.site !== site.name) return `${site.name} cannot act for ${action.site}`;
+  switch (action.kind) {
+    case "rotate-seat":
+      return checkOwn([action.seat]) || checkPeerKeysFree(set, [{ id: action.seat, peerKey: action.peerKey }]);
+    case "change-learners": {
+      const { admit, dismiss } = action;
+      const staying = set.learners.filter(
+        (each) =>
+          each.site === site.name && !dismiss.some(({ seat, learner }) => each.seat === seat && each.id === learner),
+      );
+      if (admit.length > 0 && staying.length + admit.length > maxLearnersOfSeat * maxSeats)
+        return `${site.name} may have ${maxLearnersOfSeat * maxSeats} learners`;
+      return checkOwn([...admit, ...dismiss].map(({ seat }) => seat));
+    }
+    case "set-seats": {
+      const seats = seatsAfter(set, action);
+      if (typeof seats === "string") return seats;
+      const holders = set.members.map(({ id }) => set.siteOf[id]);
+      const allowed = isSole ? maxMembers : seatAllowance(sites, holders, site);
+      if (seats.length > allowed) return `${site.name} may have ${allowed} seats; more need the governance set`;
+      return (
+        checkOwn(action.members.map(({ id }) => id)) ||
+        checkPeerKeysFree(set, seats) ||
+        (isSole ? checkZonesKept(set, seats) : checkWithinGrant(set, site, seats, action))
+      );
+    }
+    case "set-site-profile":
+      return checkOwn(action.profile.endpoints.map(({ seat }) => seat));
+    case "set-site-operator":
+      return role === "owner" ? "" : "only a site's owner names its operator";
+    case "set-parameters":
+      return isSole ? checkParameters(action.parameters) : reserved;
+    case "activate-protocol":
+      return isSole ? "" : reserved;
+    default:
+      return reserved;
+  }
+}
+
+/** Lowering power is limited like raising it: it would raise the others' shares, and lower F. */
+function checkWithinGrant(
+  set: ValidatorSet,
+  site: Site,
+  members: readonly Member[],
+  { requiredRegions }: ActionOf<"set-seats">,
+): string {
+  if (requiredRegions && canonicalJson(requiredRegions) !== canonicalJson(set.requiredRegions))
+    return "only the governance set changes the required regions";
+  const held = seatsOfSite(set, site.name);
+  for (const [region, seats] of Map.groupBy([...held, ...members], (seat) => seat.region)) {
+    const { weight = 0, zones = seats[0]?.zones ?? [] } = site.regions.find(({ name }) => name === region) ?? {};
+    const [from, to] = [powerIn(held, region), powerIn(members, region)];
+    if (to > Math.max(from, weight) || to < Math.min(from, weight))
+      return `${site.name} would hold ${to} power in ${region}, and is granted ${weight}`;
+    const misplaced = members.find((seat) => seat.region === region && !sameZones(seat.zones, zones));
+    if (misplaced) return `${misplaced.id} would have other zones than ${site.name} is granted`;
+  }
+  for (const seat of held) {
+    const next = members.find(({ id, blsKey }) => id === seat.id || blsKey === seat.blsKey);
+    if (set.offenders.includes(seat.id) && next?.power !== seat.power)
+      return `${seat.id} is convicted, so only the governance set moves its power`;
+    // Unlike this action, a rotation keeps the seat accountable for its former key.
+    if (next && seat.power > 0 && (next.id !== seat.id || next.blsKey !== seat.blsKey))
+      return `${seat.id} changes its keys only by rotate-seat`;
+  }
+  return "";
+}
+
+function checkZonesKept(set: ValidatorSet, next: readonly Member[]): string {
+  const zonesOf = (members: readonly Member[]) => members.flatMap(({ zones, power }) => (power > 0 ? zones : []));
+  const emptied = zonesOf(set.members).find((zone) => !zonesOf(next).includes(zone));
+  return emptied === undefined ? "" : `only the governance set takes the last seat from zone ${emptied}`;
+}
+
+/**
+ * Returns why a seat takes the peer key of another seat's learner, which that seat could then never use; "" if none
+ * does. A seat may always return to its predecessor's, so a reader of a proven set leaves this check to the chain.
+ */
+function checkPeerKeysFree(set: ValidatorSet | LedgerSet, seats: readonly Pick<Member, "id" | "peerKey">[]): string {
+  if (!("predecessors" in set)) return "";
+  const { learners, predecessors } = set;
+  for (const { id, peerKey } of seats) {
+    const holder = learners.find((learner) => learner.peerKey === peerKey)?.seat ?? id;
+    if (holder !== id && predecessors[id]?.peerKey !== peerKey) return `${id}: a learner of ${holder} has the peer key`;
+  }
+  return "";
+}
+
+function checkParameters(parameters: Readonly<Record<string, unknown>>): string {
+  for (const [name, value] of Object.entries(parameters)) {
+    const range = operatorRanges[name as keyof Parameters];
+    if (!range) return `only the governance set changes ${name}`;
+    const [min, max] = range;
+    if (typeof value !== "number" || value < min || value > max)
+      return `an operator may set ${name} from ${min} to ${max}; other values need the governance set`;
+  }
+  return "";
+}

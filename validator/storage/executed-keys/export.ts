@@ -1,0 +1,54 @@
+/** Reads the executed keys of a checkpoint in block order, for a peer or a backup. */
+import { concat } from "../../../protocol/codec/binary-reader-writer.ts";
+import { exportedKeyBytes, type KeyCursor, keysPerPart } from "../../../protocol/ledger/executed-keys/verification.ts";
+import { eraBlocks } from "../../../protocol/ledger/proofs/receipt-history-tree.ts";
+import type { Disk } from "../disk-interface.ts";
+import { withFile } from "../file-helpers.ts";
+import type { KeyManifest } from "./manifest.ts";
+import { bytesOf, entrySection, readRows } from "./pages.ts";
+import { countUpTo } from "./segment.ts";
+
+export interface KeyExport {
+  /**
+   * Returns the next `keysPerPart` keys of blocks up to `upTo`, or fewer at the end; undefined if the checkpoint does
+   * not have all of these blocks' keys.
+   */
+  read(cursor: KeyCursor, upTo: number): Promise<Uint8Array | undefined>;
+  /** Yields all keys. Each era begins a part, so successive backups share the parts of closed eras. */
+  parts(): AsyncIterable<Uint8Array>;
+}
+
+/** The manifest's files must stay while the export is read. */
+export function exportKeys(disk: Disk, path: (number: number) => string, manifest: KeyManifest): KeyExport {
+  const { segments, forgotten, height } = manifest;
+
+  async function read({ above, skip }: KeyCursor, upTo: number): Promise<Uint8Array> {
+    const found: Uint8Array[] = [];
+    /** Keys above `above` in earlier files. */
+    let passed = 0;
+    for (const row of segments) {
+      if (row.ceiling <= above || row.minHeight > upTo || passed >= skip + keysPerPart) continue;
+      await withFile(disk, path(row.number), async (file) => {
+        const [start, end] = [await countUpTo(file, row, above), await countUpTo(file, row, upTo)];
+        const [from, to] = [start + Math.max(0, skip - passed), Math.min(end, start + skip + keysPerPart - passed)];
+        if (from < to) found.push(bytesOf(await readRows(file, entrySection(row.count), from, to)));
+        passed += end - start;
+      });
+    }
+    return concat(...found);
+  }
+
+  return {
+    read: async (cursor, upTo) =>
+      forgotten <= cursor.above && cursor.above <= upTo && upTo <= height ? read(cursor, upTo) : undefined,
+    async *parts() {
+      const first = Math.max(forgotten, (segments[0]?.minHeight ?? height) - 1);
+      for (let above = first - (first % eraBlocks); above < height; above += eraBlocks)
+        for (let skip = 0, isFull = true; isFull; skip += keysPerPart) {
+          const part = await read({ above, skip }, above + eraBlocks);
+          if (part.length > 0) yield part;
+          isFull = part.length === keysPerPart * exportedKeyBytes;
+        }
+    },
+  };
+}

@@ -1,0 +1,176 @@
+/**
+ * The files that hold a range of blocks' executed keys: appends to them, merges them, trims both ends and makes them
+ * durable. Calls on one set must not overlap. All reject with `DiskError` and `StorageFaultError`.
+ */
+import { fullHeight, heightWord } from "../../../protocol/ledger/executed-keys/layout.ts";
+import type { KeyFiles, NewKeyFile } from "./file-tracker.ts";
+import { dropOldest, type KeyTable } from "./hash-table.ts";
+import type { SegmentRow } from "./manifest.ts";
+import { mergeSegments, pickSimilar } from "./merge.ts";
+import { chunkRows, entrySection, entryWords, indexSection, indexWords, scanRows } from "./pages.ts";
+import { addToTable } from "./run-table.ts";
+import { dropEmptyRuns, type KeyRuns, type Run, reserveRun, smallFileKeys } from "./runs.ts";
+import { type IndexSummary, type KeySegment, summarizeIndex, writeSegment } from "./segment.ts";
+
+export interface KeyFileSet extends KeyRuns {
+  readonly files: KeyFiles;
+  /** Returns the declared number of keys. */
+  readonly capacity: () => number;
+  /** Keys of blocks up to this height are gone, or will be after the next merge. */
+  forgotten: number;
+  merge: Merge | undefined;
+}
+
+interface Merge {
+  readonly run: Run;
+  readonly inputs: readonly KeySegment[];
+  readonly output: NewKeyFile;
+  readonly steps: ReturnType<typeof mergeSegments>;
+}
+
+/** Keys merged for each key written. A key is merged at most three times, so merges keep up. */
+const mergeShare = 4;
+
+export function createFileSet(given: Pick<KeyFileSet, "files" | "capacity" | "minKeys" | "searchable">): KeyFileSet {
+  return { ...given, all: [], tables: [], forgotten: 0, merge: undefined };
+}
+
+export const segmentsOf = ({ all }: KeyFileSet): readonly KeySegment[] => all.flatMap((run) => run.segments);
+export const countKeys = (rows: readonly SegmentRow[]): number => rows.reduce((sum, { count }) => sum + count, 0);
+
+/** Reads a file's index into the table, and adds the file to the open run. */
+async function attach(set: KeyFileSet, segment: Omit<KeySegment, keyof IndexSummary>, wanted: number): Promise<void> {
+  const { file, count } = segment;
+  const run = reserveRun(set, count, wanted);
+  const { summary, add } = summarizeIndex(count, count < smallFileKeys(run));
+  for await (const rows of scanRows(file, indexSection(count))) {
+    add(rows);
+    addToTable(run.table, rows, run.id);
+  }
+  run.segments.push({ ...segment, ...summary });
+}
+
+/** Moves the table's keys to a new file. Keys that come meanwhile stay in the table, and after a failure all do. */
+export async function appendTable(set: KeyFileSet, table: KeyTable): Promise<void> {
+  const { count, newest, entries, index } = table;
+  if (count === 0) return;
+  const output = await set.files.create();
+  await set.files.dropOnFailure(output, async () => {
+    await writeSegment(output.file, entries.subarray(0, count * entryWords), index.subarray(0, count * indexWords));
+    const heights = { minHeight: fullHeight(entries[heightWord]!, newest), maxHeight: newest, ceiling: newest };
+    await attach(set, { ...output, ...heights, count, sync: "due" }, set.capacity());
+  });
+  dropOldest(table, count);
+}
+
+/** Appends the durable files of a manifest. Verifies all indexes and the newest entries; others when they are read. */
+export async function appendFiles(set: KeyFileSet, rows: readonly SegmentRow[]): Promise<void> {
+  let remaining = countKeys(rows);
+  const wanted = Math.max(set.capacity(), countKeys(segmentsOf(set)) + remaining);
+  for (const row of rows) {
+    const segment = { ...row, file: await set.files.open(row), sync: "done" } as const;
+    await set.files.dropOnFailure(segment, async () => {
+      if (remaining <= set.minKeys / 2 || (await set.files.isSuspect(row)))
+        for await (const _ of scanRows(segment.file, entrySection(row.count)));
+      await attach(set, segment, wanted);
+    });
+    remaining -= row.count;
+  }
+}
+
+async function beginMerge(set: KeyFileSet, run: Run, inputs: readonly KeySegment[]): Promise<void> {
+  const output = await set.files.create();
+  set.merge = { run, inputs, output, steps: mergeSegments(output, inputs, set.forgotten, smallFileKeys(run)) };
+}
+
+async function abandonMerge(set: KeyFileSet): Promise<void> {
+  const output = set.merge?.output;
+  set.merge = undefined;
+  if (output) await set.files.drop([output]);
+}
+
+async function stepMerge(set: KeyFileSet, merge: Merge): Promise<void> {
+  const { run, inputs, output, steps } = merge;
+  set.merge = undefined;
+  const step = await set.files.dropOnFailure(output, () => steps.next());
+  if (!step.done) {
+    set.merge = merge;
+    return;
+  }
+  run.segments = run.segments.toSpliced(run.segments.indexOf(inputs[0]!), inputs.length, step.value);
+  await set.files.drop(inputs);
+}
+
+/** Does the share of merging for so many written keys: small files of the open run, and a closed run into one file. */
+export async function mergeFiles(set: KeyFileSet, written: number): Promise<void> {
+  // Each key is an entry and an index row.
+  for (let rows = 0; rows < 2 * mergeShare * written; rows += chunkRows) {
+    if (!set.merge) {
+      const isScattered = ({ segments }: Run) => segments.length > 1 && segments.some(({ filter }) => filter);
+      const closed = set.all.slice(0, -1).find(isScattered);
+      const run = closed ?? set.all.at(-1);
+      const inputs = closed?.segments ?? pickSimilar(run?.segments ?? []);
+      if (!run || !inputs) return;
+      await beginMerge(set, run, [...inputs]);
+    }
+    await stepMerge(set, set.merge!);
+  }
+}
+
+async function dropFiles(set: KeyFileSet, isGone: (segment: KeySegment) => boolean): Promise<void> {
+  const gone = segmentsOf(set).filter(isGone);
+  for (const run of set.all) run.segments = run.segments.filter((segment) => !isGone(segment));
+  dropEmptyRuns(set);
+  await set.files.drop(gone);
+}
+
+/** Drops the files that have only keys of blocks up to this height, unless a merge reads them. */
+export function dropUpTo(set: KeyFileSet, height: number): Promise<void> {
+  set.forgotten = Math.max(set.forgotten, height);
+  return dropFiles(set, (segment) => segment.ceiling <= set.forgotten && !set.merge?.inputs.includes(segment));
+}
+
+/** Drops the keys of blocks above this height (with -1, all) from these files. They are gone even if it rejects. */
+export async function dropAbove(set: KeyFileSet, height: number, among = segmentsOf(set)): Promise<void> {
+  const cut = among.filter(({ ceiling }) => ceiling > height);
+  const merged = set.merge?.inputs.some((input) => cut.includes(input)) ? [set.merge.output] : [];
+  if (merged.length > 0) set.merge = undefined;
+  for (const run of set.all)
+    run.segments = run.segments.map((each) =>
+      cut.includes(each) && each.minHeight <= height ? { ...each, ceiling: height } : each,
+    );
+  await dropFiles(set, (segment) => cut.includes(segment)).finally(() => set.files.drop(merged));
+}
+
+/** Replaces the keys of blocks above this height by these files. Lookups meanwhile still find the replaced ones. */
+export async function replaceAbove(set: KeyFileSet, height: number, rows: readonly SegmentRow[]): Promise<void> {
+  const before = segmentsOf(set);
+  try {
+    await appendFiles(set, rows);
+  } catch (error) {
+    await dropFiles(set, (segment) => !before.includes(segment));
+    throw error;
+  }
+  await dropAbove(set, height, before);
+}
+
+/** Makes all files with keys up to this height durable, and returns them. */
+export async function syncFiles(set: KeyFileSet, height: number): Promise<readonly SegmentRow[]> {
+  for (const run of set.all)
+    for (const segment of run.segments.filter(({ sync }) => sync === "failed")) {
+      // A second sync would succeed without the lost pages, so the keys go to a new file. Every page is checked.
+      await abandonMerge(set);
+      await beginMerge(set, run, [segment]);
+      while (set.merge) await stepMerge(set, set.merge);
+    }
+  const named = segmentsOf(set).filter(({ minHeight }) => minHeight <= height);
+  for (const segment of named.filter(({ sync }) => sync === "due")) {
+    segment.sync = "failed";
+    await segment.file.sync();
+    segment.sync = "done";
+  }
+  await set.files.syncDirectory();
+  return named.map(({ number, count, minHeight, maxHeight, ceiling }) => {
+    return { number, count, minHeight, maxHeight, ceiling: Math.min(height, ceiling) };
+  });
+}

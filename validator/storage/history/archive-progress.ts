@@ -1,0 +1,88 @@
+/** Keeps what the archivers have reported: which blocks may leave this volume, and which personal data is erased. */
+
+import { z } from "zod";
+import { createMutex } from "../../../lib/async/mutex.ts";
+import { tryParseJson } from "../../../lib/json.ts";
+import { utcDayOf } from "../../../lib/utc-day.ts";
+import type { Disk } from "../disk-interface.ts";
+import { readFile, replaceFile } from "../file-helpers.ts";
+
+const reportSchema = z.object({
+  /** Residency zone of the archiver; "" for the main one. */
+  zone: z.string(),
+  /** Every block up to this height is durable in its store. */
+  height: z.number(),
+  /** Later blocks are later than this time, ms since the Unix epoch. */
+  time: z.number(),
+  /** Zones that have archivers of their own. Only the main archiver's list counts. */
+  zones: z.array(z.string()),
+  /** Blocks up to this height may hold erased or expired personal data. */
+  dropUpTo: z.number(),
+  /** Personal data of UTC days (`YYYY-MM-DD`) before this one has expired. */
+  expiredBefore: z.string(),
+  /** `YYYY-MM-DD/BIC` for each day on which a sender's personal data is erased. */
+  erased: z.array(z.string()),
+  /** The archiver's current failure; "" if there is none. */
+  problem: z.string(),
+});
+export type ArchiveReport = z.infer<typeof reportSchema>;
+
+export interface ArchiveProgress {
+  /** Height that every configured archiver has reached; infinite if none is configured. */
+  readonly height: number;
+  /** Block time that every archiver has reached, ms; 0 if one has not reported. */
+  readonly time: number;
+  readonly dropUpTo: number;
+  readonly problem: string;
+  /** `time`: that of the payment's block, ms since the Unix epoch. */
+  isErased(bic: string, time: number): boolean;
+  /** Takes effect at once, and is durable when it resolves. Rejects with the disk's error. */
+  record(report: ArchiveReport): Promise<void>;
+}
+
+/** `isExpected`: keep all blocks even before the first report. A damaged file counts as none. */
+export async function openArchiveProgress(disk: Disk, path: string, isExpected: boolean): Promise<ArchiveProgress> {
+  const stored = await readFile(disk, path);
+  let reports = z.array(reportSchema).safeParse(tryParseJson(new TextDecoder().decode(stored))).data ?? [];
+  const reportOf = (name: string) => reports.find(({ zone }) => zone === name);
+  const zones = () => ["", ...(reportOf("")?.zones ?? [])];
+  const lowest = (field: "height" | "time") => Math.min(...zones().map((zone) => reportOf(zone)?.[field] ?? 0));
+  const writes = createMutex();
+  return {
+    get height() {
+      return isExpected || reports.length > 0 ? lowest("height") : Number.POSITIVE_INFINITY;
+    },
+    get time() {
+      return lowest("time");
+    },
+    get dropUpTo() {
+      return Math.max(0, ...reports.map(({ dropUpTo }) => dropUpTo));
+    },
+    get problem() {
+      return reports.find(({ problem }) => problem !== "")?.problem ?? "";
+    },
+    isErased(bic, time) {
+      const day = utcDayOf(time);
+      return reports.some(({ expiredBefore, erased }) => day < expiredBefore || erased.includes(`${day}/${bic}`));
+    },
+    async record(report) {
+      // An archiver that cannot read its store reports only its problem, which must not undo an erasure.
+      const known = report.height === 0 ? reportOf(report.zone) : undefined;
+      reports = [
+        ...reports.filter(({ zone }) => zone !== report.zone),
+        { ...(known ?? report), problem: report.problem },
+      ];
+      reports = reports.filter(({ zone }) => zones().includes(zone));
+      await writes(() => replaceFile(disk, path, [Buffer.from(JSON.stringify(reports))]));
+    },
+  };
+}
+
+/** Share of the history's space that unarchived blocks may take. The rest is for the log, the trail and empty blocks. */
+const unarchivedShare = 0.75;
+
+/** Returns the bytes of unarchived blocks that a validator can still take. Below 0 it refuses new payments. */
+export const archiveHeadroom = (history: {
+  readonly capacityBytes: number;
+  readonly unarchivedBytes: number;
+}): number => unarchivedShare * history.capacityBytes - history.unarchivedBytes;

@@ -8,7 +8,7 @@ export default defineConfig({
   test: {
     projects: [
       { test: { name: "unit", include: [`${folders}/**/*.test.ts`], exclude: [...defaultExclude, slowTests] } },
-      { test: { name: "slow", include: [slowTests] } },
+      { test: { name: "integration", include: [slowTests] } },
     ],
     setupFiles: ["./lib/testing/property-seed.ts"],
     coverage: {

@@ -1,0 +1,68 @@
+/** The only file that creates clients of validators. An archiver serves a part of the same services. */
+import { readFileSync } from "node:fs";
+import type { SecureClientSessionOptions } from "node:http2";
+import { type Client, createClient, type Transport } from "@connectrpc/connect";
+import { parseTrustStore } from "../lib/net/certificate-revocation.ts";
+import { createSession, type Session } from "../lib/net/http2-session.ts";
+import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
+import { createValidatorTransport } from "./transport.ts";
+
+export type SettlementClient = Client<typeof SettlementService>;
+export type AdminClient = Client<typeof AdminService>;
+
+/** Calls reject with `ConnectError`. */
+export interface Clients {
+  readonly settlement: SettlementClient;
+  readonly admin: AdminClient;
+}
+
+export interface Connection extends Clients, Pick<Session, "isSilent" | "roundTripMs">, Disposable {
+  readonly url: string;
+  /** Ends the connection and its calls. A later call connects again. */
+  readonly close: Session["end"];
+}
+
+export interface ConnectOptions {
+  /** Called for each new connection, so that renewed certificates are used. */
+  readonly tls?: (() => SecureClientSessionOptions) | undefined;
+  /** A larger answer fails with RESOURCE_EXHAUSTED. */
+  readonly maxBytes?: number | undefined;
+  readonly wrapTransport?: (transport: Transport) => Transport;
+}
+
+/** Above the largest proof. */
+const defaultMaxBytes = 17 << 20;
+
+/** Connects at the first call, and again after a loss. `url` is `http://…` or `https://…`. */
+export function connectValidator(url: string, options: ConnectOptions = {}): Connection {
+  const { tls = () => ({}), maxBytes = defaultMaxBytes, wrapTransport } = options;
+  const session = createSession(url, tls);
+  const transport = createValidatorTransport(url, session, maxBytes);
+  return {
+    ...clientsOver(wrapTransport?.(transport) ?? transport),
+    url,
+    isSilent: session.isSilent,
+    roundTripMs: session.roundTripMs,
+    close: session.end,
+    [Symbol.dispose]: () => session.end(),
+  };
+}
+
+/** For tests, whose transport is in memory or speaks another protocol. */
+export const clientsOver = (transport: Transport): Clients => ({
+  settlement: createClient(SettlementService, transport),
+  admin: createClient(AdminService, transport),
+});
+
+/** Paths of PEM files. `ca` may also hold revocation lists. */
+export interface TlsFiles {
+  readonly cert: string;
+  readonly key: string;
+  readonly ca: string;
+}
+
+/** Returns a `tls` option that reads the files each time. A file that cannot be read fails the call that connects. */
+export function tlsFromFiles(files: TlsFiles | undefined): () => SecureClientSessionOptions {
+  const read = (file: string) => readFileSync(file, "utf8");
+  return () => (files ? { cert: read(files.cert), key: read(files.key), ...parseTrustStore(read(files.ca)) } : {});
+}

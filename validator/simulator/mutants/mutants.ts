@@ -1,28 +1,24 @@
 /** Ways to break the protocol that look like honest mistakes, each with the scenario that must detect it. */
 
 import type { Edit } from "../../../lib/testing/source-text-patch.ts";
-import { abuseMutants } from "./abuse-mutants.ts";
-import { aggregatorMutants } from "./aggregator-mutants.ts";
-import { batchMutants } from "./batch-mutants.ts";
-import { clientMutants } from "./client-mutants.ts";
-import { consortiumMutants } from "./consortium-mutants.ts";
-import { duplicateMutants } from "./duplicate-mutants.ts";
-import { gatewayMutants } from "./gateway-mutants.ts";
-import { keyMutants } from "./key-mutants.ts";
-import { leaderMutants } from "./leader-mutants.ts";
-import { ledgerMutants } from "./ledger-mutants.ts";
-import { mempoolMutants } from "./mempool-mutants.ts";
-import { nettingMutants } from "./netting-mutants.ts";
-import { peerMutants } from "./peer-mutants.ts";
-import { pendingMutants } from "./pending-mutants.ts";
-import { reportMutants } from "./report-mutants.ts";
-import { reputationMutants } from "./reputation-mutants.ts";
-import { schemeMutants } from "./scheme-mutants.ts";
-import { singleMemberMutants } from "./single-member-mutants.ts";
-import { strategyMutants } from "./strategy-mutants.ts";
-import { trustMutants } from "./trust-mutants.ts";
+import { aggregatorMutants } from "./catalog/aggregator.ts";
+import { batchMutants } from "./catalog/batch.ts";
+import { consortiumMutants } from "./catalog/consortium.ts";
+import { duplicateMutants } from "./catalog/duplicate.ts";
+import { gatewayMutants } from "./catalog/gateway.ts";
+import { keyMutants } from "./catalog/key.ts";
+import { leaderMutants } from "./catalog/leader.ts";
+import { ledgerMutants } from "./catalog/ledger.ts";
+import { nettingMutants } from "./catalog/netting.ts";
+import { peerMutants } from "./catalog/peer.ts";
+import { pendingMutants } from "./catalog/pending.ts";
+import { reputationMutants } from "./catalog/reputation.ts";
+import { schemeMutants } from "./catalog/scheme.ts";
+import { singleMemberMutants } from "./catalog/single-member.ts";
+import { strategyMutants } from "./catalog/strategy.ts";
+import { trustMutants } from "./catalog/trust.ts";
+import { zoneMutants } from "./catalog/zone.ts";
 import type { Mutant, ScenarioMutant } from "./types.ts";
-import { zoneMutants } from "./zone-mutants.ts";
 
 /** Changes with which the core forgets a rule of what it may sign. */
 const coreMutations = {
@@ -114,11 +110,7 @@ export const mutants: readonly Mutant[] = [
   ...pendingMutants,
   ...peerMutants,
   ...trustMutants,
-  ...abuseMutants,
-  ...mempoolMutants,
   ...leaderMutants,
-  ...clientMutants,
-  ...reportMutants,
   ...ledgerMutants,
   ...consortiumMutants,
   ...strategyMutants,

@@ -1,5 +1,5 @@
 /** Mutants of leader reputation. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const reputationMutants: readonly Mutant[] = [
   {

@@ -1,5 +1,5 @@
 /** Mutants that pay twice, or say of a settled payment that it is unpaid. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const duplicateMutants: readonly Mutant[] = [
   {

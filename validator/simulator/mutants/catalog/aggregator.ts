@@ -1,5 +1,5 @@
 /** Mutants of the rules for voting through aggregators. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const aggregatorMutants: readonly Mutant[] = [
   {

@@ -1,5 +1,5 @@
 /** Mutants whose verifiers believe retired keys, or claims without proof. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const trustMutants: readonly Mutant[] = [
   {

@@ -1,5 +1,5 @@
 /** Mutants whose ledger lets a key holder replay, forge or flood requests. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const ledgerMutants: readonly Mutant[] = [
   {

@@ -1,5 +1,5 @@
 /** Mutants of the rules for sites and proposals. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 const inLedger = (file: string) => `protocol/ledger/${file}.ts`;
 const hostile = { file: inLedger("sites/hostile-site.test"), title: "a hostile site" };

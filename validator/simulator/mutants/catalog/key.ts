@@ -1,5 +1,5 @@
 /** Mutants of the rules that limit a stolen key. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const keyMutants: readonly Mutant[] = [
   {

@@ -1,5 +1,5 @@
 /** Mutants of the rules for held, queued and scheduled payments. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 const file = "protocol/ledger/pending/execution.test.ts";
 

@@ -1,5 +1,5 @@
 /** Mutants of the rules that the gateway applies for payment schemes. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const schemeMutants: readonly Mutant[] = [
   {

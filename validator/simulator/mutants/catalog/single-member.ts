@@ -1,5 +1,5 @@
 /** Mutants of the rules that limit one member: on block time, governance in blocks, convictions and signs of life. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const singleMemberMutants: readonly Mutant[] = [
   {
@@ -97,12 +97,6 @@ export const singleMemberMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "validator/driver/trail-flooding.test.ts", title: "that repeat a signed order" },
-  },
-  {
-    name: "trail without a quota",
-    breaks: "a member's useless messages are all recorded",
-    edits: [{ file: "validator/driver/audit-logger.ts", search: " && cost <= quota.bytes", replace: "" }],
-    test: { file: "validator/driver/trail-flooding.test.ts", title: "useless certificates" },
   },
   {
     name: "regions only as a list",

@@ -1,5 +1,5 @@
 /** Mutants that trust what a single peer sends, each caught by a test with a Byzantine member. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const peerMutants: readonly Mutant[] = [
   {
@@ -30,59 +30,6 @@ export const peerMutants: readonly Mutant[] = [
     failsWith: "finalize after nullify",
   },
   {
-    name: "unready on one member's height",
-    breaks: "the chain's height must be reported by members with more than F power",
-    edits: [
-      {
-        file: "validator/driver/catch-up/peer-heights.ts",
-        search: "highestCorroborated(reported, byzantinePower)",
-        replace: "highestCorroborated(reported, 0)",
-      },
-    ],
-    test: { file: "validator/driver/byzantine-replies.test.ts", title: "a height that only one member claims" },
-  },
-  {
-    name: "fetch postponed by one member's height",
-    breaks: "only members with more than F power make ranges go before a missed block",
-    edits: [
-      {
-        file: "validator/driver/catch-up/peer-heights.ts",
-        search: "highestCorroborated(reported, byzantinePower)",
-        replace: "highestCorroborated(reported, 0)",
-      },
-    ],
-    test: { file: "validator/driver/byzantine-replies.test.ts", title: "a missed block is fetched" },
-  },
-  {
-    name: "one member's pruning believed",
-    breaks: "blocks count as pruned only if members with more than F power say so",
-    edits: [
-      {
-        file: "validator/driver/catch-up/peer-heights.ts",
-        search: "highestCorroborated(reported, byzantinePower)",
-        replace: "highestCorroborated(reported, 0)",
-      },
-    ],
-    test: { file: "validator/driver/byzantine-replies.test.ts", title: "a claim to have pruned old blocks" },
-  },
-  {
-    name: "invented blocks go unpunished",
-    breaks: "blocks without a finalization cost their sender a penalty",
-    edits: [
-      {
-        file: "validator/driver/catch-up/block-sync.ts",
-        search: "if (!verified) penalizePeer(",
-        replace: "if (false) penalizePeer(",
-      },
-      {
-        file: "validator/driver/catch-up/block-sync.ts",
-        search: "if (claimed) checkClaim(",
-        replace: "if (false) checkClaim(",
-      },
-    ],
-    test: { file: "validator/driver/byzantine-replies.test.ts", title: "invented blocks get their sender penalized" },
-  },
-  {
     name: "notarization taken for finality",
     breaks: "only a certificate of finalize votes makes fetched blocks final",
     edits: [
@@ -93,38 +40,6 @@ export const peerMutants: readonly Mutant[] = [
       },
     ],
     test: { file: "validator/driver/byzantine-replies.test.ts", title: "merely notarized blocks" },
-  },
-  {
-    name: "checkpoint without a deadline",
-    breaks: "a peer has a limited time to send its checkpoint",
-    edits: [
-      {
-        file: "validator/driver/catch-up/checkpoint-transfer.ts",
-        search: "peer, allowance.maxDurationMs)",
-        replace: "peer)",
-      },
-    ],
-    test: { file: "validator/driver/catch-up/checkpoint-sync.test.ts", title: "an endless checkpoint" },
-  },
-  {
-    name: "checkpoint keys unbounded",
-    breaks: "a peer's executed keys must leave space on the volume",
-    edits: [
-      { file: "validator/driver/catch-up/checkpoint-transfer.ts", search: "await staged.isFull()", replace: "false" },
-    ],
-    test: { file: "validator/driver/catch-up/checkpoint-sync.test.ts", title: "endless executed keys" },
-  },
-  {
-    name: "checkpoint state unbounded",
-    breaks: "a peer's state is taken only up to a budget",
-    edits: [
-      {
-        file: "validator/driver/catch-up/checkpoint-transfer.ts",
-        search: "stateBytes > allowance.stateBytes",
-        replace: "false",
-      },
-    ],
-    test: { file: "validator/driver/catch-up/checkpoint-sync.test.ts", title: "an endless state" },
   },
   {
     name: "checkpoint keys unchecked",
@@ -146,57 +61,6 @@ export const peerMutants: readonly Mutant[] = [
       file: "validator/driver/catch-up/backfill.slow.test.ts",
       title: "payments stay provable after log pruning",
     },
-  },
-  {
-    name: "backfill at any rate",
-    breaks: "a peer that serves old blocks too slowly is left",
-    edits: [
-      {
-        file: "validator/driver/catch-up/minimum-rate-transfer.ts",
-        search: "waitedMs > allowed",
-        replace: "false",
-      },
-    ],
-    test: {
-      file: "validator/driver/catch-up/backfill.slow.test.ts",
-      title: "a peer that takes seconds for each batch",
-    },
-  },
-  {
-    name: "slow signer awaited",
-    breaks: "a block is asked of the next peer after a second",
-    edits: [
-      {
-        file: "validator/driver/catch-up/block-sync.ts",
-        search: "awaitUnlessSlow(clock, fetchChainFrom(",
-        replace: "(fetchChainFrom(",
-      },
-    ],
-    test: { file: "validator/driver/catch-up/block-sync.test.ts", title: "however slow its signer is" },
-  },
-  {
-    name: "handovers asked in turn",
-    breaks: "one slow member must not use up the others' time",
-    edits: [
-      {
-        file: "validator/driver/catch-up/member-discovery.ts",
-        search: "await Promise.all(sources().map(learnFrom));",
-        replace: "for (const source of sources()) await learnFrom(source);",
-      },
-    ],
-    test: { file: "validator/driver/key-rotation.slow.test.ts", title: "sends minimal replies as late as it may" },
-  },
-  {
-    name: "long chains only whole",
-    breaks: "a chain that fits no reply is fetched in parts",
-    edits: [
-      {
-        file: "validator/driver/catch-up/block-sync.ts",
-        search: "if (isChainTo) feed(",
-        replace: "if (isChainTo && blocks.length < limits.replyBlocks) feed(",
-      },
-    ],
-    test: { file: "validator/driver/withheld-finality.test.ts", title: "after it missed a long chain" },
   },
   {
     name: "retired on a peer's word",
@@ -393,15 +257,63 @@ export const peerMutants: readonly Mutant[] = [
     test: { file: "validator/network/gossip.test.ts", title: "needs its author's signature" },
   },
   {
-    name: "relay blamed for a wrong seal",
-    breaks: "only its author answers for a wrongly sealed message",
+    name: "every proposal verified",
+    breaks: "a proposal is verified only if it may count",
+    edits: [
+      {
+        file: "validator/driver/signing/gossip-router.ts",
+        search: "proposalIgnoreReason(state(), header) !== undefined",
+        replace: "false",
+      },
+    ],
+    test: { file: "validator/driver/signing/gossip-router.test.ts", title: "only those of its turn are checked" },
+  },
+  {
+    name: "learners' certificates unthrottled",
+    breaks: "checks without a penalty take their sender's time share",
+    edits: [
+      {
+        file: "validator/driver/signing/gossip-router.ts",
+        search: "runThrottled(from, feedCertificate)",
+        replace: "feedCertificate()",
+      },
+    ],
+    test: { file: "validator/driver/signing/gossip-router.test.ts", title: "messages that cost their sender nothing" },
+  },
+  {
+    name: "inbound queue unbounded",
+    breaks: "a peer's waiting messages are bounded",
+    edits: [
+      {
+        file: "validator/driver/signing/inbound-queue.ts",
+        search: "queue.messages.length > messagesPerPeer || ",
+        replace: "",
+      },
+    ],
+    test: { file: "validator/driver/signing/gossip-router.test.ts", title: "however many another peer sends" },
+  },
+  {
+    name: "gossip in another's name",
+    breaks: "gossip needs its author's signature or connection",
     edits: [
       {
         file: "validator/network/gossip.ts",
-        search: "another one.\n        return TopicValidatorResult.Ignore",
-        replace: "another one.\n        return TopicValidatorResult.Reject",
+        search: "!isSingleHop && !verifyEnvelope(envelope, topic)",
+        replace: "false",
       },
     ],
-    test: { file: "validator/network/gossip.test.ts", title: "sealed with a wrong key" },
+    test: { file: "validator/network/malicious-peers.test.ts", title: "in another's name" },
+  },
+  {
+    name: "copied keys believed",
+    breaks: "a validator proves its keys by signing a challenge",
+    edits: [
+      {
+        file: "operator/observe/reports/parse-unverified-status.ts",
+        search: " && verifyChallenge(identity, challenge, signature)",
+        replace: "",
+      },
+    ],
+    test: { file: "operator/observe/reports/byzantine-validators.test.ts", title: "without a signed challenge" },
   },
 ];

@@ -1,5 +1,5 @@
 /** Mutants that a strategy must expose, in a world without other faults or in random ones. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 const inRandomWorlds = (strategy: string) =>
   ({

@@ -1,5 +1,5 @@
 /** Mutants of the ledger's rules for netting groups. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 const file = "protocol/ledger/netting/execution.test.ts";
 

@@ -1,5 +1,5 @@
 /** Mutants that let a leader or voter equivocate, shift time or crowd out governance unnoticed. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const leaderMutants: readonly Mutant[] = [
   {

@@ -1,5 +1,5 @@
 /** Mutants of the gateway that pay twice, or misreport a settled payment. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 const file = "gateway/submission/idempotency.test.ts";
 
@@ -119,5 +119,55 @@ export const gatewayMutants: readonly Mutant[] = [
     breaks: "a received payment does not answer for a sent one",
     edits: [{ file: "gateway/api/status-query-handlers.ts", search: "isOwn || sent !== undefined", replace: "false" }],
     test: { file: "gateway/api/pacs028-handler.test.ts", title: "a received payment does not answer" },
+  },
+  {
+    name: "forged outcome delivered",
+    breaks: "an outcome needs reports of more than F power",
+    edits: [{ file: "gateway/chain/block-quorum.ts", search: "sum > faultPower", replace: "sum > 0" }],
+    test: { file: "gateway/delivery/outcome-delivery.slow.test.ts", title: "an outcome counts only" },
+  },
+  {
+    name: "one acceptance outweighs refusals",
+    breaks: "an acceptance that others contradict is checked",
+    edits: [
+      {
+        file: "gateway/chain/validator-client.ts",
+        search: "isDisputed = executed !== undefined",
+        replace: "isDisputed = false",
+      },
+    ],
+    test: { file: "gateway/replicas.slow.test.ts", title: "accepts a settled file as new" },
+  },
+  {
+    name: "second answer ignored",
+    breaks: "the answer to a resubmission may reveal an outcome",
+    edits: [{ file: "gateway/submission/resubmission.ts", search: "await pending.adopt(answer);", replace: "{}" }],
+    test: { file: "gateway/replicas.slow.test.ts", title: "the first one asked" },
+    failsWith: "expected 'ACSP' to be 'ACSC'",
+  },
+  {
+    name: "dropped bundle not replaced",
+    breaks: "a refused bundle's payments are signed by their banks",
+    edits: [
+      {
+        file: "gateway/submission/resubmission.ts",
+        search: 'answer.kind === "refused" || acceptedBy.length > 2',
+        replace: "false",
+      },
+    ],
+    test: { file: "gateway/submission/payment-bundler.test.ts", title: "that one validator drops" },
+    failsWith: "expected 2 to be 1",
+  },
+  {
+    name: "resubmitted to the same validator",
+    breaks: "a dropped message goes to another validator",
+    edits: [
+      {
+        file: "gateway/submission/resubmission.ts",
+        search: "!acceptedBy.includes(seat)",
+        replace: "acceptedBy.includes(seat)",
+      },
+    ],
+    test: { file: "gateway/submission/resubmission.test.ts", title: "accepts and drops" },
   },
 ];

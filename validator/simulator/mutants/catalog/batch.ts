@@ -1,5 +1,5 @@
 /** Mutants that break what holding a batch means, and how much of one member is held. */
-import type { Mutant } from "./types.ts";
+import type { Mutant } from "../types.ts";
 
 export const batchMutants: readonly Mutant[] = [
   {
@@ -59,5 +59,37 @@ export const batchMutants: readonly Mutant[] = [
     scenario: "announcement-flood",
     seeds: 2,
     violates: ["each member's batches are bounded"],
+  },
+  {
+    name: "any private payload stored",
+    breaks: "a private payload must match its commitment",
+    edits: [
+      {
+        file: "validator/driver/mempool/batch-receiver.ts",
+        search: "!(yield* matchesMessage(message, items.value, sha256))",
+        replace: "false",
+      },
+    ],
+    test: { file: "validator/driver/residency.slow.test.ts", title: "does not match its commitment" },
+  },
+  {
+    name: "refused batch proposed for ever",
+    breaks: "a leader leaves out a batch that others keep refusing",
+    edits: [{ file: "protocol/consensus/batch-index.ts", search: " && !isBackedOff(state, entry)", replace: "" }],
+    test: { file: "validator/driver/rejoin.test.ts", title: "that forgot it in a restart" },
+  },
+  {
+    name: "one member fills the index",
+    breaks: "a full index evicts from the member with the most batches",
+    edits: [
+      { file: "protocol/consensus/batch-index.ts", search: "fullest === maker && !isNeeded", replace: "!isNeeded" },
+    ],
+    test: { file: "protocol/consensus/batch-index.test.ts", title: "a full index evicts" },
+  },
+  {
+    name: "dead block's batches kept",
+    breaks: "batches that only a failed proposal names are forgotten",
+    edits: [{ file: "protocol/consensus/batch-index.ts", search: "stopFetching(state, forgotten);", replace: "" }],
+    test: { file: "protocol/consensus/batch-index.test.ts", title: "only a dead block names" },
   },
 ];

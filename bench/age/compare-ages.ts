@@ -5,16 +5,17 @@ import { setTimeout } from "node:timers/promises";
 import { keysInWindow } from "../../protocol/ledger/executed-keys/capacity.ts";
 import { duplicateWindowDays } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { eraBlocks } from "../../protocol/ledger/proofs/receipt-history-tree.ts";
+import type { Validator } from "../../testkit/bare/validator.ts";
+import { anonymousBytes, cpuSeconds } from "../../testkit/process-stats.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import { assertAllSettled, messagesFor } from "../figures/saturation.ts";
 import { loadAverage } from "../host-info.ts";
 import { type LoadGenerator, startGenerator } from "../load/generator-process-control.ts";
 import type { Age, BenchOptions } from "../options.ts";
-import { anonymousBytes, cpuSeconds } from "../process-stats.ts";
 import { type ChainFigures, renderAgeReport } from "./age-report.ts";
 import { type AgeContext, type Ballast, keysOf } from "./aged-volume.ts";
 import { measureFullWindow } from "./full-window.ts";
-import { type AgedChain, prepareChain, type Validator } from "./validator-processes.ts";
+import { type AgedChain, prepareChain } from "./validator-processes.ts";
 
 type Context = BenchOptions & AgeContext & Age;
 

@@ -2,8 +2,8 @@
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { cpuSeconds } from "../../testkit/process-stats.ts";
 import { loadAverage } from "../host-info.ts";
-import { cpuSeconds } from "../process-stats.ts";
 import { percentiles } from "../statistics.ts";
 import type { Banks } from "./banks.ts";
 import type { Pod } from "./cluster-process.ts";

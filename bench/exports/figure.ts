@@ -5,6 +5,7 @@ import type { ExporterSettings } from "../../exporter/config.ts";
 import { startExporterProcess } from "../../exporter/testing/exporter-process.ts";
 import { mountPath } from "../../operator/objects/mounts.ts";
 import { allocatorEnv } from "../../operator/objects/pod.ts";
+import { cpuSeconds, peakResidentBytes } from "../../testkit/process-stats.ts";
 import { type PostgresServer, startPostgres } from "../../testkit/servers/postgres.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import { archiverSchema } from "../../validator/archive/config.ts";
@@ -13,7 +14,6 @@ import { scenarios } from "../documents/scenarios.ts";
 import { describeRun } from "../documents/side-by-side.ts";
 import type { Swarm } from "../documents/swarm.ts";
 import { workingTree } from "../peers/build/checkout.ts";
-import { cpuSeconds, peakResidentBytes } from "../process-stats.ts";
 import { spread } from "../statistics.ts";
 
 const targets = { ratio: 10, megabytes: 250 };

@@ -1,8 +1,9 @@
 /**
  * CPU time of the validators per payment, at the same rate for every system, so that changes of a few percent show.
  */
+
+import { cpuSeconds } from "../../testkit/process-stats.ts";
 import type { LoadGenerator } from "../load/generator-process-control.ts";
-import { cpuSeconds } from "../process-stats.ts";
 import type { Chain } from "../system-under-test.ts";
 import { type Figure, onFreshChain } from "./figure.ts";
 import { assertAllSettled, withoutSamples } from "./saturation.ts";

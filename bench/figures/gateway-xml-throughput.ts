@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { awaitSettlement, submitFile } from "../../cli/client/gateway-client.ts";
 import { benchmarkFile, benchmarkRun } from "../../gateway/file-processing.bench.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { cpuSeconds } from "../../testkit/process-stats.ts";
 import { startBenchFleet } from "../fleet.ts";
 import { workingTree } from "../peers/build/checkout.ts";
-import { cpuSeconds } from "../process-stats.ts";
 import type { Figure } from "./figure.ts";
 
 const payments = 1_000;

@@ -3,10 +3,10 @@
  * and vote delay.
  */
 import { spawn } from "node:child_process";
+import { loopDelayP99, scrapeMetrics, sumOf } from "../../testkit/scrape-validator-metrics.ts";
 import type { BenchFleet } from "../fleet.ts";
 import type { LoadResult } from "../load/generator-ipc-messages.ts";
 import type { LoadGenerator, LoadRun } from "../load/generator-process-control.ts";
-import { loopDelayP99, scrapeMetrics, sumOf } from "../scrape-validator-metrics.ts";
 import { type Figure, fullMessagePayments, type Measurement, onFreshChain, type RunContext } from "./figure.ts";
 import { assertAllSettled, messagesFor, minWarmupMs, withoutSamples } from "./saturation.ts";
 

@@ -3,10 +3,10 @@
  * same with messages of one payment.
  */
 import { setInterval as every } from "node:timers/promises";
+import { anonymousBytes, cpuSeconds, runQueueWaitSeconds, writtenBytes } from "../../testkit/process-stats.ts";
+import { scrapeMetrics, stageSeconds, sumOf } from "../../testkit/scrape-validator-metrics.ts";
 import { diskBytes } from "../disk-usage.ts";
 import type { BenchFleet } from "../fleet.ts";
-import { anonymousBytes, cpuSeconds, runQueueWaitSeconds, writtenBytes } from "../process-stats.ts";
-import { scrapeMetrics, stageSeconds, sumOf } from "../scrape-validator-metrics.ts";
 import { slope } from "../statistics.ts";
 import {
   type Figure,

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { benchmarkFile } from "../../gateway/file-processing.bench.ts";
 import { BANKS } from "../../gateway/testing/fake-swarm.ts";
-import { cpuSeconds } from "../process-stats.ts";
+import { cpuSeconds } from "../../testkit/process-stats.ts";
 
 export interface Load {
   readonly files: number;

@@ -7,9 +7,9 @@
  */
 import blst from "@chainsafe/blst";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
+import { regions } from "../../testkit/latency-matrix.ts";
+import { createWorldwideNetwork, regionOf } from "../../testkit/virtual-time/worldwide-network.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../../validator/driver/testing/swarm.ts";
-import { regions } from "../wan/latency-matrix.ts";
-import { createWorldwideNetwork, regionOf } from "./worldwide-network.ts";
 
 export interface WorldwideOptions extends Partial<SwarmOptions> {
   readonly members: number;

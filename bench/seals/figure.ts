@@ -9,10 +9,10 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { sealLength } from "../../protocol/seals/seal.ts";
 import { decodeSealedRoot } from "../../protocol/seals/sealed-proof.ts";
-import { createIdentity, type Validator } from "../age/validator-processes.ts";
+import { sealingChain, seatNames, startSealingSwarm } from "../../testkit/bare/sealing-swarm.ts";
+import { createIdentity, type Validator } from "../../testkit/bare/validator.ts";
+import { cpuSeconds } from "../../testkit/process-stats.ts";
 import type { Context } from "../documents/measure.ts";
-import { cpuSeconds } from "../process-stats.ts";
-import { sealingChain, seatNames, startSealingSwarm } from "./sealing-swarm.ts";
 
 const paymentsPerSecond = 5;
 

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/object-types-and-accessors.ts";
+import { buildLinkConfig, floorOf, meanFloor, regions } from "../../testkit/latency-matrix.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import { benchmarkSwarm } from "../benchmark-swarm-spec.ts";
 import { fullMessagePayments, type Measurement, underLoad } from "../figures/figure.ts";
@@ -18,7 +19,6 @@ import { formatMarkdownTable, formatNumber, formatSpread } from "../markdown-res
 import { writeSection } from "../report.ts";
 import { type Percentiles, spread } from "../statistics.ts";
 import { type Fault, faults, slowMs } from "./faulty-validator-networking.ts";
-import { buildLinkConfig, floorOf, meanFloor, regions } from "./latency-matrix.ts";
 
 const help = `npm run bench:wan -- [options]
 

@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { scrapeMetrics, sumOf } from "../../bench/scrape-validator-metrics.ts";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { findUnsettled, startLoad } from "../../devnet/load/load-generator.ts";
+import { scrapeMetrics, sumOf } from "../../testkit/scrape-validator-metrics.ts";
 import { quickstart, startQuickstart } from "../faults/rollouts/harness.ts";
 
 const paymentsPerMessage = 50;

@@ -1,13 +1,13 @@
 /** One swarm's life in all three sinks. The scenarios build on each other. `PAYMENTS` and `BLOCKS` shorten a trial. */
 import { Code } from "@connectrpc/connect";
 import { beforeAll, expect } from "vitest";
-import { peakResidentBytes } from "../../../bench/process-stats.ts";
 import { exportedChainOf } from "../../../exporter/chain.ts";
 import type { ExporterSettings } from "../../../exporter/config.ts";
 import { advance } from "../../../exporter/cursor.ts";
 import { type ExporterProcess, startExporterProcess } from "../../../exporter/testing/exporter-process.ts";
 import { forgeries } from "../../../exporter/testing/forgeries.ts";
 import { allocatorEnv } from "../../../operator/objects/pod.ts";
+import { peakResidentBytes } from "../../../testkit/process-stats.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type PostgresServer, startPostgres } from "../../../testkit/servers/postgres.ts";
 import { bundleInto } from "../../../tools/image/bundle.ts";

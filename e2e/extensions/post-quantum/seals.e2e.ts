@@ -5,8 +5,6 @@
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { createIdentity, type Validator } from "../../../bench/age/validator-processes.ts";
-import { governor, sealingChain, seatNames, startSealingSwarm } from "../../../bench/seals/sealing-swarm.ts";
 import { createHome } from "../../../cli/testing/run-cli-process.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
 import { concat, createWriter, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
@@ -18,6 +16,8 @@ import { writeSized } from "../../../protocol/ledger/proofs/settlement-proof-cod
 import { decisionOf } from "../../../protocol/ledger/testing/chain.ts";
 import { decodeSeals } from "../../../protocol/seals/seal.ts";
 import { decodeSealedRoot, isUnderSeal, withoutSeal } from "../../../protocol/seals/sealed-proof.ts";
+import { governor, sealingChain, seatNames, startSealingSwarm } from "../../../testkit/bare/sealing-swarm.ts";
+import { createIdentity, type Validator } from "../../../testkit/bare/validator.ts";
 import { startArchiver } from "../../../validator/archive/archiver.ts";
 import { connectSource } from "../../../validator/archive/sources.ts";
 import { openDirectoryStore } from "../../../validator/checkpoint/directory-store.ts";

@@ -2,9 +2,10 @@
  * Runs shipped validators in virtual time under worldwide delays, with some poor leaders. Takes an `Experiment` as JSON
  * in its argument and prints an `Outcome`. Start it with `--import ./validator/simulator/signatures/install.ts`.
  */
-import { createWorldwideNetwork } from "../../../bench/scale/worldwide-network.ts";
-import { oneWayDelayMs, regions } from "../../../bench/wan/latency-matrix.ts";
+
 import { decodeGossip } from "../../../protocol/codec/gossip.ts";
+import { oneWayDelayMs, regions } from "../../../testkit/latency-matrix.ts";
+import { createWorldwideNetwork } from "../../../testkit/virtual-time/worldwide-network.ts";
 import type { Network } from "../../../validator/driver/io-interfaces.ts";
 import { createSwarm, type Swarm } from "../../../validator/driver/testing/swarm.ts";
 

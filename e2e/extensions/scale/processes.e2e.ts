@@ -2,13 +2,13 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { beforeAll, expect } from "vitest";
-import { scrapeMetrics, sumOf } from "../../../bench/scrape-validator-metrics.ts";
 import type { Devnet } from "../../../devnet/devnet.ts";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { aggregatorsOf } from "../../../protocol/consensus/aggregators.ts";
 import { view } from "../../../protocol/consensus/types.ts";
 import { followedChainOf } from "../../../protocol/crypto/followed-chain.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
+import { scrapeMetrics, sumOf } from "../../../testkit/scrape-validator-metrics.ts";
 import { startQuickstart } from "../../faults/rollouts/harness.ts";
 
 type Seat = Devnet["view"]["endpoints"]["seats"][number];

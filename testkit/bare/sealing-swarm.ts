@@ -5,7 +5,7 @@ import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { defaultParameters } from "../../protocol/consensus/parameters.ts";
 import { encodeGenesis, parseGenesis } from "../../protocol/ledger/genesis.ts";
 import { createMessages, signerNamed } from "../../validator/driver/testing/payment-messages.ts";
-import { type createIdentity, createValidator } from "../age/validator-processes.ts";
+import { type createIdentity, createValidator } from "./validator.ts";
 
 export const seatNames = ["a", "b", "c", "d"];
 export const governor = signerNamed("governor");

@@ -5,7 +5,7 @@
 import type { Network, Reply } from "../../validator/driver/io-interfaces.ts";
 import { defaultNetworkLimits, maxPingsPerInterval } from "../../validator/network/limits.ts";
 import type { SimWorld } from "../../validator/simulator/ports/sim-clock.ts";
-import { oneWayDelayMs, regions } from "../wan/latency-matrix.ts";
+import { oneWayDelayMs, regions } from "../latency-matrix.ts";
 
 export const regionOf = (member: number) => regions[member % regions.length]!;
 /** Each data centre is 0.5 to 4.5 ms from its region's backbone. */

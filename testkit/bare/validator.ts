@@ -1,0 +1,106 @@
+/** A validator process without an operator, for a volume that none would create: an aged one, or a forger's. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { createClient } from "@connectrpc/connect";
+import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { mlDsaSigner } from "../../lib/keys/ml-dsa.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { blsSigner } from "../../protocol/crypto/bls.ts";
+import {
+  AdminService,
+  type GetStatusResponse,
+  SettlementService,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import { possessionOf } from "../../protocol/seals/seal.ts";
+import { exitCodes } from "../../validator/config.ts";
+import { createNodeDisk } from "../../validator/storage/file-system-disk.ts";
+import { openIdentity } from "../../validator/storage/identity-key-store.ts";
+import { checkVolumeFormat } from "../../validator/storage/volume-format.ts";
+
+export type Validator = ReturnType<typeof createValidator>;
+
+export interface ProcessOptions {
+  readonly directory: string;
+  /** The first of three ports for each process. */
+  readonly portBase: number;
+  /** The validator's bundle. */
+  readonly program: string;
+  readonly signal: AbortSignal;
+}
+
+const host = "127.0.0.1";
+const pollMs = 100;
+const maxWaitMs = 20 * 60_000;
+
+/** Creates the keys that the volume lacks, and returns its member. */
+export async function createIdentity(dataDir: string, id: string, hasSeals = true) {
+  mkdirSync(dataDir, { recursive: true });
+  const disk = createNodeDisk(dataDir);
+  await checkVolumeFormat(disk, dataDir);
+  const opened = await openIdentity(disk, dataDir);
+  if (opened.kind !== "ok") throw new Error(opened.fault.message);
+  const bls = blsSigner(opened.identity.blsSecret);
+  const peer = ed25519Signer(opened.identity.peerSecret);
+  const seal = hasSeals ? mlDsaSigner(opened.identity.sealSecret) : undefined;
+  const proofOfPossession = toHex(possessionOf({ bls, peer, seal }));
+  return { id, region: id, power: 1, blsKey: toHex(bls.publicKey), peerKey: toHex(peer.publicKey), proofOfPossession };
+}
+
+/** `names`: all processes. One named `SEAT-next` may take over that seat. */
+export function createValidator(
+  { directory, portBase, program, signal }: ProcessOptions,
+  seat: string,
+  paymentsPerDay: number | undefined,
+  names: readonly string[],
+) {
+  const dataDir = join(directory, seat);
+  const portOf = (name: string) => portBase + 3 * names.indexOf(name);
+  const addresses = (name: string) => [`/ip4/${host}/tcp/${portOf(name)}`];
+  const config = {
+    ...{ seat, region: seat, dataDir, paymentsPerDay, genesis: join(directory, "genesis.json") },
+    p2p: { listen: addresses(seat) },
+    peers: names
+      .filter((name) => name !== seat)
+      .map((name) => ({
+        seat: name,
+        addresses: names.filter((each) => [name, `${name}-next`].includes(each)).flatMap(addresses),
+      })),
+    rpc: { host, port: portOf(seat) + 1 },
+    metrics: { host, port: portOf(seat) + 2 },
+  };
+  writeFileSync(`${dataDir}.json`, JSON.stringify(config));
+  const url = `http://${host}:${config.rpc.port}`;
+  const sessionManager = new Http2SessionManager(url);
+  const transport = createConnectTransport({ baseUrl: url, httpVersion: "2", sessionManager });
+  const [admin, settlement] = [createClient(AdminService, transport), createClient(SettlementService, transport)];
+  let child: ChildProcess | undefined;
+  const isRunning = () => child?.exitCode === null && child.signalCode === null;
+
+  function start(): void {
+    const log = openSync(`${dataDir}.log`, "a");
+    child = spawn(process.execPath, [program, "--config", `${dataDir}.json`], { stdio: ["ignore", log, log] });
+    closeSync(log);
+  }
+
+  /** Returns the first status that meets the condition. Restarts the process if it asks for that. */
+  async function until(holds: (status: GetStatusResponse) => boolean): Promise<GetStatusResponse> {
+    for (const end = performance.now() + maxWaitMs; performance.now() < end; ) {
+      if (child?.exitCode === exitCodes.moved.code) start();
+      if (!isRunning()) break;
+      const status = await admin.getStatus({}, { timeoutMs: 5_000 }).catch(() => undefined);
+      if (status && holds(status)) return status;
+      await setTimeout(pollMs, undefined, { signal });
+    }
+    throw new Error(`${seat} ended or made no progress:\n${readFileSync(`${dataDir}.log`, "utf8").slice(-3_000)}`);
+  }
+
+  async function kill(): Promise<void> {
+    sessionManager.abort();
+    if (child && isRunning() && child.kill("SIGKILL")) await once(child, "exit");
+  }
+  return { url, dataDir, admin, settlement, start, until, kill, pid: () => child?.pid ?? 0 };
+}

@@ -1,4 +1,4 @@
-/** Generates the sample bank's types from the gateway's OpenAPI document (docs/decisions/sample-bank.md). */
+/** Generates the sample bank's types from the gateway's OpenAPI document (docs/decisions/gateway.md). */
 import { execFileSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { tmpdir } from "node:os";

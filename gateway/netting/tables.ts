@@ -1,4 +1,4 @@
-/** The database of one bank's writer (docs/decisions/netting-writer.md). Heads are hexadecimal. */
+/** The database of one bank's writer (docs/decisions/netting.md). Heads are hexadecimal. */
 import { createMutex } from "../../lib/async/mutex.ts";
 import { type Database, openDatabase, PAGE_BYTES, type Statement } from "../store/database.ts";
 import type { NettedFile, NettedPayment } from "./writer-api.ts";

@@ -1,4 +1,4 @@
-/** The store's tables, and their bounds in bytes and age (docs/decisions/gateway-store.md). */
+/** The store's tables, and their bounds in bytes and age (docs/decisions/gateway.md). */
 import { hash } from "node:crypto";
 import { readdir, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
  * Screens a validated file before it is signed. Verdicts select its messages' payments, so a retry follows the first
- * attempt: by this gateway's record, or else by the chain (docs/decisions/screening.md).
+ * attempt: by this gateway's record, or else by the chain (docs/decisions/gateway.md).
  */
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";

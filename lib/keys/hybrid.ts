@@ -1,6 +1,6 @@
 /**
  * Signatures of institutions, delegates and governance: Ed25519, with ML-DSA-65 if the signer has a second key
- * (docs/decisions/second-keys.md). A hybrid public key is a tagged hash of both keys, which each signature carries.
+ * (docs/decisions/cryptography.md). A hybrid public key is a tagged hash of both keys, which each signature carries.
  */
 import { hash, randomBytes } from "node:crypto";
 import { type Ed25519Signer, ed25519Signer, verifyEd25519 } from "./ed25519.ts";

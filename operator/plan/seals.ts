@@ -1,4 +1,4 @@
-/** Holds routine changes back until the last change of the validator set is sealed (docs/decisions/seals.md). */
+/** Holds routine changes back until the last change of the validator set is sealed (docs/decisions/cryptography.md). */
 import type { Facts } from "./derived-facts.ts";
 import { powerOf } from "./placement.ts";
 import { type Decision, type Topic, wait } from "./sub-planner-decision-types.ts";

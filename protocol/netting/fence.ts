@@ -1,5 +1,5 @@
 /**
- * Fences a bank's ordinary customer transfers (docs/decisions/netting-writer.md). Each carries the token of the writer
+ * Fences a bank's ordinary customer transfers (docs/decisions/netting.md). Each carries the token of the writer
  * that reserved its references, and only the newest writer's token stays valid.
  */
 import { maxFencingToken } from "../codec/payment-message.ts";

@@ -1,4 +1,4 @@
-/** Chooses the path of each broadcast: gossipsub, direct streams, or both. See `docs/decisions/network-gossip.md`. */
+/** Chooses the path of each broadcast: gossipsub, direct streams, or both. See `docs/decisions/network.md`. */
 import type { Network, PeerName } from "../driver/io-interfaces.ts";
 import type { Gossip, GossipCounters } from "./gossip.ts";
 import type { NetworkLimits } from "./limits.ts";

@@ -1,6 +1,6 @@
 /**
  * Seals gossip with a key of its sender: key id 8 ‖ counter 8 ‖ ciphertext ‖ tag 16. A process draws its key at boot
- * and sends it to allowed peers over their authenticated streams; see `docs/decisions/network-sender-keys.md`.
+ * and sends it to allowed peers over their authenticated streams; see `docs/decisions/network.md`.
  */
 import { createSealer, keyLength, open, type Sealer, sealOverheadBytes } from "../../protocol/crypto/aead.ts";
 import { randomBytes, sha256 } from "../../protocol/crypto/hash.ts";

@@ -1,7 +1,7 @@
 /**
  * The signed envelope of a gossip message: author 38 ‖ signature 64 ‖ relay flag 1 ‖ sealed frame. It replaces
  * gossipsub's own signatures, which are verified even where TLS has authenticated the author; see
- * `docs/decisions/network-gossip.md`.
+ * `docs/decisions/network.md`.
  */
 import { type Ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 

@@ -4,7 +4,7 @@ import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 
 type PowerSpec = Pick<ValidatorSwarmSpec, "regions" | "faultModel">;
 
-/** F, the largest power that may fail, and Q, the power that a decision needs (docs/decisions/consensus-choices.md). */
+/** F, the largest power that may fail, and Q, the power that a decision needs (docs/decisions/consensus.md). */
 export function faultBudget(total: number, faultModel: ValidatorSwarmSpec["faultModel"]): { F: number; Q: number } {
   const F = Math.floor((total - 1) / (faultModel === "Byzantine" ? 3 : 2));
   return { F, Q: total - F };

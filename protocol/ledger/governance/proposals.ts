@@ -1,5 +1,5 @@
 /**
- * Proposals of the governance set (docs/decisions/proposals.md). The chain collects approvals, which execute nothing.
+ * Proposals of the governance set (docs/decisions/governance.md). The chain collects approvals, which execute nothing.
  * Once they reach the threshold, every validator builds the decision from them: the transaction with all signatures.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Seals the first block of each minute and of each epoch (docs/decisions/seals.md).
+ * Seals the first block of each minute and of each epoch (docs/decisions/cryptography.md).
  *
  * In: executed blocks, peers' signatures. Out: sealed proofs. Neither a vote nor execution waits for it.
  */

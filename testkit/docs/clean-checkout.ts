@@ -19,3 +19,12 @@ export function copySources(): string {
   execFileSync("cp", ["-al", join(root, "node_modules"), copy]);
   return copy;
 }
+
+/** Makes a copy a repository with one commit, as a release requires. */
+export function commitSources(cwd: string): void {
+  const settings = ["-c", "user.name=e2e", "-c", "user.email=e2e@example.org", "-c", "commit.gpgsign=false"];
+  const git = (...args: string[]) => execFileSync("git", [...settings, ...args], { cwd });
+  git("init", "--quiet");
+  git("add", "--all");
+  git("commit", "--quiet", "--message", "e2e");
+}

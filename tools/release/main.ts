@@ -10,6 +10,8 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { describeApi } from "../../gateway/http/routes.ts";
 import packageJson from "../../package.json" with { type: "json" };
+import { auditDependencies } from "../audit/audit.ts";
+import { formatAudit } from "../audit/result.ts";
 import { root } from "../image/bundle.ts";
 import { imageName } from "../image/config.ts";
 import { buildImageLayers } from "../image/layers.ts";
@@ -23,16 +25,28 @@ const versionSuffix = `${version}-${architecture}`;
 const checksums = "SHA256SUMS";
 
 const { values, positionals } = parseArgs({
-  options: { key: { type: "string" }, help: { type: "boolean", default: false } },
+  options: {
+    key: { type: "string" },
+    reproduce: { type: "boolean", default: false },
+    help: { type: "boolean", default: false },
+  },
   allowPositionals: true,
 });
 if (values.help) {
-  console.log(`npm run release [-- --key FILE] [DIRECTORY]
+  console.log(`npm run release -- [--key FILE | --reproduce] [DIRECTORY]
 
-  --key FILE   minisign's secret key, which signs the checksums. Without it the release is not signed.`);
+Audits the dependencies, which needs Go and both advisory services, and builds the release.
+
+  --key FILE   minisign's secret key, which signs the checksums. Without it the release is not signed.
+  --reproduce  rebuild an existing release to compare its checksums: no audit, and no signature`);
   process.exit();
 }
+if (values.reproduce && values.key !== undefined) {
+  console.error("--reproduce leaves out the audit, so its files cannot be signed.");
+  process.exit(2);
+}
 const commit = requireCleanCommit();
+if (!values.reproduce) await requirePassedAudit();
 const out = resolve(positionals[0] ?? join(root, "dist/release"));
 mkdirSync(out, { recursive: true });
 const files = await buildRelease(commit);
@@ -47,6 +61,14 @@ function requireCleanCommit(): string {
   if (changes === "") return git("rev-parse", "HEAD");
   console.error(`A release is built from a commit, but there are uncommitted changes:\n${changes}`);
   process.exit(2);
+}
+
+/** Exits unless every dependency was checked and has passed: a skipped check shows nothing. */
+async function requirePassedAudit(): Promise<void> {
+  const others = (await auditDependencies(root)).filter(({ kind }) => kind !== "passed");
+  if (others.length === 0) return;
+  console.error(`A release needs a dependency audit that passes in full.\n${others.map(formatAudit).join("\n")}`);
+  process.exit(1);
 }
 
 /** Returns the release's files by name; the last one has the checksums of all others. */

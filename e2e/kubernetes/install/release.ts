@@ -6,10 +6,11 @@ import { join } from "node:path";
 import { beforeAll, expect } from "vitest";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import type { Tools } from "../../../testkit/control-plane/build-kubernetes-binary.ts";
-import { copySources } from "../../../testkit/docs/clean-checkout.ts";
+import { commitSources, copySources } from "../../../testkit/docs/clean-checkout.ts";
 import { runDocCommands, type Terminal } from "../../../testkit/docs/command-runner.ts";
 import { installPackages } from "../../../testkit/programs/apt-packages.ts";
 import { scenario } from "../../../testkit/scenario.ts";
+import { noAdvisories, serveAdvisories } from "../../../tools/audit/testing/advisories.ts";
 import type { Suite } from "../api/api-clients-fixture.ts";
 
 export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tools): void {
@@ -24,14 +25,18 @@ export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tool
     clone = copySources();
     mkdirSync(bin, { recursive: true });
     symlinkSync(kubectl, join(bin, "kubectl"));
-    commitWorkingTree(clone, home);
+    commitSources(clone);
     execFileSync("minisign", ["-G", "-W", "-p", join(home, "validator-swarm.pub"), "-s", join(home, "release.key")]);
   });
 
   scenario("one command makes and signs it, the same bytes each time", async () => {
     const outputDirectory = join(clone, "dist/release");
+    await using advisories = await serveAdvisories(noAdvisories);
+    // Go keeps its settings and caches, although the home directory is new.
+    const go = JSON.parse(execFileSync("go", ["env", "-json", "GOENV", "GOPATH", "GOCACHE"], { encoding: "utf8" }));
+    const signer: Terminal = { directory: clone, env: { ...env, ...go, ...advisories.env } };
     const make = async (directory: string) => {
-      await runDocCommands("operations/releases.md#make-a-release", { directory: clone, env });
+      await runDocCommands("operations/releases.md#make-a-release", signer);
       cpSync(outputDirectory, directory, { recursive: true });
       rmSync(outputDirectory, { recursive: true });
     };
@@ -89,15 +94,4 @@ export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tool
     assert(device.text.includes(`${module} is no PKCS #11 module`), device.text);
     return help.text.split("\n")[0] ?? "";
   });
-}
-
-/** Commits pending changes in the clone, so that they are tested too. */
-function commitWorkingTree(cwd: string, HOME: string): void {
-  const authorFlags = ["-c", "user.name=e2e", "-c", "user.email=e2e@example.org"];
-  for (const args of [
-    ["init", "--quiet"],
-    ["add", "--all"],
-    [...authorFlags, "commit", "--quiet", "--message", "e2e"],
-  ])
-    execFileSync("git", args, { cwd, env: { ...process.env, HOME } });
 }

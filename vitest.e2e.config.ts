@@ -1,5 +1,6 @@
 /** One project per end-to-end suite. Separate from vitest.config.ts, so that `vitest run operator` starts no cluster. */
 import { globSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 
 const files = globSync("e2e/**/*.e2e.ts", { cwd: import.meta.dirname });
@@ -12,9 +13,10 @@ export default defineConfig({
       test: { name, include },
     })),
     setupFiles: ["./testkit/setup.ts"],
-    // Suites measure latency and use fixed ports.
+    // Suites measure latency.
     pool: "forks",
     fileParallelism: false,
+    maxConcurrency: availableParallelism(),
     // Node loads the sources as in production. Vite would also rewrite the functions that Playwright sends to a page.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // Scenarios have deadlines that scale with the host's speed, and `npm run verify` ends a suite that hangs.

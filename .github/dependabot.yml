@@ -16,6 +16,10 @@ updates:
         patterns: ["@bufbuild/*", "@connectrpc/*"]
       vitest:
         patterns: ["vitest", "@vitest/*"]
+  - package-ecosystem: gomod
+    directories: [/netting/prover, /testkit/verifier, /tools/audit]
+    schedule:
+      interval: weekly
   - package-ecosystem: github-actions
     directory: /
     schedule:

@@ -1,7 +1,6 @@
 /**
- * Installs the packages of package-lock.json when they are missing or have changed. Runs before `npm start`, `npm test`
- * and `npm run verify`, with the machine's own Node, version 18 or later: so it is not TypeScript and imports no
- * package.
+ * Installs the packages of package-lock.json when they are missing or have changed. Runs before every npm script,
+ * with the machine's own Node, version 18 or later: so it is not TypeScript and imports no package.
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { docsDirectory, matchesOutput, readSections } from "../../testkit/docs/command-runner.ts";
-import { allSuites } from "../../tools/verify/suites.ts";
+import { gate } from "../../tools/verify/suites.ts";
 import { coveredElsewhere, quickstartCommands, smokeCommands } from "./commands/smoke-commands.ts";
 
 const pages = [
@@ -55,9 +55,7 @@ const run = new Map<string, Set<string>>();
 const tried = sections.flatMap(({ blocks }) =>
   blocks.flatMap(({ commands, skipReason }) => (skipReason ? [] : [commands])),
 );
-const suites = allSuites.map(({ npm, env = {} }) =>
-  [...Object.entries(env).map(([name, value]) => `${name}=${value}`), "npm", ...npm].join(" "),
-);
+const suites = gate.flatMap(({ checks = [], tests }) => [checks.join(" "), tests.join(" ")]);
 for (const { program, options } of [...suites, ...tried, ...Object.values(smokeCommands), quickstartCommands].flatMap(
   parseCommands,
 ))

@@ -3,28 +3,14 @@
  * of an idle reference machine. Other hosts may be four times slower or lose a core to another process at any moment;
  * this clock slows down in proportion. A hung process is still detected, only later.
  */
-import blst from "@chainsafe/blst";
 import { setTimeoutAfterIo } from "../async/timeout-after-io.ts";
+import { measureSpeed } from "./cpu-speed.ts";
 
-/** Duration of one verification on the reference machine, ms (docs/internals/benchmarks.md). */
-const referenceMs = 0.95;
 /** Number of verifications per measurement, which includes waits for a core; this uses 3 % of one. */
 const verifications = 5;
 const sampleIntervalMs = 150;
 /** Weight of the newest sample in the moving average, which tracks a change within a second. */
 const weight = 0.2;
-
-const key = blst.SecretKey.fromKeygen(new Uint8Array(32).fill(1));
-const publicKey = key.toPublicKey();
-const message = new Uint8Array(32);
-const signature = key.sign(message);
-
-/** The machine's speed, including waits for a core; 1 is the reference machine. */
-function measureSpeed(iterations: number): number {
-  const started = performance.now();
-  for (let i = 0; i < iterations; i++) blst.verify(message, publicKey, signature);
-  return Math.min(1, (iterations * referenceMs) / (performance.now() - started));
-}
 
 let speed = measureSpeed(20 * verifications);
 let scaledElapsedMs = 0;

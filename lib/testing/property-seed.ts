@@ -4,6 +4,6 @@
  */
 import fc from "fast-check";
 
-const seed = Number(process.env["SEED"] ?? 1);
+export const seed = Number(process.env["SEED"] ?? 1);
 if (!Number.isSafeInteger(seed)) throw new Error(`SEED must be an integer, not "${process.env["SEED"]}"`);
 fc.configureGlobal({ seed });

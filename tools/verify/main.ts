@@ -1,153 +1,92 @@
-/**
- * `npm run verify`: runs every suite, or only the gate; `--help` explains the options. Ends with a table and `N passed,
- * N failed`.
- */
-import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+/** `npm run verify`: runs suites one after the other. Ends with a table and `N passed, N failed`, which counts tests. */
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join, relative } from "node:path";
-import { parseArgs } from "node:util";
-import { type Result, runSuite } from "./run.ts";
-import { allSuites, gateSuites, type Suite } from "./suites.ts";
+import { join } from "node:path";
+import { measureSpeed } from "../../lib/testing/cpu-speed.ts";
+import { addCounts, formatCounts, noTests } from "./counts.ts";
+import { parseOptions } from "./options.ts";
+import { formatRow, identifySources, type Result, readResults, tableHeader, writeResults } from "./results.ts";
+import { runSuite } from "./run.ts";
+import type { Suite } from "./suites.ts";
 
-const root = join(import.meta.dirname, "../..");
-const directory = join(root, ".cache/verify");
-const resultsFile = join(directory, "results.json");
-/**
- * Lines printed of a failed suite's log, for readers who cannot open the file; its last lines are repeated below the
- * table.
- */
+/** npm runs scripts in the repository's root. */
+const cwd = process.cwd();
+const directory = ".cache/verify";
+/** Lines printed of a failed suite's log. */
 const tailLines = 80;
-const lastLines = 24;
 
-const help = `npm run verify -- [--gate] [--only NAME]… [--again]
-
-Runs the suites that have not passed yet: run it again after an interruption or a fix.
-
-  --gate        the part that has to pass before anything lands, from the beginning; needs nothing but npm
-  --only NAME   this suite, whether it has passed or not
-  --again       all of them
-
-${allSuites.map(({ name, npm, minutes }) => `  ${name.padEnd(18)} npm ${npm.join(" ").padEnd(36)} ${minutes} min`).join("\n")}
-
-Minutes are those of two cores. The first run also builds third-party programs with Go.`;
-
-/** The last known result of a suite, with the commit that it ran on. */
-interface RecordedResult extends Result {
-  readonly commit: string;
-}
-
-const { values } = parseArgs({
-  options: {
-    gate: { type: "boolean", default: false },
-    only: { type: "string", multiple: true },
-    again: { type: "boolean", default: false },
-    help: { type: "boolean", default: false },
-  },
-});
-const all = values.gate ? gateSuites : allSuites;
-const unknown = values.only?.find((name) => all.every((suite) => suite.name !== name));
-if (values.help || unknown !== undefined) {
-  if (unknown !== undefined) console.error(`There is no suite ${unknown}.\n`);
-  console.log(help);
-  process.exit(unknown === undefined ? 0 : 2);
-}
-
-const logOf = ({ name }: Suite) => join(directory, `${name}.log`);
-const repeat = ({ name }: Suite) => `npm run verify -- ${values.gate ? "--gate " : ""}--only ${name}`;
+const options = parseOptions();
+const sources = identifySources(cwd);
+const resultsFile = join(directory, `${sources}${options.isLong ? "-long" : ""}.json`);
 const began = performance.now();
-const minutes = () => ((performance.now() - began) / 60_000).toFixed(1).padStart(5);
-const logProgress = (line: string) => console.log(`${minutes()} min  ${line}`);
-const commit = currentCommit();
-mkdirSync(directory, { recursive: true });
-const results = new Map<string, RecordedResult>(values.gate ? [] : readResults());
-if (values.again || all.every(({ name }) => results.get(name)?.passed)) results.clear();
-const wanted = all.filter(({ name }) => values.only?.includes(name) ?? !results.get(name)?.passed);
-const failureTails: string[] = [];
 const stopping = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stopping.abort());
 
-const programs = Promise.withResolvers<void>();
-if (!wanted.some(({ name }) => name === "programs")) programs.resolve();
-stopping.signal.addEventListener("abort", () => programs.resolve());
-await Promise.all([
-  runSequentially(wanted.filter(({ computes }) => !computes)),
-  runSequentially(wanted.filter(({ computes }) => computes)),
-]);
-
-const shown = values.only ? wanted : all;
-console.log(
-  `\n${shown.map(formatRow).join("\n")}\n${availableParallelism()} cores, ${minutes().trim()} minutes, ${commit}`,
-);
-for (const ending of failureTails) console.log(ending);
-const passed = shown.filter(({ name }) => results.get(name)?.passed).length;
-console.log(`${passed} passed, ${shown.length - passed} failed`);
-process.exitCode = passed === shown.length ? 0 : 1;
-
-/** Runs suites one after the other. */
-async function runSequentially(suites: readonly Suite[]): Promise<void> {
-  for (const suite of suites) {
-    if (suite.needsPrograms) await programs.promise;
-    if (stopping.signal.aborted) return;
-    await runOne(suite);
-    if (suite.name === "programs") programs.resolve();
+mkdirSync(directory, { recursive: true });
+const results = options.resumes ? readResults(resultsFile) : new Map<string, Result>();
+for (const suite of options.suites) {
+  if (results.get(suite.name)?.failed === 0) {
+    logProgress(`${suite.name}: has passed on ${sources}; --again repeats it`);
+    continue;
   }
+  const result = await run(suite);
+  if (stopping.signal.aborted) break;
+  results.set(suite.name, result);
+  record(suite, result);
 }
+printSummary();
 
-async function runOne(suite: Suite): Promise<void> {
-  const { name, npm } = suite;
+async function run(suite: Suite): Promise<Result> {
+  logProgress(`${suite.name}: ${suite.about}`);
   const log = logOf(suite);
-  const output: string[] = [];
-  logProgress(`${name}: npm ${npm.join(" ")}, about ${suite.minutes} minutes`);
-  const result = await runSuite(
-    suite,
-    log,
-    (line) => {
-      output.push(line);
-      if (output.length > tailLines) output.shift();
-      if (/^(passed|FAILED|──| [✓×]) /.test(line)) logProgress(`  ${name}: ${line.trim()}`);
-    },
-    stopping.signal,
-  );
-  // An interrupted run has no result.
-  if (stopping.signal.aborted) return;
-  results.set(name, { ...result, commit });
-  if (!values.gate) writeFileSync(resultsFile, JSON.stringify([...results], undefined, 2));
-  if (!result.passed && process.env["CI"] !== undefined) {
-    console.log(output.join("\n"));
-    const failureLines = output.filter((line) => !/^((\d+ )?passed | ✓ |\s*$)/.test(line));
-    failureTails.push(`\n${name}:\n${failureLines.slice(-lastLines).join("\n")}\n`);
-  }
-  logProgress(formatRow(suite));
+  writeFileSync(log, "");
+  const onLine = (line: string) => {
+    appendFileSync(log, `${line}\n`);
+    if (/^(passed|FAILED| ?[✓×]) /.test(line)) logProgress(`  ${line.trim()}`);
+  };
+  const slowdown = 1 / measureSpeed(200);
+  // The limit only ends a suite that hangs. It allows for slow hosts, and for a first build of third-party programs.
+  const maxMinutes = suite.minutes * (options.isLong ? 30 : 5) + 30;
+  const timeout = AbortSignal.timeout(maxMinutes * 60_000);
+  const signal = AbortSignal.any([stopping.signal, timeout]);
+  const env = { SEED: options.seed, VERIFY_LONG: options.isLong ? "1" : "0" };
+  const started = performance.now();
+  const counts = await runSuite(suite, options.filters, { cwd, env, onLine, signal });
+  if (timeout.aborted) onLine(`Ended after ${maxMinutes} minutes.`);
+  if (counts.failed > 0) console.log(readFileSync(log, "utf8").split("\n").slice(-tailLines).join("\n"));
+  logProgress(`${suite.name}: ${formatCounts(counts)}`);
+  return { ...counts, seconds: (performance.now() - started) / 1_000, slowdown, seed: options.seed };
 }
 
-function formatRow(suite: Suite): string {
-  const known = results.get(suite.name);
-  if (known === undefined) return `not run            ${suite.name}`;
-  const { passed, seconds, verdict } = known;
-  const words = [
-    `${passed ? "passed" : "FAILED"} ${seconds.toFixed(0).padStart(6)} s  ${suite.name.padEnd(18)} ${verdict}`,
-    ...(known.commit === commit ? [] : [`on ${known.commit}`]),
-    ...(passed ? [] : [`log: ${relative(root, logOf(suite))}; again: ${repeat(suite)}`]),
-  ];
-  return words.join("  ");
+/** Keeps the result for a later run, if it is that of a whole suite on unchanged sources. */
+function record({ name }: Suite, result: Result): void {
+  if (options.isGate || options.filters.length > 0) return;
+  if (identifySources(cwd) === sources) writeResults(resultsFile, readResults(resultsFile).set(name, result));
+  else logProgress(`${name}: not recorded, because the sources may have changed during the run`);
 }
 
-function readResults(): readonly (readonly [string, RecordedResult])[] {
-  try {
-    return JSON.parse(readFileSync(resultsFile, "utf8"));
-  } catch {
-    return [];
+function printSummary(): void {
+  console.log(`\n${tableHeader}`);
+  for (const suite of options.suites) console.log(formatRow(suite, results.get(suite.name)));
+  const seconds = [...results.values()].reduce((sum, result) => sum + result.seconds, 0);
+  console.log(`${(seconds / 60).toFixed(1)} minutes on ${availableParallelism()} cores, sources ${sources}\n`);
+
+  const flags = `${options.isGate ? " --gate" : ""}${options.isLong ? " --long" : ""}`;
+  for (const suite of options.suites) {
+    const result = results.get(suite.name);
+    if (result?.failed)
+      console.log(`See ${logOf(suite)}. Repeat with: SEED=${result.seed} npm run verify -- ${suite.name}${flags}`);
   }
+  const notRun = { ...noTests, failed: 1 };
+  const total = options.suites.map(({ name }) => results.get(name) ?? notRun).reduce(addCounts, noTests);
+  console.log(formatCounts(total));
+  process.exitCode = total.failed === 0 ? 0 : 1;
 }
 
-/** The commit's id, with `+` when files differ from it. */
-function currentCommit(): string {
-  const git = (...args: string[]) =>
-    execFileSync("git", args, { cwd: root, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
-  try {
-    return `${git("rev-parse", "--short", "HEAD")}${git("status", "--porcelain") === "" ? "" : "+"}`;
-  } catch {
-    return "no commit";
-  }
+function logOf({ name }: Suite): string {
+  return join(directory, `${name}.log`);
+}
+
+function logProgress(line: string): void {
+  console.log(`${((performance.now() - began) / 60_000).toFixed(1).padStart(5)} min  ${line}`);
 }

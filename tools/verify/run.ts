@@ -1,98 +1,69 @@
-/** Runs one suite in a process group of its own and writes its output to a file. */
+/** Runs the commands of one suite, each in a process group of its own. */
 import { spawn } from "node:child_process";
-import { createWriteStream, writeFileSync } from "node:fs";
-import { constants, setPriority } from "node:os";
-import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { finished } from "node:stream/promises";
 import { stripVTControlCharacters } from "node:util";
-import type { Suite } from "./suites.ts";
+import { type Counts, noTests, parseCounts } from "./counts.ts";
+import type { Command, Suite } from "./suites.ts";
 
-const root = join(import.meta.dirname, "../..");
-/**
- * A suite is ended as hanging after this many times its usual minutes, plus some for a first build. A suite that only
- * computes has no limit, because it only gets the processor time that others leave.
- */
-const timeoutFactor = 4;
-const buildMinutes = 20;
 /** Time for the processes that the suite started to end. */
 const killAfterMs = 30_000;
 
-export interface Result {
-  readonly passed: boolean;
-  readonly seconds: number;
-  /** The suite's last counts, as `N passed, N failed`; empty when it has none. */
-  readonly verdict: string;
+export interface RunOptions {
+  readonly cwd: string;
+  /** Added to this process's environment. */
+  readonly env: Readonly<Record<string, string>>;
+  /** Receives each line of output, without colours. */
+  readonly onLine: (line: string) => void;
+  /** Ends the suite, with every process that it started. */
+  readonly signal: AbortSignal;
 }
 
-/** Calls `onLine` with each line of output. Aborting the signal ends the suite. */
-export async function runSuite(
-  { npm, env, minutes, computes }: Suite,
-  log: string,
-  onLine: (line: string) => void,
-  signal: AbortSignal,
-): Promise<Result> {
-  const started = performance.now();
-  const file = createWriteStream(log);
-  const child = spawn("npm", npm, {
-    cwd: root,
+/**
+ * `filters` are vitest's arguments that select tests. A failed check, a crash, and a run in which no test passed each
+ * count as a failure, so the suite has passed exactly if `failed` is 0.
+ */
+export async function runSuite(suite: Suite, filters: readonly string[], options: RunOptions): Promise<Counts> {
+  const checks = suite.checks && filters.length === 0 ? await runCommand(suite.checks, options) : undefined;
+  const { succeeded, counts } = await runCommand([...suite.tests, ...filters], options);
+  if (succeeded && counts.passed === 0) options.onLine("No test ran.");
+  const hasPassed = succeeded && counts.passed > 0 && checks?.succeeded !== false;
+  return hasPassed ? counts : { ...counts, failed: Math.max(1, counts.failed) };
+}
+
+async function runCommand([program, ...args]: Command, { cwd, env, onLine, signal }: RunOptions) {
+  let counts = noTests;
+  if (signal.aborted) return { succeeded: false, counts };
+  const child = spawn(program, args, {
+    cwd,
     env: { ...process.env, ...env },
     detached: true,
     stdio: ["ignore", "pipe", "pipe"],
   });
-  if (child.pid !== undefined && computes) lowerPriority(child.pid);
-
-  const end = (how: NodeJS.Signals) => {
-    // The process group no longer exists when all of its processes have ended.
-    try {
-      if (child.pid !== undefined) process.kill(-child.pid, how);
-    } catch {}
-  };
-  const maxMinutes = timeoutFactor * minutes + buildMinutes;
-  const timeout = computes ? new AbortController().signal : AbortSignal.timeout(maxMinutes * 60_000);
-  const ended = AbortSignal.any([signal, timeout]);
   let killing: NodeJS.Timeout | undefined;
   const stop = () => {
-    end("SIGTERM");
-    killing = setTimeout(() => end("SIGKILL"), killAfterMs);
+    signalGroup(child.pid, "SIGTERM");
+    killing = setTimeout(() => signalGroup(child.pid, "SIGKILL"), killAfterMs);
   };
-  ended.addEventListener("abort", stop, { once: true });
+  signal.addEventListener("abort", stop, { once: true });
 
-  let verdict = "";
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.pipe(file, { end: false });
+  for (const stream of [child.stdout, child.stderr])
     createInterface(stream).on("line", (coloured) => {
       const line = stripVTControlCharacters(coloured);
-      verdict = parseVerdict(line) ?? verdict;
+      counts = parseCounts(line) ?? counts;
       onLine(line);
     });
-  }
-  const code = await new Promise<number | null>((resolve) => {
-    child.once("error", () => resolve(null));
-    child.once("close", resolve);
-  });
-  ended.removeEventListener("abort", stop);
+  child.once("error", ({ message }) => onLine(`${program} does not run: ${message}`));
+  const code = await new Promise((resolve) => child.once("close", resolve));
+  signal.removeEventListener("abort", stop);
   clearTimeout(killing);
-  end("SIGKILL");
-  if (timeout.aborted) file.write(`\nended after ${maxMinutes} minutes\n`);
-  file.end();
-  await finished(file);
-  return { passed: code === 0 && !ended.aborted, seconds: (performance.now() - started) / 1_000, verdict };
+  signalGroup(child.pid, "SIGKILL");
+  return { succeeded: code === 0 && !signal.aborted, counts };
 }
 
-/** Reads `N passed, N failed`, or vitest's `Tests  1 failed | 2 passed | 3 skipped (6)`. */
-function parseVerdict(line: string): string | undefined {
-  if (/^\d+ passed, \d+ failed/.test(line)) return line;
-  if (!/^ +Tests {2}\d/.test(line)) return undefined;
-  const count = (state: string) => Number(new RegExp(`(\\d+) ${state}`).exec(line)?.[1] ?? 0);
-  const skipped = count("skipped") > 0 ? `, ${count("skipped")} skipped` : "";
-  return `${count("passed")} passed, ${count("failed")} failed${skipped}`;
-}
-
-/** Linux divides processor time among sessions before it considers priorities. */
-function lowerPriority(pid: number): void {
-  setPriority(pid, constants.priority.PRIORITY_LOW);
+function signalGroup(leader: number | undefined, signal: NodeJS.Signals): void {
   try {
-    writeFileSync(`/proc/${pid}/autogroup`, String(constants.priority.PRIORITY_LOW));
-  } catch {}
+    if (leader !== undefined) process.kill(-leader, signal);
+  } catch {
+    // The group no longer exists when all of its processes have ended.
+  }
 }

@@ -6,7 +6,7 @@ import type { Part, PartResult } from "./explore-one-scenario.ts";
 
 export type ChildResult = PartResult | { readonly kind: "crashed"; readonly reason: string };
 
-/** Ends a planner that loops. Wall time is no bound: in `npm run verify` a part gets what other suites leave. */
+/** Ends a planner that loops. Unlike wall time, this does not depend on the host's load. */
 const MAX_CPU_SECONDS = 1_800;
 
 /** Runs a part with the planner of the source tree at `root`. */

@@ -19,6 +19,13 @@ const part = (scenario: string, seats: number, faults: number, changes: number, 
   ...more,
 });
 
+/** Returns the part with a share of its states and walks. */
+export const shrink = (whole: Part, percent: number): Part => ({
+  ...whole,
+  maxStates: Math.ceil((whole.maxStates * percent) / 100),
+  walks: Math.ceil((whole.walks * percent) / 100),
+});
+
 const names = scenariosOf(4).map(({ name }) => name);
 
 /** The longest parts come first, so that the cores finish together. */

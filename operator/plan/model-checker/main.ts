@@ -5,12 +5,13 @@ import { runChild, runOnAllCores } from "./child-process.ts";
 import { intersectUncovered, startCoverage, toSourceLocations } from "./coverage.ts";
 import type { Part, PartResult } from "./explore-one-scenario.ts";
 
-const help = `npm run explore
+const help = `npm run explore -- [--percent N] [--seed N]
 npm run explore -- --scenario NAME [--seats N] [--faults N] [--changes N] [--start STAGE] [--walks N] [--safety]
 npm run explore -- --mutants | --mutant NAME
 
 Without arguments: every part of operator/plan/model-checker/default-suite.ts, about 40 minutes on two cores.
 
+  --percent N      this share of each part's states and walks; with --mutants, of the unmutated controls'
   --scenario NAME  this scenario alone
   --seats N        seats of the swarm, 4 to 7 (default 4)
   --faults N       faults on one path (default 1)
@@ -30,6 +31,7 @@ state, 1 one was broken (with the path that leads there), 2 wrong arguments.
 
 const { values } = parseArgs({
   options: {
+    percent: { type: "string", default: "100" },
     scenario: { type: "string" },
     seats: { type: "string", default: "4" },
     faults: { type: "string", default: "1" },
@@ -54,7 +56,7 @@ function exitWithUsage(reason: string): never {
 }
 
 function integerOption(
-  name: "seats" | "faults" | "changes" | "max-states" | "walks" | "length" | "seed",
+  name: "percent" | "seats" | "faults" | "changes" | "max-states" | "walks" | "length" | "seed",
   min: number,
   max: number,
 ) {
@@ -73,7 +75,7 @@ else if (values.part !== undefined)
   console.log(JSON.stringify(await runInProcess(JSON.parse(values.part) as Part, false)));
 else if (values.mutants || values.mutant !== undefined) {
   const { runMutants } = await import("./mutants/run.ts");
-  process.exitCode = (await runMutants(values.mutant)) ? 0 : 1;
+  process.exitCode = (await runMutants(values.mutant, integerOption("percent", 1, 100))) ? 0 : 1;
 } else if (values.scenario === undefined) await runProgram();
 else await runScenario(values.scenario);
 
@@ -109,10 +111,13 @@ async function runScenario(scenario: string): Promise<void> {
 }
 
 async function runProgram(): Promise<void> {
-  const { defaultSuite } = await import("./default-suite.ts");
+  const { defaultSuite, shrink } = await import("./default-suite.ts");
+  const percent = integerOption("percent", 1, 100);
+  const offset = integerOption("seed", 0, 4_294_967_295) - 1;
+  const parts = defaultSuite.map((part) => ({ ...shrink(part, percent), seed: part.seed + offset }));
   const outcomes: PartResult[] = [];
   const root = join(import.meta.dirname, "../../..");
-  await runOnAllCores(defaultSuite, async (part) => {
+  await runOnAllCores(parts, async (part) => {
     const result = await runChild(root, part);
     if (result.kind === "crashed") {
       console.log(`CRASHED  ${titleOf(part)}: ${result.reason}`);

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { patch } from "../../../../lib/testing/source-text-patch.ts";
 import { type ChildResult, runChild, runOnAllCores } from "../child-process.ts";
+import { shrink } from "../default-suite.ts";
 import type { Part } from "../explore-one-scenario.ts";
 import { mutants, type PlannerMutant } from "./mutants.ts";
 
@@ -26,8 +27,9 @@ interface Job extends Case {
 
 /**
  * Runs all mutants, or the named one, and prints a table. True when every mutant was caught and every control passed.
+ * `controlPercent` shortens the search of the controls only.
  */
-export async function runMutants(only: string | undefined): Promise<boolean> {
+export async function runMutants(only: string | undefined, controlPercent: number): Promise<boolean> {
   using temporary = mkdtempDisposableSync(join(tmpdir(), "swarm-planner-mutants-"));
   const failures: string[] = [];
   let count = 0;
@@ -55,7 +57,7 @@ export async function runMutants(only: string | undefined): Promise<boolean> {
   }
   await runOnAllCores(jobs, async (job) => {
     const { title, mutant } = job;
-    const result = await runChild(job.folder, partOf(job));
+    const result = await runChild(job.folder, mutant ? partOf(job) : shrink(partOf(job), controlPercent));
     const expected = mutant
       ? result.kind === "violated" && mutant.violates.includes(result.finding?.rule ?? "")
       : result.kind === "held";

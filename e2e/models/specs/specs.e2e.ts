@@ -1,54 +1,21 @@
 /**
- * `npm run specs`: checks the protocol's models with TLC and its theorems with Coq, and replays in the model what the
- * shipped validators sign in simulated worlds. Installs missing packages of Debian or Ubuntu, as root. Ends with `N
- * passed, N failed`.
+ * Checks the protocol's models with TLC and its theorems with Coq, and replays in the model what the shipped validators
+ * sign in simulated worlds.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
+import { describe } from "vitest";
+import { seed as firstSeed } from "../../../lib/testing/property-seed.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { runOnAllCores } from "../../../operator/plan/model-checker/child-process.ts";
 import { installPackages } from "../../../testkit/programs/apt-packages.ts";
-import type { History } from "../../../validator/simulator/run-history-types.ts";
-import { runSeed } from "../../../validator/simulator/run-seed.ts";
+import { scenario } from "../../../testkit/scenario.ts";
+import { sized } from "../../../testkit/size.ts";
 import { type Check, checks } from "./tla-model-check-cases.ts";
 import { type ModelInstance, renderMemberConstants, renderWorldModule } from "./tla-model-instances.ts";
 import { runTlc } from "./tlc.ts";
-import { buildTrace, renderTraceModule, type Step } from "./votes-to-tla-trace.ts";
-
-const help = `npm run specs -- [--seeds N] [--from K]
-
-  --seeds N   how many simulation runs are checked against the model (default 200)
-  --from K    the first one (default 1)
-`;
-
-const { values } = parseArgs({
-  options: {
-    seeds: { type: "string", default: "200" },
-    from: { type: "string", default: "1" },
-    help: { type: "boolean", default: false },
-  },
-});
-if (values.help) {
-  console.log(help);
-  process.exit(0);
-}
-
-let [passed, failed] = [0, 0];
-
-async function runCheck(name: string, run: () => Promise<string>): Promise<void> {
-  const started = performance.now();
-  let line: string;
-  try {
-    line = `passed  ${name}: ${await run()}`;
-    passed++;
-  } catch (error) {
-    line = `FAILED  ${name}: ${error instanceof Error ? error.message : String(error)}`;
-    failed++;
-  }
-  console.log(`${line} (${((performance.now() - started) / 1000).toFixed(0)} s)`);
-}
+import { renderTraceModule, type Step } from "./votes-to-tla-trace.ts";
 
 const configurations = {
   Simplex: "SYMMETRY Symmetry\nINIT Init\nNEXT Next\nINVARIANT Safety\n",
@@ -79,11 +46,11 @@ async function findRefusedStep(world: ModelInstance, steps: readonly Step[]): Pr
 }
 
 async function traceSeed(seed: number): Promise<{ readonly world: ModelInstance; readonly steps: readonly Step[] }> {
-  const histories: History[] = [];
-  await runSeed(seed, { onHistory: (history) => histories.push(history) });
-  const [history] = histories;
-  if (!history) throw new Error(`seed ${seed} has no history`);
-  return buildTrace(history);
+  const signatures = join(import.meta.dirname, "../../../validator/simulator/signatures/install.ts");
+  const args = ["--import", signatures, join(import.meta.dirname, "print-trace.ts"), String(seed)];
+  const { code, stdout, stderr } = await runProcess(process.execPath, args);
+  if (code !== 0 || stdout === "") throw new Error(`seed ${seed} has no history: ${stderr}`);
+  return JSON.parse(stdout);
 }
 
 async function replayAll(first: number, count: number): Promise<string> {
@@ -128,11 +95,12 @@ async function checkTheorems(): Promise<string> {
   }
 }
 
-await runCheck("theorems on quorums and certificates", checkTheorems);
-await runOnAllCores(checks, (each) =>
-  runCheck(`${each.model}: ${each.mutant ? "without a rule, " : ""}${each.what}`, () => checkModel(each)),
-);
-await runCheck("a wrong vote in a trace", () => refusesWrongVotes(1));
-await runCheck("traces", () => replayAll(Number(values.from), Number(values.seeds)));
-console.log(`${passed} passed, ${failed} failed`);
-process.exit(failed === 0 ? 0 : 1);
+scenario("Coq: theorems on quorums and certificates", checkTheorems);
+
+describe.concurrent("TLC", () => {
+  for (const check of checks)
+    scenario(`${check.model}: ${check.mutant ? "without a rule, " : ""}${check.what}`, () => checkModel(check));
+});
+
+scenario("the model refuses a wrong vote in a trace", () => refusesWrongVotes(1));
+scenario("the model allows the simulator's traces", () => replayAll(firstSeed, sized({ usual: 10, long: 200 })));

@@ -1,0 +1,5 @@
+/** `print-trace.ts SEED` prints a simulated world's votes as JSON. It needs its own process for modelled signatures. */
+import { runSeed } from "../../../validator/simulator/run-seed.ts";
+import { buildTrace } from "./votes-to-tla-trace.ts";
+
+await runSeed(Number(process.argv[2]), { onHistory: (history) => console.log(JSON.stringify(buildTrace(history))) });

@@ -1,27 +1,19 @@
 /** A steady load of payments on a swarm: every acknowledged message is remembered until it has settled. */
 
-import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { ConnectError } from "@connectrpc/connect";
-import { keyFileSigner } from "../../lib/keys/hybrid.ts";
 import { sleepScaled } from "../../lib/testing/cpu-speed-clock.ts";
-import {
-  buildMessage,
-  creditTransfer,
-  messageKey,
-  recordLength,
-  writeRecord,
-} from "../../protocol/codec/payment-message.ts";
-import { digest } from "../../protocol/consensus/types.ts";
-import { dateAt } from "../../protocol/ledger/executed-keys/duplicate-window.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Devnet } from "../devnet.ts";
 import type { ValidatorLink } from "../validator-status-stream.ts";
+import { createPaymentSeries, type PaymentSeries } from "./payment-series.ts";
 
 export interface Load {
+  /** What the load sends, from message 0 on. */
+  readonly series: PaymentSeries;
   /** Messages acknowledged so far, by key in hexadecimal. */
   readonly acknowledged: ReadonlyMap<string, Uint8Array>;
   /** Stops submitting; resolves when all calls have ended. */
@@ -31,58 +23,19 @@ export interface Load {
 /** The parts of a swarm that a load needs. */
 export type LoadTarget = Pick<Devnet, "view" | "seeds">;
 
-const eur = 978;
-
 /**
  * Submits a message with `payments` payments every `intervalMs` of scaled time, to the validators in round robin. An
  * unacknowledged message is retried on the next validator.
  */
 export async function startLoad(target: LoadTarget, intervalMs: number, payments = 10): Promise<Load> {
-  const { institutions, accounts, chainId, expiryWindow } = await fetchDirectory(target);
-  const payer = institutions[0];
-  if (!payer) throw new Error("the chain has no institution");
-  const seed = (await target.seeds()).get(payer.bic);
-  if (seed === undefined) throw new Error(`the key of ${payer.bic}, the payer, is not available`);
-  const signer = keyFileSigner(seed);
-  const inEur = accounts.filter((account) => account.currency === "EUR");
-  const debtor = inEur.find((account) => account.institution === payer.index);
-  const creditors = inEur.filter((account) => account.institution !== payer.index);
-  if (!debtor || creditors.length === 0) throw new Error("no accounts in EUR");
+  const series = createPaymentSeries(payments);
+  const sign = await series.signerFor(target);
   const acknowledged = new Map<string, Uint8Array>();
   const inFlight = new Set<Promise<void>>();
   let stopped = false;
 
-  function message(n: number): { readonly key: Uint8Array; readonly bytes: Uint8Array } {
-    const records = new Uint8Array(payments * recordLength);
-    for (let i = 0; i < payments; i++) {
-      const creditor = creditors[(n + i) % creditors.length]?.index ?? 0;
-      writeRecord(records, i, {
-        uetr: randomBytes(16),
-        reference: randomBytes(16),
-        debtor: debtor?.index ?? 0,
-        creditor,
-        amount: 1,
-        currency: eur,
-        valueDate: dateAt(Date.now()),
-        commitment: new Uint8Array(24),
-      });
-    }
-    const key = messageKey(`load-${randomBytes(8).toString("hex")}`);
-    const fields = {
-      kind: creditTransfer,
-      institution: payer?.index ?? 0,
-      zone: 0,
-      atomic: false,
-      messageKey: key,
-      chainId: digest(Buffer.from(chainId).toString("hex")),
-      expiry: Date.now() + Number(expiryWindow) / 2,
-      privateRoot: new Uint8Array(32),
-    };
-    return { key, bytes: buildMessage(fields, records, signer.sign) };
-  }
-
   async function submit(n: number): Promise<void> {
-    const { key, bytes } = message(n);
+    const { key, bytes } = sign(n);
     for (let attempt = n; ; attempt++) {
       const { links } = target.view;
       const link = links[attempt % links.length];
@@ -110,6 +63,7 @@ export async function startLoad(target: LoadTarget, intervalMs: number, payments
   })();
 
   return {
+    series,
     acknowledged,
     async stop() {
       stopped = true;
@@ -117,12 +71,6 @@ export async function startLoad(target: LoadTarget, intervalMs: number, payments
       await Promise.all(inFlight);
     },
   };
-}
-
-async function fetchDirectory(target: LoadTarget) {
-  const [first] = target.view.links;
-  if (!first) throw new Error("the swarm has no validators");
-  return first.settlement.getDirectory({});
 }
 
 /** The acknowledged messages among `keys` that have not settled at one validator. */

@@ -9,10 +9,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { beforeEach } from "vitest";
 import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
+import { assertSymptoms, copyExperiments, findExceededBounds } from "../../../testkit/faults/chaos-experiments.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
-import { copyExperiments, findExceededBounds } from "../../scale-chaos-time-limits.ts";
 import { checkSchemas } from "./chaos-mesh-schema-generator.ts";
-import { assertSymptoms } from "./expected-symptoms.ts";
 
 const root = join(import.meta.dirname, "../../..");
 /** One experiment of each kind that works on one machine; `e2e:crashes` kills processes, `e2e:rollouts` delays links. */

@@ -1,4 +1,5 @@
-/** Scales the time bounds of the `chaos/` experiments to the host's speed. */
+/** Judges the `chaos/` experiments in suites: bounds scale with the host's speed, and each fault must leave a trace. */
+import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -7,7 +8,7 @@ const boundPattern = /(?<=^ +validatorswarm\.io\/[a-z-]+: )(\d+)s$/gm;
 const boundMultiplier = 10;
 
 /** Directory outside version control, rewritten each time. */
-const directory = join(import.meta.dirname, "../.cache/experiments");
+const directory = join(import.meta.dirname, "../../.cache/experiments");
 
 /**
  * Copies the experiments with relaxed bounds and returns their paths. Those bounds only abort a stuck experiment;
@@ -16,7 +17,7 @@ const directory = join(import.meta.dirname, "../.cache/experiments");
 export function copyExperiments(names: readonly string[]): readonly string[] {
   mkdirSync(directory, { recursive: true });
   return names.map((name) => {
-    const text = readFileSync(join(import.meta.dirname, "../chaos", `${name}.yaml`), "utf8");
+    const text = readFileSync(join(import.meta.dirname, "../../chaos", `${name}.yaml`), "utf8");
     const file = join(directory, `${name}.yaml`);
     writeFileSync(
       file,
@@ -36,4 +37,20 @@ export function findExceededBounds(
   return (["commitGap", "settlementGap", "recovery"] as const)
     .filter((name) => measurements[name] > (bounds[name] / boundMultiplier) * slowdown)
     .map((name) => `${name} ${measurements[name]} ms on a machine ${slowdown.toFixed(1)} times slower`);
+}
+
+const lostPeer = /peer-disconnected|peer-unreachable/;
+/** What validators must log during an experiment. A hypothesis also holds if the fault never reached them. */
+const expected: Readonly<Record<string, RegExp>> = {
+  "pod-kill": lostPeer,
+  "container-kill": lostPeer,
+  "pod-failure": lostPeer,
+  "region-partition": /region-degraded/,
+  "io-fault": /disk-fault/,
+  "clock-skew": /clock-step/,
+};
+
+/** Throws unless a result of `npm run chaos -- --output json` shows the symptom of its experiment. */
+export function assertSymptoms({ name, symptoms }: { name: string; symptoms: readonly string[] }): void {
+  assert(expected[name]?.test(symptoms.join()), `${name}: expected ${expected[name]}, validators logged [${symptoms}]`);
 }

@@ -3,11 +3,10 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { applyManifest } from "../cli/client/apply-manifest.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
-import type { ApiClient } from "../operator/kube/api-client.ts";
-import { secrets, validatorSwarms } from "../operator/kube/kinds.ts";
-import { pathOf, textAt } from "../operator/kube/object-types-and-accessors.ts";
-import { institutionKeys, operatorKeySecret } from "../operator/objects/names.ts";
+import { validatorSwarms } from "../operator/kube/kinds.ts";
+import { pathOf } from "../operator/kube/object-types-and-accessors.ts";
 import { bundleInto } from "../tools/image/bundle.ts";
+import { readSeeds } from "./development-keys.ts";
 import { type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { killAndHold } from "./kill-and-hold.ts";
 import { kubeletLayout } from "./kubelet/directory-layout.ts";
@@ -108,26 +107,4 @@ export async function bundlePrograms(directory: string): Promise<Readonly<Record
   mkdirSync(directory, { recursive: true });
   await bundleInto(directory, names);
   return Object.fromEntries(names.map((name) => [name, join(directory, `${name}.mjs`)]));
-}
-
-/** Returns the ed25519 seeds, hexadecimal, of institutions whose gateway runs here, by BIC; "" is the operator's. */
-export async function readSeeds(
-  api: ApiClient,
-  namespace: string,
-  swarm: string,
-): Promise<ReadonlyMap<string, string>> {
-  const [institutions, own] = await Promise.all(
-    [institutionKeys(swarm), operatorKeySecret(swarm)].map((secret) => readSecret(api, namespace, secret)),
-  );
-  const bics = Object.entries(institutions ?? {}).map(([file, seed]) => [file.replace(/\.hex$/, ""), seed] as const);
-  return new Map([...bics, ["", own?.["key"] ?? ""]]);
-}
-
-async function readSecret(api: ApiClient, namespace: string, name: string): Promise<Readonly<Record<string, string>>> {
-  const { signal } = new AbortController();
-  const answer = await api.request({ method: "GET", path: pathOf(secrets, namespace, name), signal, deadlineMs });
-  if (answer.kind === "failed") return {};
-  const { data } = answer.body;
-  const keys = typeof data === "object" && data !== null ? Object.keys(data) : [];
-  return Object.fromEntries(keys.map((key) => [key, Buffer.from(textAt(data, key), "base64").toString("utf8").trim()]));
 }

@@ -13,7 +13,7 @@ import { operatorName } from "../operator/objects/names.ts";
 import { type Addresses, createAddresses } from "./addresses.ts";
 import { type ApiServer, createApiServer } from "./api-server/api-server.ts";
 import { kubeletLayout } from "./kubelet/directory-layout.ts";
-import { type Kubelet, startKubelet } from "./kubelet/kubelet.ts";
+import { type Kubelet, type KubeletOptions, startKubelet } from "./kubelet/kubelet.ts";
 import { createLinks, type Links } from "./links/links.ts";
 import { acquireLock } from "./lock-file.ts";
 import { type DevnetOperatorOptions, startDevnetOperator } from "./operator.ts";
@@ -21,7 +21,7 @@ import { killOrphans } from "./pid-files.ts";
 import { describePortConflicts, openPortAllocator, type PortAllocator } from "./port-allocator.ts";
 import { deleteStalePortPods } from "./stale-port-pods.ts";
 
-export interface EmbeddedClusterOptions {
+export interface EmbeddedClusterOptions extends Pick<KubeletOptions, "backoff" | "overrides"> {
   /** Directory of all files: `.swarm`. */
   readonly directory: string;
   /** First port; the others follow. */
@@ -132,7 +132,7 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
   let kubelet: Kubelet;
   try {
     const api = server.client("kubelet");
-    const pods = { namespaces: [namespace], programs, env };
+    const pods = { namespaces: [namespace], programs, env, backoff: options.backoff, overrides: options.overrides };
     kubelet = await startKubelet({ api, clock, random, directory, ...pods, addresses, links, onProblem });
   } catch (error) {
     return abandon(`Pods cannot be run in ${directory}: ${error instanceof Error ? error.message : error}.`);

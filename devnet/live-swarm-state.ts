@@ -63,6 +63,7 @@ export interface SwarmObserver {
   readonly rpcOf: (identity: string) => string | undefined;
   /** Returns the names of the existing pods. */
   readonly pods: () => readonly string[];
+  readonly pod: (name: string) => StoredObject | undefined;
   /** True when every gateway accepts files, or the swarm has none. */
   readonly gatewayReady: () => boolean;
   /** Calls the listener after every change in the API. */
@@ -79,6 +80,8 @@ export interface ViewOptions {
   readonly directory: string;
   /** URL of the console page. */
   readonly console: string;
+  /** Gateways and validators serve TLS, with certificates for `localhost`. */
+  readonly secured?: boolean;
   /** Returns how to reach a validator on another machine; absent: at its pod's address. */
   readonly dial?: (pod: StoredObject) => RpcEndpoint;
 }
@@ -129,11 +132,13 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
     objects.list(pods).filter((pod) => swarmOf(pod) === name && pod.metadata.deletionTimestamp === undefined);
   const podNamed = (pod: string) => objects.get(pods, `${namespace}/${pod}`);
   const gateways = () => selectGateways(ownPods());
+  const urlOf = (address: string) =>
+    options.secured ? `https://localhost:${address.split(":")[1]}` : `http://${address}`;
 
   function rpcOf(identity: string): string | undefined {
     const pod = podNamed(identity);
     const address = pod && portAddress(pod, "rpc");
-    return address && `http://${address}`;
+    return address && urlOf(address);
   }
 
   function refresh(): void {
@@ -197,14 +202,14 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
     const address = found && portAddress(found, "clients");
     return {
       chainId: status?.chainId ?? "",
-      gateway: `http://${address ?? "127.0.0.1:0"}`,
+      gateway: urlOf(address ?? "127.0.0.1:0"),
       grpc: found && portAddress(found, "grpc"),
       console: options.console,
       seats: seats.flatMap(({ name: seat, identity, region }) => {
         const pod = podNamed(identity);
         const [rpc, metrics] = pod ? [portAddress(pod, "rpc"), portAddress(pod, "metrics")] : [];
         if (rpc === undefined || metrics === undefined) return [];
-        return [{ seat, identity, region, rpc: `http://${rpc}`, metrics: `http://${metrics}` }];
+        return [{ seat, identity, region, rpc: urlOf(rpc), metrics: `http://${metrics}` }];
       }),
     };
   }
@@ -228,6 +233,7 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
     },
     status: () => status,
     rpcOf,
+    pod: podNamed,
     pods: () => ownPods().map(({ metadata }) => metadata.name),
     gatewayReady: () => swarm.spec.gateway.replicas === 0 || (gateways().length > 0 && gateways().every(isPodReady)),
     watch: changes.subscribe,

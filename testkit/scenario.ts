@@ -4,6 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect, type RunnerTask, test } from "vitest";
 import { startStopwatch } from "../lib/testing/cpu-speed-clock.ts";
+import { createSwarmDirectory } from "./swarm/directory.ts";
+import { type Swarm, startSwarm } from "./swarm.ts";
 
 /** Defines a test that is annotated with the host's slowdown, and with the figures that `run` returns as a string. */
 export function scenario(name: string, run: () => unknown): void {
@@ -62,4 +64,19 @@ export function useLogDirectory(prefix: string): string {
     if (unhandled.length > 0) throw new AggregateError(unhandled, "unhandled errors");
   });
   return directory;
+}
+
+/** Shares a swarm among the tests of this scope. The first call of the result starts it. */
+export function useSwarm(...[manifest, spec, options]: Parameters<typeof startSwarm>): () => Promise<Swarm> {
+  const hasFailed = useFailureCheck();
+  const defer = useCleanup();
+  let started: Promise<Swarm> | undefined;
+  async function start(): Promise<Swarm> {
+    const directory = createSwarmDirectory();
+    defer(() => directory.finish(hasFailed()));
+    const swarm = await startSwarm(manifest, spec, { directory: directory.path, ...options });
+    defer(swarm.close);
+    return swarm;
+  }
+  return () => (started ??= start());
 }

@@ -1,4 +1,5 @@
-import { withScaledTimeout } from "../lib/testing/cpu-speed-clock.ts";
+import { setTimeout as delay } from "node:timers/promises";
+import { scaledNow, withScaledTimeout } from "../lib/testing/cpu-speed-clock.ts";
 
 /**
  * Evaluates `holds` now and at each notification, and returns the milliseconds until it held. `subscribe` returns its
@@ -23,3 +24,16 @@ export const subscribeTo = (listeners: Set<() => void>) => (listener: () => void
   listeners.add(listener);
   return () => listeners.delete(listener);
 };
+
+/** Repeats `check` until it does not throw, and returns its result. Throws its error after `ms` of scaled time. */
+export async function eventually<Result>(check: () => Result | Promise<Result>, ms = 60_000): Promise<Result> {
+  const deadline = scaledNow() + ms;
+  for (;;) {
+    try {
+      return await check();
+    } catch (error) {
+      if (scaledNow() > deadline) throw error;
+    }
+    await delay(50);
+  }
+}

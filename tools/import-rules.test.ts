@@ -16,8 +16,8 @@ const layers: Layers = [
   ["cli"],
   ["tools"],
   ["devnet"],
-  ["chaos"],
   ["testkit"],
+  ["chaos"],
   ["bench"],
   ["e2e"],
 ];

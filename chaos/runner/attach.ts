@@ -1,6 +1,6 @@
 /** Attaches to a running swarm through an API server. */
 
-import { readSeeds } from "../../devnet/devnet.ts";
+import { readSeeds } from "../../devnet/development-keys.ts";
 import { openSwarmView, type ViewOptions } from "../../devnet/live-swarm-state.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";

@@ -24,7 +24,6 @@ import type { Addresses } from "../addresses.ts";
 import { linkRulesSuffix } from "../links/link-rules.ts";
 import type { Links } from "../links/links.ts";
 import { createProcessRuntime } from "../process-runtime.ts";
-import type { Backoff } from "../restart-backoff.ts";
 import { createKubeletWriter } from "./api-writer.ts";
 import { hostEnvironment } from "./container-env-and-args.ts";
 import { type Controllers, createControllers } from "./controllers.ts";
@@ -35,11 +34,12 @@ import { swarmOf } from "./labels.ts";
 import { type LogOptions, readLog } from "./logs.ts";
 import { sweepPods } from "./mounts.ts";
 import { createPods } from "./pod-reconciler.ts";
+import type { PodsOptions } from "./pod-reconciler-dependencies.ts";
 import { referencesOf } from "./pod-spec.ts";
 import { systemErrorMessage } from "./system-errors.ts";
 import { createClaims } from "./volume-claims.ts";
 
-export interface KubeletOptions {
+export interface KubeletOptions extends Pick<PodsOptions, "backoff" | "overrides"> {
   readonly api: ApiClient;
   readonly clock: Clock;
   /** Returns a number in [0, 1). */
@@ -55,7 +55,6 @@ export interface KubeletOptions {
   readonly links: Links;
   /** Called with a message for each problem that is reported nowhere else. */
   readonly onProblem: (message: string) => void;
-  readonly backoff?: Backoff;
 }
 
 export interface Kubelet {
@@ -187,7 +186,8 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     clock,
     onDue: (key) => queue.add(queueKey.pod(key)),
     onReleased: enqueueClaim,
-    ...(options.backoff ? { backoff: options.backoff } : {}),
+    backoff: options.backoff,
+    overrides: options.overrides,
   });
 
   /** Reconciles a key. System errors, such as a full disk, cause a retry and do not stop the kubelet. */

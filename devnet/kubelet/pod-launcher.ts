@@ -16,7 +16,8 @@ import { isTerminal } from "./pod-status.ts";
 import { systemErrorMessage } from "./system-errors.ts";
 import type { VolumeLocks } from "./volume-locks.ts";
 
-export interface PodLauncherOptions extends Pick<PodsOptions, "current" | "runtime" | "images" | "layout" | "clock"> {
+export interface PodLauncherOptions
+  extends Pick<PodsOptions, "current" | "runtime" | "images" | "layout" | "clock" | "overrides"> {
   readonly backoff: Backoff;
   readonly holders: VolumeLocks;
   readonly processes: Processes;
@@ -26,11 +27,12 @@ export interface PodLauncherOptions extends Pick<PodsOptions, "current" | "runti
 /** Intervals between retries, ms. A missing bundle may be built in the meantime. */
 const imageRetryMs = 5_000;
 const scheduleRetryMs = 1_000;
+const heldRetryMs = 200;
 const portRetryMs = 1_000;
 const systemErrorRetryMs = 5_000;
 
 export function createPodLauncher(options: PodLauncherOptions) {
-  const { current, runtime, images, layout, clock, backoff, holders, processes, isClosing } = options;
+  const { current, runtime, images, layout, clock, backoff, holders, processes, isClosing, overrides } = options;
 
   /** Advances a pod. After a system error (no disk space, no file handles) it waits, and its status says why. */
   async function tryAdvance(pod: StoredObject, run: PodState, alone: boolean): Promise<number> {
@@ -52,7 +54,7 @@ export function createPodLauncher(options: PodLauncherOptions) {
     const { plan } = reading;
     const { namespace = "", name, uid } = pod.metadata;
     const files = layout.podOf(namespace, name);
-    const sources = sourcesOf(namespace);
+    const sources = sourcesOf(pod);
     if (run.state.kind === "running") {
       const mounted = mountVolumes(plan, files, sources);
       if (mounted.kind === "missing" && mounted.lost) processes.kill(run);
@@ -84,6 +86,7 @@ export function createPodLauncher(options: PodLauncherOptions) {
     const now = current.pod(run.key);
     if (isClosing() || run.termination || now?.metadata.uid !== uid || now.metadata.deletionTimestamp !== undefined)
       return 0;
+    if (overrides?.isHeld(name)) return setWaiting(run, "ContainerCreating", "a test holds it", heldRetryMs);
     preparePod(files, uid);
     const mounted = mountVolumes(plan, files, sources);
     if (mounted.kind === "missing") return setWaiting(run, "ContainerCreating", mounted.message);
@@ -117,9 +120,13 @@ export function createPodLauncher(options: PodLauncherOptions) {
     return final;
   }
 
-  function sourcesOf(namespace: string): VolumeSources {
+  function sourcesOf(pod: StoredObject): VolumeSources {
+    const { namespace = "" } = pod.metadata;
     return {
-      configMap: (name) => current.configMap(namespace, name),
+      configMap(name) {
+        const map = current.configMap(namespace, name);
+        return map && overrides ? overrides.configMap(pod, map) : map;
+      },
       secret: (name) => current.secret(namespace, name),
       claim: (name) => current.claim(namespace, name),
     };

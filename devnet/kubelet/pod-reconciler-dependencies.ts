@@ -27,6 +27,14 @@ export type Placement =
   /** The API did not accept the choice: try again. */
   | { readonly kind: "unavailable"; readonly message: string };
 
+/** What a test may do to single pods, which no object of the API can express. */
+export interface PodOverrides {
+  /** While true, the pod of this name gets no new process. */
+  readonly isHeld: (pod: string) => boolean;
+  /** Returns the ConfigMap as this pod sees it. */
+  readonly configMap: (pod: StoredObject, map: StoredObject) => StoredObject;
+}
+
 export interface PodsOptions {
   readonly current: CurrentObjects;
   readonly runtime: ProcessRuntime;
@@ -38,5 +46,6 @@ export interface PodsOptions {
   readonly onDue: (key: ObjectKey) => void;
   /** Called when no pod has this claim any more. */
   readonly onReleased: (claim: ObjectKey) => void;
-  readonly backoff?: Backoff;
+  readonly backoff?: Backoff | undefined;
+  readonly overrides?: PodOverrides | undefined;
 }

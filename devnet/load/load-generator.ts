@@ -7,7 +7,7 @@ import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Devnet } from "../devnet.ts";
+import type { SwarmView } from "../live-swarm-state.ts";
 import type { ValidatorLink } from "../validator-status-stream.ts";
 import { createPaymentSeries, type PaymentSeries } from "./payment-series.ts";
 
@@ -21,7 +21,11 @@ export interface Load {
 }
 
 /** The parts of a swarm that a load needs. */
-export type LoadTarget = Pick<Devnet, "view" | "seeds">;
+export interface LoadTarget {
+  readonly view: SwarmView;
+  /** Returns the ed25519 seeds, hexadecimal, of institutions that bring no key, by BIC; "" is the operator's. */
+  readonly seeds: () => Promise<ReadonlyMap<string, string>>;
+}
 
 /**
  * Submits a message with `payments` payments every `intervalMs` of scaled time, to the validators in round robin. An

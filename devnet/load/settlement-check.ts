@@ -2,15 +2,14 @@
 import { ConnectError } from "@connectrpc/connect";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { GetMessageResponse_State as MessageState } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Devnet } from "../devnet.ts";
-import { findUnsettled, type Load } from "./load-generator.ts";
+import { findUnsettled, type Load, type LoadTarget } from "./load-generator.ts";
 
 const settleTimeoutMs = 120_000;
 /** Number of simultaneous requests for messages. */
 const lookupConcurrency = 16;
 
 /** The state of a message at each validator. */
-async function describeMessageStates({ view }: Pick<Devnet, "view">, messageKey: Uint8Array): Promise<string> {
+async function describeMessageStates({ view }: Pick<LoadTarget, "view">, messageKey: Uint8Array): Promise<string> {
   const states = view.links.map(async ({ settlement }, i) => {
     const { state, height } = await settlement.getMessage({ institution: 0, messageKey });
     return `${view.seats[i]?.identity} ${MessageState[state]} ${height}`;
@@ -24,7 +23,7 @@ async function describeMessageStates({ view }: Pick<Devnet, "view">, messageKey:
  * blocks.
  */
 export async function assertAllSettled(
-  devnet: Pick<Devnet, "view">,
+  devnet: Pick<LoadTarget, "view">,
   { acknowledged }: Load,
   seen = new Set<string>(),
 ): Promise<void> {

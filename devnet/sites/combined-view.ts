@@ -31,9 +31,7 @@ export function combineObservers(chainName: string, all: readonly SwarmObserver[
         return { ...swarm, metadata: { name: chainName }, spec: { ...swarm.spec, regions, replicas: seats().length } };
       },
       get endpoints() {
-        const { endpoints } = first.view;
-        const gateway = endpoints.gateway.replace("http://127.0.0.1", "https://localhost");
-        return { ...endpoints, gateway, seats: views.flatMap((view) => view.endpoints.seats) };
+        return { ...first.view.endpoints, seats: views.flatMap((view) => view.endpoints.seats) };
       },
       get seats() {
         return seats();

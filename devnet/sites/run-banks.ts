@@ -4,8 +4,8 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { swarmDirectory } from "../../cli/client/devnet-directory-layout.ts";
 import { cyan, dim, green, red } from "../../cli/client/terminal-formatting.ts";
+import { bundledPrograms } from "../bundled-programs.ts";
 import { startConsole } from "../console/server.ts";
-import { bundlePrograms } from "../devnet.ts";
 import { startLiveStats } from "../live-stats.ts";
 import { createConsoleSource } from "../view/console-source.ts";
 import { showDashboard } from "../view/terminal-dashboard.ts";
@@ -34,7 +34,7 @@ export async function runBanks(options: BanksOptions): Promise<void> {
   const [file, wanted] = [join(root, "arguments"), `--banks ${banks} --port-base ${portBase}`];
   const founded = existsSync(file) ? readFileSync(file, "utf8") : wanted;
   if (founded !== wanted) throw new Error(`${root} was started with ${founded}. Use the same, or remove the folder.`);
-  const programs = await bundlePrograms(join(root, "programs"));
+  const programs = await bundledPrograms();
   await using running = new AsyncDisposableStack();
   const sites: DevnetSite[] = [];
   running.defer(async () => void (await Promise.all(sites.map((site) => site.close()))));

@@ -28,7 +28,7 @@ import { authoritySecret } from "../operator.ts";
 import { waitUntilReady } from "../wait-for-swarm-ready.ts";
 import { type SeatPorts, seatPorts, startSeatBalancer } from "./seat-balancer.ts";
 
-export interface SiteOptions extends Omit<EmbeddedClusterOptions, "secured" | "direct"> {
+export interface SiteOptions extends Omit<EmbeddedClusterOptions, "secured"> {
   /** A ValidatorSwarm. `spec.site`, if present, gets the folder's owner key, and the seats get their addresses. */
   readonly manifest: {
     readonly metadata: { readonly name: string };
@@ -39,6 +39,8 @@ export interface SiteOptions extends Omit<EmbeddedClusterOptions, "secured" | "d
       readonly [field: string]: unknown;
     };
   };
+  /** Creates what the swarm needs, such as Secrets, before its manifest is applied. */
+  readonly prepare?: (cluster: EmbeddedCluster) => Promise<unknown>;
   /** Returns the address to publish, such as a proxy's in front of the seat's ports. Default: those ports. */
   readonly announce?: (
     seat: string,
@@ -79,7 +81,7 @@ export async function startSite(options: SiteOptions): Promise<DevnetSite> {
     [`${gatewayName(options.manifest.metadata.name)} clients`]: options.portBase,
     ...options.fixedPorts,
   };
-  const opened = await openEmbeddedCluster({ ...options, fixedPorts, secured: true, direct: true });
+  const opened = await openEmbeddedCluster({ direct: true, ...options, fixedPorts, secured: true });
   if (opened.kind === "failed") throw new Error(opened.reason);
   const closing = new AbortController();
   async function close(): Promise<void> {
@@ -115,6 +117,7 @@ async function openSite(
     const { certificate, key } = await authority.issue({ subject: subject.split(",").reverse().join(","), validMs });
     return { ca: authority.certificate, cert: certificate, key };
   };
+  await options.prepare?.(cluster);
   const swarm = await applySite(cluster, options, owner, signal);
   const own = swarmSubject(name, namespace);
   const clients = await Promise.all(
@@ -131,6 +134,7 @@ async function openSite(
       swarm,
       directory,
       console,
+      secured: true,
       dial: (pod) => ({ url: `https://${portAddress(pod, "rpc")}`, nodeOptions }),
     });
   return {
@@ -179,7 +183,8 @@ async function applySite(
   await startSeatBalancer(cluster, seats, signal);
   const announce = seats.map((seat) => ({ seat, ...addressOf(seat, seatPorts(cluster, seat), cluster) }));
   const site = spec.site && { ...spec.site, owner: toHex(owner.publicKey) };
-  const text = JSON.stringify({ ...manifest, spec: { ...spec, site, exposure: { ...spec.exposure, announce } } });
+  const exposure = spec.site ? { ...spec.exposure, announce } : spec.exposure;
+  const text = JSON.stringify({ ...manifest, spec: { ...spec, site, exposure } });
   const parsed = parseValidatorSwarm(text);
   if (parsed.kind === "invalid")
     throw new Error(parsed.problems.map(({ field, message }) => `${field}: ${message}`).join(" "));
@@ -193,8 +198,10 @@ function openOwnerKey(file: string): Ed25519Signer {
   return keyFileSigner(readFileSync(file, "utf8").trim());
 }
 
-function saveCredentials(folder: string, { ca, cert, key }: CredentialTexts): void {
+/** Writes PEM files, and returns their paths. */
+export function saveCredentials(folder: string, texts: CredentialTexts) {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  for (const [file, text] of Object.entries({ "ca.crt": ca, "tls.crt": cert, "tls.key": key }))
-    writeFileSync(join(folder, file), text, { mode: 0o600 });
+  const files = { ca: join(folder, "ca.crt"), cert: join(folder, "tls.crt"), key: join(folder, "tls.key") };
+  for (const part of ["ca", "cert", "key"] as const) writeFileSync(files[part], texts[part], { mode: 0o600 });
+  return files;
 }

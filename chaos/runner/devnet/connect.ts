@@ -1,20 +1,13 @@
 /** Opens the devnet's swarm: that of a running `npm start`, or a new one that is removed after the experiments. */
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { parse, stringify } from "yaml";
 import { lockFilePath, swarmDirectory } from "../../../cli/client/devnet-directory-layout.ts";
 import { openAccess } from "../../../cli/cluster/select-api-server.ts";
-import { startDevnet } from "../../../devnet/devnet.ts";
 import { readPidFile } from "../../../devnet/pid-files.ts";
 import { isAlive } from "../../../devnet/process-identity.ts";
-import { parseValidatorSwarm } from "../../../operator/api/validator-swarm.ts";
+import { startSwarm } from "../../../testkit/swarm.ts";
 import { attachToSwarm } from "../attach.ts";
 import type { OpenTargetResult } from "../target-swarm.ts";
 import { createDevnetInjector } from "./injector.ts";
-
-const quickstart = join(import.meta.dirname, "../../../manifests/quickstart.yaml");
-const portBase = 24_000;
 
 export async function openDevnet(
   swarm: string | undefined,
@@ -38,29 +31,25 @@ export async function openDevnet(
 
 /** Starts the quickstart with a log level that shows every vote. */
 async function startTemporaryDevnet(progress: (line: string) => void, signal: AbortSignal): Promise<OpenTargetResult> {
-  const document = parse(readFileSync(quickstart, "utf8"));
-  document.spec.monitoring = { ...document.spec.monitoring, logLevel: "trace" };
-  const manifest = parseValidatorSwarm(stringify(document));
-  if (manifest.kind === "invalid") throw new Error("manifests/quickstart.yaml is not valid");
   progress("no swarm runs here: starting the quickstart for the experiments alone");
-  const directory = mkdtempSync(join(tmpdir(), "swarm-chaos-"));
-  const started = await startDevnet(manifest.swarm, { portBase, directory, signal });
-  if (started.kind === "failed") return { kind: "failed", reason: `${started.reason} Logs: ${started.logs}` };
-  const { devnet } = started;
-  const { namespace } = devnet.cluster;
-  const api = devnet.cluster.api("chaos");
-  const { name } = manifest.swarm.metadata;
+  const spec = { monitoring: { logLevel: "trace" } };
+  const swarm = await startSwarm("quickstart", spec, { linked: true, signal }).catch((error: Error) => error);
+  if (swarm instanceof Error) return { kind: "failed", reason: swarm.message };
+  const { api, namespace, name, directory, view, seeds } = swarm;
   return {
     kind: "open",
     subject: {
-      ...{ api, namespace, swarm: name, view: devnet.view, seeds: devnet.seeds },
+      api,
+      namespace,
+      swarm: name,
+      view,
+      seeds,
       injector: createDevnetInjector({ api, namespace, swarm: name, directory }),
-      pods: () => devnet.view.seats.map(({ identity }) => identity),
+      pods: () => view.seats.map(({ identity }) => identity),
       async close(failed) {
-        await devnet.close();
-        if (failed) return `Logs: ${devnet.view.layout.logs}`;
-        rmSync(directory, { recursive: true, force: true });
-        return "";
+        if (failed) swarm.keepLogs();
+        await swarm.close();
+        return failed ? `Logs: ${view.layout.logs}` : "";
       },
     },
   };

@@ -1,0 +1,171 @@
+/** A bank for tests. Every call rejects if a response violates the gateway's OpenAPI document. */
+import assert from "node:assert/strict";
+import type { AgentOptions } from "node:https";
+import { scaledNow, sleepScaled } from "../lib/testing/cpu-speed-clock.ts";
+import {
+  type BankRequest,
+  type BankResponse,
+  type Connection,
+  connect,
+  type FeedEntry,
+  NoResponse,
+} from "./bank/connection.ts";
+import { Payments, type PayOptions } from "./bank/payments.ts";
+
+export interface BankOptions {
+  readonly bic: string;
+  readonly tls: AgentOptions;
+  /** Returns the gateways' URLs. The bank stays with one until it fails. */
+  readonly gateways: () => readonly string[];
+  /** Finds the creditors that `pay` names by BIC. */
+  readonly bankOf?: (bic: string) => Bank;
+}
+
+/** What `entry` has read of a feed. All its callers share one long poll. */
+interface ReadFeed {
+  readonly entries: FeedEntry[];
+  polling?: Promise<unknown> | undefined;
+}
+
+/** In scaled time. */
+const patienceMs = 120_000;
+const retryMs = 100;
+const longPollSeconds = 5;
+
+export const openBank = (options: BankOptions): Bank => new Bank(options, connect(options.bic, options.tls));
+
+/** Feeds are named as in their paths: `feed` has the deliveries, `reports` the answers to the bank's own documents. */
+export class Bank {
+  readonly bic: string;
+  readonly tls: AgentOptions;
+  readonly #options: BankOptions;
+  readonly #connection: Connection;
+  readonly #feeds = new Map<string, ReadFeed>();
+  #failovers = 0;
+
+  constructor(options: BankOptions, connection: Connection) {
+    this.bic = options.bic;
+    this.tls = options.tls;
+    this.#options = options;
+    this.#connection = connection;
+  }
+
+  /** How often `send` has given up on a gateway and turned to the next, which may be the same. */
+  get failovers(): number {
+    return this.#failovers;
+  }
+
+  /** Returns this bank as a client of only one gateway. Closing either closes both. */
+  at(ordinal: number): Bank {
+    const gateways = () => this.#options.gateways().slice(ordinal, ordinal + 1);
+    return new Bank({ ...this.#options, gateways }, this.#connection);
+  }
+
+  /** Makes one attempt. Rejects with `NoResponse` if the gateway is gone. */
+  request(path: string, request?: BankRequest): Promise<BankResponse> {
+    const urls = this.#options.gateways();
+    assert(urls.length > 0, `${this.bic} has no gateway`);
+    return this.#connection.request(new URL(path, urls[this.#failovers % urls.length]), request);
+  }
+
+  /** Repeats the request at the next gateway after 429, 503 or no response, for two minutes of scaled time. */
+  async send(path: string, request?: BankRequest): Promise<BankResponse> {
+    const deadline = scaledNow() + patienceMs;
+    for (;;) {
+      const failovers = this.#failovers;
+      try {
+        const response = await this.request(path, request);
+        if (response.status !== 429 && response.status !== 503) return response;
+        assert(scaledNow() < deadline, `${path}: still ${response.status} ${response.body}`);
+      } catch (error) {
+        if (!(error instanceof NoResponse) || scaledNow() >= deadline) throw error;
+      }
+      // Requests that fail together move on by one gateway, not by one each.
+      if (this.#failovers === failovers) this.#failovers++;
+      await sleepScaled(retryMs);
+    }
+  }
+
+  /** Sends an ISO 20022 document. `query` begins with `?`. */
+  post(document: string, query = ""): Promise<BankResponse> {
+    return this.send(`/iso20022${query}`, { body: document });
+  }
+
+  /** Returns the parsed JSON. Rejects unless the status is 200. */
+  async get(path: string) {
+    return JSON.parse(await this.#read(path));
+  }
+
+  /** Returns the balance of the first account in this currency, in minor units. */
+  async balance(currency = "EUR"): Promise<number> {
+    const { accounts } = await this.get("/accounts");
+    const account = accounts.find((each: { currency: string }) => each.currency === currency);
+    assert(account, `${this.bic} has no account in ${currency}`);
+    return Number(account.balance.replace(".", ""));
+  }
+
+  /** Reads a feed to its present end: all of it, or what follows the entry `after`. */
+  async feed(name = "feed", after?: FeedEntry): Promise<FeedEntry[]> {
+    const entries: FeedEntry[] = [];
+    for (;;) {
+      const page = await this.#page(name, entries.at(-1) ?? after, 0);
+      if (page.length === 0) return entries;
+      entries.push(...page);
+    }
+  }
+
+  /** Yields a feed from its beginning until the bank is closed. */
+  async *follow(name = "feed"): AsyncGenerator<FeedEntry> {
+    let last: FeedEntry | undefined;
+    try {
+      for (;;) for (last of await this.#page(name, last, longPollSeconds)) yield last;
+    } catch (error) {
+      if (!this.#connection.isClosed()) throw error;
+    }
+  }
+
+  /** Waits for a feed's entry about a payment, after `skip` earlier ones, for two minutes of scaled time. */
+  async entry(name: string, uetr: string, skip = 0): Promise<FeedEntry> {
+    const feed = this.#feeds.get(name) ?? { entries: [] };
+    this.#feeds.set(name, feed);
+    const deadline = scaledNow() + patienceMs;
+    for (;;) {
+      const found = feed.entries.filter(({ uetrs }) => uetrs.includes(uetr))[skip];
+      if (found) return found;
+      assert(scaledNow() < deadline, `${name} of ${this.bic} lacks ${uetr}`);
+      feed.polling ??= this.#page(name, feed.entries.at(-1), longPollSeconds)
+        .then((page) => feed.entries.push(...page))
+        .finally(() => {
+          feed.polling = undefined;
+        });
+      await feed.polling;
+    }
+  }
+
+  /** Starts to pay a bank of this swarm, named by its BIC, or any other. */
+  pay(creditor: string | Bank, options: PayOptions = {}): Payments {
+    const payee = typeof creditor === "string" ? this.#options.bankOf?.(creditor) : creditor;
+    assert(payee, `${this.bic} knows no other banks by BIC`);
+    return new Payments(this, payee, options);
+  }
+
+  close(): void {
+    this.#connection.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  async #page(name: string, after: FeedEntry | undefined, waitSeconds: number): Promise<FeedEntry[]> {
+    const query = new URLSearchParams({ wait: String(waitSeconds), ...(after && { from: after.cursor }) });
+    const lines = (await this.#read(`/institutions/${this.bic}/${name}?${query}`)).split("\n");
+    return lines.filter(Boolean).map((line) => JSON.parse(line));
+  }
+
+  async #read(path: string): Promise<string> {
+    const { status, body } = await this.send(path);
+    assert(status === 200, `${path}: ${status} ${body}`);
+    return body;
+  }
+}

@@ -1,0 +1,281 @@
+/** A swarm for tests and benchmarks: a manifest, run by the real operator, with mutual TLS, on free ports. */
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { bundledPrograms } from "../devnet/bundled-programs.ts";
+import { readSeeds } from "../devnet/development-keys.ts";
+import type { PodOverrides } from "../devnet/kubelet/pod-reconciler-dependencies.ts";
+import type { SwarmObserver } from "../devnet/live-swarm-state.ts";
+import type { LoadTarget } from "../devnet/load/load-generator.ts";
+import { defaultBackoff } from "../devnet/restart-backoff.ts";
+import { type DevnetSite, type SiteOptions, saveCredentials, startSite } from "../devnet/sites/site.ts";
+import { waitUntilReady } from "../devnet/wait-for-swarm-ready.ts";
+import { type ProcessResult, runProcess } from "../lib/testing/run-process.ts";
+import type { ValidatorSwarmStatus } from "../operator/api/status.ts";
+import type { CredentialTexts } from "../operator/cluster/client-certificate-reloader.ts";
+import { validatorSwarms } from "../operator/kube/kinds.ts";
+import { arrayAt, type JsonRecord, pathOf, textAt } from "../operator/kube/object-types-and-accessors.ts";
+import { type Component, swarmSubject } from "../operator/objects/names.ts";
+import { type Bank, openBank } from "./bank.ts";
+import { afterCurrentTest, createSwarmDirectory } from "./swarm/directory.ts";
+import { deriveManifest } from "./swarm/manifests.ts";
+import { Gateway, Pod, type PodHost, Validator } from "./swarm/pods.ts";
+import { reservePorts } from "./swarm/ports.ts";
+import { waitForCondition } from "./wait.ts";
+
+/** A program's `config.json`, parsed and unchecked. */
+type Config = ReturnType<typeof JSON.parse>;
+
+/** A given `directory` is the caller's to remove. With the same `portBase`, a closed swarm continues from it. */
+export interface SwarmOptions extends Partial<Omit<SiteOptions, "manifest" | "direct" | "overrides">> {
+  /** Members dial each other through `cluster.links`, which can be cut and delayed. */
+  readonly linked?: boolean;
+  /** Registers `CN=BIC` for each bank. Otherwise banks without a subject share the swarm's certificate, as the CLI does. */
+  readonly ownCertificates?: boolean;
+  /** Sets what a manifest cannot: returns a pod's configuration, given the operator's. Called often. */
+  readonly configure?: (pod: { readonly name: string; readonly program: string }, config: Config) => object;
+  /** Interrupts the wait for readiness. */
+  readonly signal?: AbortSignal;
+}
+
+interface SwarmPods {
+  readonly gateway: (ordinal: number) => Gateway;
+  readonly gateways: () => readonly Gateway[];
+  /** Takes a seat's name, or its position in `view.seats`. */
+  readonly validator: (seat: number | string) => Validator;
+  readonly validators: () => readonly Validator[];
+  /** Returns the leader of the current view, according to the validator that answers first. */
+  readonly leader: () => Promise<Validator>;
+  readonly pod: (name: string) => Pod;
+  readonly pods: (component?: Component) => readonly Pod[];
+  /** Returns the lines of every pod that ever ran, by its name. */
+  readonly logs: () => ReadonlyMap<string, readonly string[]>;
+}
+
+interface SwarmResource extends Pick<SwarmObserver, "status" | "watch"> {
+  /** Returns the elapsed milliseconds. Rejects with `what` and the status after `ms` of scaled time; default 120,000. */
+  readonly waitForStatus: (
+    what: string,
+    holds: (status: ValidatorSwarmStatus) => boolean,
+    ms?: number,
+  ) => Promise<number>;
+  /** Changes the ValidatorSwarm by a merge patch. Rejects if the API server refuses it. */
+  readonly patch: (patch: JsonRecord) => Promise<void>;
+  readonly patchSpec: (spec: JsonRecord) => Promise<void>;
+}
+
+export interface Swarm
+  extends SwarmPods,
+    SwarmResource,
+    LoadTarget,
+    AsyncDisposable,
+    Pick<DevnetSite, "name" | "namespace" | "directory" | "api" | "cluster" | "issue"> {
+  readonly site: DevnetSite;
+  readonly observer: SwarmObserver;
+  /** The swarm's own client certificate as PEM, and as paths. */
+  readonly tls: CredentialTexts;
+  readonly tlsFiles: ReturnType<typeof saveCredentials>;
+  /** Returns a bank that uses all gateways, and is closed with the swarm. */
+  readonly bank: (bic: string) => Bank;
+  /** Runs `swarm ARGS` against this cluster. */
+  readonly cli: (...args: readonly string[]) => Promise<ProcessResult>;
+  /** Resolves when every seat votes and every gateway takes payments. */
+  readonly ready: () => Promise<void>;
+  /** Keeps the directory after `close`. A failing test and a failing start do so by themselves. */
+  readonly keepLogs: () => void;
+  /** Ends every process. A swarm that a test started is closed with that test at the latest. */
+  readonly close: () => Promise<void>;
+}
+
+/** Tests kill on purpose, again and again, and should not wait half a minute for it. */
+const backoff = { ...defaultBackoff, maxMs: 2_000 };
+const cliProgram = join(import.meta.dirname, "../cli/main.ts");
+
+/**
+ * Resolves when the swarm is ready; if it rejects, no process is left. `manifest`: a document, or the name of one in
+ * `manifests/`. `spec`: a merge patch, in which null removes a field and a list replaces the list.
+ */
+export async function startSwarm(manifest: string | object, spec: object = {}, options: SwarmOptions = {}) {
+  const swarm = await launchSwarm(manifest, spec, options);
+  try {
+    await swarm.ready();
+    return swarm;
+  } catch (error) {
+    swarm.keepLogs();
+    await swarm.close();
+    throw error;
+  }
+}
+
+/** Like `startSwarm`, but resolves once the manifest is applied: a site is not ready before it has joined a chain. */
+export async function launchSwarm(
+  manifest: string | object,
+  spec: object = {},
+  options: SwarmOptions = {},
+): Promise<Swarm> {
+  const document = deriveManifest(manifest, spec);
+  if (options.ownCertificates)
+    for (const bank of document.spec.genesis.institutions) bank.certificateSubject ??= `CN=${bank.bic}`;
+  const resources = new AsyncDisposableStack();
+  let closed: Promise<void> | undefined;
+  const close = () => (closed ??= resources.disposeAsync());
+  let keepsLogs = false;
+  function keepLogs(): void {
+    keepsLogs = true;
+  }
+
+  async function ownDirectory(): Promise<string> {
+    const { path, finish } = createSwarmDirectory();
+    // `await using` closes the swarm before the test's result is known.
+    const isInTest = await afterCurrentTest((hasFailed) => close().then(() => finish(hasFailed || keepsLogs)));
+    if (!isInTest) resources.defer(() => finish(keepsLogs));
+    return path;
+  }
+
+  try {
+    const directory = options.directory ?? (await ownDirectory());
+    const swarm = await openSwarm(document, directory, options, resources);
+    return { ...swarm, keepLogs, close, [Symbol.asyncDispose]: close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+async function openSwarm(
+  manifest: SiteOptions["manifest"],
+  directory: string,
+  options: SwarmOptions,
+  resources: AsyncDisposableStack,
+) {
+  const { signal = new AbortController().signal } = options;
+  const programs = await bundledPrograms();
+  const held = new Set<string>();
+  const problems: string[] = [];
+  const site = await startSite({
+    backoff,
+    onProblem: (problem) => problems.push(problem),
+    ...options,
+    manifest,
+    directory,
+    portBase: options.portBase ?? resources.adopt(await reservePorts(), ({ release }) => release()).base,
+    direct: !options.linked,
+    programs: { ...programs, ...options.programs },
+    env: { NODE_COMPILE_CACHE: join(dirname(programs.validator), "compiled"), ...options.env },
+    overrides: overridePods(held, options.configure),
+  });
+  resources.defer(site.close);
+  const observer = site.observe();
+  resources.defer(observer.close);
+  const { name, namespace, api, cluster, issue } = site;
+  const pods = podsOf({ site, observer, held });
+  const tls = await issue(swarmSubject(name, namespace));
+
+  const banks = new Map<string, Bank>();
+  function bank(bic: string): Bank {
+    if (!banks.has(bic)) {
+      const index = observer.view.swarm.spec.genesis.institutions.findIndex((each) => each.bic === bic);
+      const gateways = () => pods.gateways().map(({ url }) => url);
+      const opened = openBank({ bic, tls: index < 0 ? tls : site.gateway(index).tls, gateways, bankOf: bank });
+      banks.set(bic, resources.use(opened));
+    }
+    return banks.get(bic)!;
+  }
+
+  return {
+    ...pods,
+    ...resourceOf(site, observer),
+    name,
+    namespace,
+    directory,
+    api,
+    cluster,
+    issue,
+    site,
+    observer,
+    tls,
+    bank,
+    view: observer.view,
+    tlsFiles: saveCredentials(join(directory, "tls", "swarm"), tls),
+    seeds: () => readSeeds(api, namespace, name),
+    cli(...args: readonly string[]) {
+      const env = { ...process.env, SWARM_DIR: directory, KUBECONFIG: cluster.kubeconfig };
+      return runProcess(process.execPath, [cliProgram, ...args], { env });
+    },
+    async ready() {
+      const outcome = await Promise.race([waitUntilReady(observer, () => {}, signal), site.failed]);
+      if (outcome.kind === "failed") throw new Error([outcome.reason, ...problems].join("\n"));
+    },
+  };
+}
+
+function overridePods(held: ReadonlySet<string>, configure: SwarmOptions["configure"]): PodOverrides {
+  return {
+    isHeld: (pod) => held.has(pod),
+    configMap(pod, map) {
+      const text = textAt(map["data"], "config.json");
+      if (!configure || text === "") return map;
+      const program = textAt(arrayAt(pod["spec"], "containers")[0], "name");
+      const config = configure({ name: pod.metadata.name, program }, JSON.parse(text));
+      return { ...map, data: { ...(map["data"] as JsonRecord), "config.json": JSON.stringify(config) } };
+    },
+  };
+}
+
+function podsOf(host: PodHost): SwarmPods {
+  const { observer } = host;
+  const { view } = observer;
+  const pod = (name: string) => new Pod(host, () => name);
+  const gateway = (ordinal: number) => new Gateway(host, ordinal);
+  const componentOf = (name: string) => observer.pod(name)?.metadata.labels?.["app.kubernetes.io/component"];
+  function validator(seat: number | string): Validator {
+    const name = typeof seat === "string" ? seat : view.seats[seat]?.name;
+    assert(name, `there is no seat ${seat}`);
+    return new Validator(host, name);
+  }
+  return {
+    pod,
+    gateway,
+    validator,
+    gateways: () => Array.from({ length: view.swarm.spec.gateway.replicas }, (_, ordinal) => gateway(ordinal)),
+    validators: () => view.seats.map(({ name }) => validator(name)),
+    pods: (component) =>
+      observer
+        .pods()
+        .filter((name) => !component || componentOf(name) === component)
+        .sort()
+        .map(pod),
+    async leader() {
+      const { leader } = await Promise.any(view.links.map(({ admin }) => admin.getStatus({})));
+      return validator(leader);
+    },
+    logs() {
+      const names = readdirSync(view.layout.logs).flatMap((file) => /.*(?=\.log$)/.exec(file) ?? []);
+      return new Map(names.map((name) => [name, pod(name).logs()]));
+    },
+  };
+}
+
+function resourceOf({ cluster, namespace, name }: DevnetSite, { status, watch }: SwarmObserver): SwarmResource {
+  async function patch(value: JsonRecord): Promise<void> {
+    const answer = await cluster.api("test").request({
+      method: "PATCH",
+      path: pathOf(validatorSwarms, namespace, name),
+      body: { type: "application/merge-patch+json", value },
+      signal: new AbortController().signal,
+      deadlineMs: 60_000,
+    });
+    if (answer.kind === "failed") throw new Error(answer.failure.message);
+  }
+  return {
+    status,
+    watch,
+    patch,
+    patchSpec: (spec) => patch({ spec }),
+    waitForStatus(what, holds, ms = 120_000) {
+      const matches = (now = status()) => now !== undefined && holds(now);
+      const waiting = waitForCondition(watch, matches, ms, () => `${what}. ${JSON.stringify(status())}`);
+      return Promise.race([waiting, cluster.failed]);
+    },
+  };
+}

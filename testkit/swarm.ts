@@ -14,11 +14,12 @@ import { type ProcessResult, runProcess } from "../lib/testing/run-process.ts";
 import type { ValidatorSwarmStatus } from "../operator/api/status.ts";
 import type { CredentialTexts } from "../operator/cluster/client-certificate-reloader.ts";
 import { validatorSwarms } from "../operator/kube/kinds.ts";
-import { arrayAt, type JsonRecord, pathOf, textAt } from "../operator/kube/object-types-and-accessors.ts";
+import { arrayAt, type JsonRecord, textAt } from "../operator/kube/object-types-and-accessors.ts";
 import { type Component, swarmSubject } from "../operator/objects/names.ts";
 import { type Bank, openBank } from "./bank.ts";
 import { afterCurrentTest, createSwarmDirectory } from "./swarm/directory.ts";
 import { deriveManifest } from "./swarm/manifests.ts";
+import { type Objects, objectsOf } from "./swarm/objects.ts";
 import { Gateway, Pod, type PodHost, Validator } from "./swarm/pods.ts";
 import { reservePorts } from "./swarm/ports.ts";
 import { waitForCondition } from "./wait.ts";
@@ -72,12 +73,13 @@ export interface Swarm
     Pick<DevnetSite, "name" | "namespace" | "directory" | "api" | "cluster" | "issue"> {
   readonly site: DevnetSite;
   readonly observer: SwarmObserver;
+  readonly objects: Objects;
   /** The swarm's own client certificate as PEM, and as paths. */
   readonly tls: CredentialTexts;
   readonly tlsFiles: ReturnType<typeof saveCredentials>;
   /** Returns a bank that uses all gateways, and is closed with the swarm. */
   readonly bank: (bic: string) => Bank;
-  /** Runs `swarm ARGS` against this cluster. */
+  /** Runs `swarm ARGS` against this cluster, in its directory. */
   readonly cli: (...args: readonly string[]) => Promise<ProcessResult>;
   /** Resolves when every seat votes and every gateway takes payments. */
   readonly ready: () => Promise<void>;
@@ -196,11 +198,12 @@ async function openSwarm(
     tls,
     bank,
     view: observer.view,
+    objects: objectsOf(cluster),
     tlsFiles: saveCredentials(join(directory, "tls", "swarm"), tls),
     seeds: () => readSeeds(api, namespace, name),
     cli(...args: readonly string[]) {
       const env = { ...process.env, SWARM_DIR: directory, KUBECONFIG: cluster.kubeconfig };
-      return runProcess(process.execPath, [cliProgram, ...args], { env });
+      return runProcess(process.execPath, [cliProgram, ...args], { env, cwd: directory });
     },
     async ready() {
       const outcome = await Promise.race([waitUntilReady(observer, () => {}, signal), site.failed]);
@@ -256,16 +259,9 @@ function podsOf(host: PodHost): SwarmPods {
   };
 }
 
-function resourceOf({ cluster, namespace, name }: DevnetSite, { status, watch }: SwarmObserver): SwarmResource {
+function resourceOf({ cluster, name }: DevnetSite, { status, watch }: SwarmObserver): SwarmResource {
   async function patch(value: JsonRecord): Promise<void> {
-    const answer = await cluster.api("test").request({
-      method: "PATCH",
-      path: pathOf(validatorSwarms, namespace, name),
-      body: { type: "application/merge-patch+json", value },
-      signal: new AbortController().signal,
-      deadlineMs: 60_000,
-    });
-    if (answer.kind === "failed") throw new Error(answer.failure.message);
+    await objectsOf(cluster).patch(validatorSwarms, name, value);
   }
   return {
     status,

@@ -146,7 +146,7 @@ async function runBenchmarks(options: BenchOptions): Promise<number> {
 function prepareSystems(peer: string | undefined, progress: (line: string) => void): readonly System[] {
   if (peer === undefined) return [validatorSwarmSystem];
   const prepare = { cometbft: prepareCometBft, postgresql: preparePostgres };
-  const others = otherSystemsIn(peer)?.flatMap((name) => prepare[name](cache, progress));
+  const others = otherSystemsIn(peer)?.flatMap((name) => prepare[name](progress));
   return others ? [validatorSwarmSystem, ...others] : prepareBuilds(peer, cache, progress);
 }
 

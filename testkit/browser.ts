@@ -1,7 +1,7 @@
-/** The system's Chromium; installed with apt when it is missing and that is possible. */
+/** The Chromium that CHROMIUM names, or the system's. */
 import { existsSync } from "node:fs";
 import { type Browser, chromium } from "playwright-core";
-import { installPackages } from "./programs/apt-packages.ts";
+import { install } from "./programs.ts";
 
 const chromiumPaths = [
   process.env["CHROMIUM"],
@@ -25,15 +25,7 @@ export const browserTimeoutMs = 240_000;
 
 /** Rejects when there is no browser and none can be installed. */
 export async function openBrowser(): Promise<Browser> {
-  if (findChromium() === undefined && process.getuid?.() === 0)
-    try {
-      installPackages(["chromium"], console.log);
-    } catch {
-      // This is no Debian or Ubuntu. The sentence below says what to do.
-    }
-  const executablePath = findChromium();
-  if (executablePath === undefined)
-    throw new Error("No Chromium here. Install it (apt-get install chromium), or name one in CHROMIUM.");
+  const executablePath = findChromium() ?? install("chromium");
   return await chromium.launch({ executablePath, args: flags, timeout: browserTimeoutMs });
 }
 

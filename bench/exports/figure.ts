@@ -82,7 +82,7 @@ function printResults(settled: readonly number[], exported: readonly Awaited<Ret
 export async function measureExports(context: Context): Promise<void> {
   const { json, runs, warmupMs, measureMs, signal, progress, window = scenarios.grpc.window } = context;
   const caption = describeRun(context).replace(" in turns", "");
-  const postgres = await startPostgres(context.portBase + 200, progress);
+  const postgres = await startPostgres(context.portBase + 200);
   await withSwarms(context, [{ name: ownBuild, root: workingTree }], "quickstart", async ([run], [swarm]) => {
     const settled: number[] = [];
     for (let turn = 1; turn <= runs; turn++) {

@@ -11,12 +11,12 @@ import { createKeyring } from "../../lib/keys/keyring.ts";
 import { createSoftHsm, softHsmModule, userPin } from "../../lib/keys/testing/softhsm.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
-import { installPackages } from "../../testkit/programs/apt-packages.ts";
+import { install } from "../../testkit/programs.ts";
 import { scenario } from "../../testkit/scenario.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-beforeAll(() => void installPackages(["opensc", "softhsm2"], console.log));
+beforeAll(() => void install("softhsm"));
 
 scenario("the documented commands work", testDocumentedCommands);
 scenario("the tests that need a token pass", runSoftHsmTests);

@@ -1,7 +1,7 @@
 /** Runs the health checks for Argo CD on the swarm's object. */
 import { execFileSync } from "node:child_process";
 import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { installPackages } from "../../testkit/programs/apt-packages.ts";
+import { install } from "../../testkit/programs.ts";
 
 /** Libraries that Argo CD does not offer: it provides only Lua's basic functions and tables. */
 const disabledGlobals = [
@@ -22,7 +22,7 @@ const disabledGlobals = [
  * error when a check fails, where Argo CD would say Unknown.
  */
 export function createArgoHealthCheck(checks: JsonRecord): (object: JsonRecord) => string {
-  installPackages(["lua5.1"], console.log);
+  install("lua");
   return (object) => {
     const script = `${disabledGlobals.map((name) => `${name} = nil`).join("; ")}
 obj = ${toLuaLiteral(object)}

@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { findFreePorts } from "../../testkit/control-plane/control-plane.ts";
-import { buildPrograms } from "../../testkit/programs/build-third-party-binaries.ts";
+import { install } from "../../testkit/programs.ts";
 import { pollUntil } from "./api/api-clients-fixture.ts";
 import { createHostService } from "./host-service.ts";
 import { type Prometheus, startPrometheus } from "./monitoring/prometheus.ts";
@@ -65,7 +65,7 @@ async function startScraper(
   port: number,
   exporterPort: number,
 ): Promise<Prometheus> {
-  const { prometheus } = await buildPrograms(["prometheus"], console.log);
+  const prometheus = install("prometheus");
   const bank = {
     job_name: "bank",
     static_configs: [{ targets: [`127.0.0.1:${exporterPort}`], labels: { namespace } }],

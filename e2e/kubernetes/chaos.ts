@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { startStopwatch } from "../../lib/testing/cpu-speed-clock.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { assertSymptoms, copyExperiments, findExceededBounds } from "../../testkit/faults/chaos-experiments.ts";
-import { installChaosMesh } from "./cluster/chaos-mesh.ts";
+import { installChaosMeshChart, installCompiledChaosMesh } from "./cluster/chaos-mesh.ts";
 import { namespace, swarm } from "./production-manifest-fixture.ts";
 import type { ScenarioContext } from "./scenario-context.ts";
 
 const root = join(import.meta.dirname, "../..");
 const experiments = ["pod-kill", "container-kill", "pod-failure", "region-partition"];
 
-export async function testChaosExperiments({ cluster, tools }: ScenarioContext): Promise<string> {
+export async function testChaosExperiments({ suite, cluster, isLocal }: ScenarioContext): Promise<string> {
   const run = (...files: readonly string[]) =>
     runProcess(
       process.execPath,
@@ -26,7 +26,7 @@ export async function testChaosExperiments({ cluster, tools }: ScenarioContext):
   assert(early.code === 2 && early.stderr.includes(why), `without Chaos Mesh: ${early.code} ${early.stderr}`);
 
   const started = performance.now();
-  await installChaosMesh(cluster, tools);
+  await (isLocal ? installCompiledChaosMesh(suite, cluster) : installChaosMeshChart(suite));
   const installed = `Chaos Mesh is ready after ${Math.round(performance.now() - started)} ms`;
   const watch = startStopwatch();
   const { code, stdout, stderr } = await run(...copyExperiments(experiments));

@@ -1,17 +1,15 @@
 /** The cluster of the Kubernetes suites: one on this machine, or an existing one. */
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildBinary, type Tools } from "../../testkit/control-plane/build-kubernetes-binary.ts";
 import { useCleanup, useFailureCheck } from "../../testkit/scenario.ts";
 import { createSuite } from "./api/api-clients-fixture.ts";
 import { type AnyCluster, type Cluster, startCluster } from "./cluster/cluster.ts";
-import { findInstalledTools, openExistingCluster } from "./existing-cluster.ts";
+import { openExistingCluster } from "./existing-cluster.ts";
 import { namespace } from "./production-manifest-fixture.ts";
 import { loadReleases } from "./upgrade.ts";
 
 /**
- * Admin kubeconfig of an existing, disposable cluster: nothing is uninstalled. Its nodes have the labels of kind.yaml;
- * kubectl and helm are in PATH, and Go for the chaos scenario.
+ * Admin kubeconfig of an existing, disposable cluster: nothing is uninstalled. Its nodes have the labels of kind.yaml.
  */
 export const existingKubeconfig = process.env["E2E_KUBECONFIG"];
 /** Loads an OCI archive, passed as its last argument, into every node of the existing cluster. */
@@ -27,27 +25,25 @@ export function useCluster() {
   const hasFailed = useFailureCheck();
   return async ({ withNextRelease }: { readonly withNextRelease: boolean }) => {
     const began = performance.now();
-    const { tools, cluster, own } = await openCluster();
+    const { cluster, own } = await openCluster();
     defer(() => cluster.stop());
     const suite = createSuite(cluster.plane);
     defer(() => suite.close());
     defer(() => hasFailed() && saveDiagnostics(cluster, own));
     await loadReleases(cluster, withNextRelease);
     console.log(`a cluster of ${cluster.nodes.length} nodes in ${((performance.now() - began) / 1_000).toFixed(1)} s`);
-    return { suite, tools, cluster, own };
+    return { suite, cluster, own };
   };
 }
 
 /** `own` is set when the cluster's nodes run on this machine. */
-async function openCluster(): Promise<{ readonly tools: Tools; readonly cluster: AnyCluster; readonly own?: Cluster }> {
+async function openCluster(): Promise<{ readonly cluster: AnyCluster; readonly own?: Cluster }> {
   const kubeconfig = existingKubeconfig;
   if (kubeconfig !== undefined) {
-    const tools = findInstalledTools();
-    return { tools, cluster: await openExistingCluster({ kubeconfig, load, regions, labels }, tools) };
+    return { cluster: await openExistingCluster({ kubeconfig, load, regions, labels }) };
   }
-  const binary = await buildBinary(console.log);
-  const own = await startCluster(binary, { regions, labels }, console.log);
-  return { tools: binary, cluster: own, own };
+  const own = await startCluster({ regions, labels });
+  return { cluster: own, own };
 }
 
 /** Keeps objects and logs for the analysis of a failure. */

@@ -1,5 +1,5 @@
 /** An existing cluster (kind or real nodes). It must be disposable, because the suite does not uninstall anything. */
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { copyFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -11,7 +11,6 @@ import {
   type StoredObject,
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
-import type { Tools } from "../../testkit/control-plane/build-kubernetes-binary.ts";
 import { createKubectl } from "../../testkit/control-plane/control-plane.ts";
 import { createTempDirectory } from "../../testkit/control-plane/temp-directory.ts";
 import type { AnyCluster } from "./cluster/cluster.ts";
@@ -25,18 +24,12 @@ export interface ExistingClusterOptions {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** This machine's kubectl and Helm. Throws when one is not in PATH. */
-export function findInstalledTools(): Tools {
-  const find = (name: string) => execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim();
-  return { kubectl: find("kubectl"), helm: find("helm") };
-}
-
 /** Throws when a region has no node with these labels. */
-export async function openExistingCluster(options: ExistingClusterOptions, tools: Tools): Promise<AnyCluster> {
+export async function openExistingCluster(options: ExistingClusterOptions): Promise<AnyCluster> {
   const directory = createTempDirectory();
   const kubeconfig = join(directory, "kubeconfig");
   copyFileSync(options.kubeconfig, kubeconfig);
-  const kubectl = createKubectl(tools, directory);
+  const kubectl = createKubectl(directory);
   const stop = async () => rmSync(directory, { recursive: true, force: true });
   const { code, stdout, stderr } = await kubectl(["get", "nodes", "-o", "json"]);
   const found =

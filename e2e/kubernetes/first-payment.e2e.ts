@@ -7,7 +7,7 @@ import { openTerminal } from "./on-call-shell-fixture.ts";
 const openCluster = useCluster();
 
 scenario("from an empty cluster to a settled payment", async () => {
-  const { suite, tools } = await openCluster({ withNextRelease: false });
-  openTerminal(suite, tools);
+  const { suite } = await openCluster({ withNextRelease: false });
+  openTerminal(suite);
   return testFirstPayment(suite);
 });

@@ -79,9 +79,9 @@ let payments: ReturnType<typeof startPayments>;
 let blocks: ReturnType<typeof watchBlocks>;
 
 beforeAll(async () => {
-  const { suite, tools, cluster, own: local } = await openCluster({ withNextRelease: true });
+  const { suite, cluster, own: local } = await openCluster({ withNextRelease: true });
   own = local;
-  const bank = await openBank(suite, openTerminal(suite, tools));
+  const bank = await openBank(suite, openTerminal(suite));
   console.log(`the chart is installed, with helm test: ${await installChart(suite)}`);
   if (own) await applyDefaultDeny(suite, own.host);
   const watcher = watchSwarm(suite);
@@ -92,7 +92,7 @@ beforeAll(async () => {
   const gateways = await gatewayAddresses(suite, cluster);
   const ca = bank.authority.certificate;
   pay = (to) => startPayments({ gateways: to, ca, client, from, intervalMs: loadIntervalMs, paymentsPerFile });
-  context = { suite, cluster, isLocal: own !== undefined, tools, watcher, bank, gateways, ca, client };
+  context = { suite, cluster, isLocal: own !== undefined, watcher, bank, gateways, ca, client };
 });
 
 /** Runs a scenario under load, and checks that every file accepted meanwhile has settled. */

@@ -4,8 +4,8 @@
  */
 import { copyFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Tools } from "../../testkit/control-plane/build-kubernetes-binary.ts";
 import type { Terminal } from "../../testkit/docs/command-runner.ts";
+import { install } from "../../testkit/programs.ts";
 import { archiveFolder } from "../../tools/release/folder-archive.ts";
 import type { Suite } from "./api/api-clients-fixture.ts";
 
@@ -22,9 +22,14 @@ export function terminalOf({ plane }: Suite): Terminal {
 }
 
 /** Prepares the folder; call this once. */
-export function openTerminal(suite: Suite, { kubectl, helm }: Tools): Terminal {
+export function openTerminal(suite: Suite): Terminal {
   const terminal = terminalOf(suite);
-  const programs = { kubectl, helm, "kubectl-swarm": join(root, "cli/main.ts"), node: process.execPath };
+  const programs = {
+    kubectl: install("kubectl"),
+    helm: install("helm"),
+    "kubectl-swarm": join(root, "cli/main.ts"),
+    node: process.execPath,
+  };
   mkdirSync(join(terminal.directory, "bin"), { recursive: true });
   for (const [name, program] of Object.entries(programs)) symlinkSync(program, join(terminal.directory, "bin", name));
   // These sources are both releases here; only their images differ.

@@ -1,6 +1,5 @@
 /** The common basis of the scenarios: a cluster with a swarm that settles payments, and a bank's client. */
 import type { IssuedCertificate } from "../../operator/certificates/authority.ts";
-import type { Tools } from "../../testkit/control-plane/build-kubernetes-binary.ts";
 import type { Suite } from "./api/api-clients-fixture.ts";
 import type { AnyCluster, Cluster } from "./cluster/cluster.ts";
 import type { Bank } from "./production-manifest-fixture.ts";
@@ -9,7 +8,6 @@ import type { SwarmWatcher } from "./swarm-watcher.ts";
 export interface ScenarioContext {
   readonly suite: Suite;
   readonly cluster: AnyCluster;
-  readonly tools: Tools;
   /** Whether the cluster's nodes run on this machine, and enforce NetworkPolicies. */
   readonly isLocal: boolean;
   readonly watcher: SwarmWatcher;

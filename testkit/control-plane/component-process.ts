@@ -19,26 +19,19 @@ export interface Component {
  * core would block it for minutes. Only root may do that; for other users the log has a warning.
  */
 const niceArgs = ["-n", "-15"];
+const endWithParent = ["setpriv", "--pdeathsig", "KILL"];
 
 /** Throws when the program cannot be run. Its output is appended to `log`. */
-export async function startComponent(
-  binary: string,
-  name: string,
-  args: readonly string[],
-  log: string,
-): Promise<Component> {
+export async function startComponent(name: string, command: readonly string[], log: string): Promise<Component> {
   const output = openSync(log, "a");
-  const child = spawn("nice", [...niceArgs, binary, name, ...args], {
-    // The component watches its standard input, which the kernel closes when this process ends.
-    stdio: ["pipe", output, output],
-    env: { ...process.env, HYPER_LIFELINE: "1" },
+  const child = spawn("nice", [...niceArgs, ...endWithParent, ...command], {
+    stdio: ["ignore", output, output],
     // A separate process group, so that Ctrl-C reaches only this process, which ends the components in order.
     detached: true,
   });
   closeSync(output);
   const ended = new AbortController();
   child.once("close", () => ended.abort());
-  child.stdin?.on("error", () => {});
   await once(child, "spawn");
   const { pid } = child;
   if (pid === undefined) throw new Error(`${name} has no process id`);

@@ -11,13 +11,15 @@ import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import type { Authority, IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { isRecord, numberAt, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import type { Binary, Tools } from "./build-kubernetes-binary.ts";
+import { install } from "../programs.ts";
 import { createPlaneAuthority, generateTokenKeys, issueClient, issueServer } from "./certificates.ts";
 import { type Component, startComponent } from "./component-process.ts";
+import { type Kubernetes, packagedKubernetes } from "./kubernetes.ts";
 import { createTempDirectory } from "./temp-directory.ts";
 
 /** The control plane's addresses, and settings for its nodes. */
 export interface ControlPlaneOptions {
+  readonly kubernetes: Kubernetes;
   /** IP address of this machine on which the API is served. */
   readonly address: string;
   /** Addresses of Services, CIDR; the first is the API's. */
@@ -26,7 +28,12 @@ export interface ControlPlaneOptions {
   readonly controllerFlags: readonly string[];
 }
 
-const withoutNodes: ControlPlaneOptions = { address: "127.0.0.1", services: "10.0.0.0/24", controllerFlags: [] };
+const withoutNodes: ControlPlaneOptions = {
+  kubernetes: packagedKubernetes,
+  address: "127.0.0.1",
+  services: "10.0.0.0/24",
+  controllerFlags: [],
+};
 
 /** An API server and a suite's access to it. */
 export interface ApiServerAccess {
@@ -71,10 +78,7 @@ export interface AuditedRequest {
 const readyTimeoutMs = 90_000;
 
 /** Resolves when the API server and the controllers are ready. On timeout, throws with the tail of the log. */
-export async function startControlPlane(
-  binary: Pick<Binary, "path" | "kubectl">,
-  options: ControlPlaneOptions = withoutNodes,
-): Promise<ControlPlane> {
+export async function startControlPlane(options: Partial<ControlPlaneOptions> = {}): Promise<ControlPlane> {
   const directory = createTempDirectory();
   const running: Component[] = [];
   const stop = async () => {
@@ -83,7 +87,7 @@ export async function startControlPlane(
     rmSync(directory, { recursive: true, force: true });
   };
   try {
-    return await startComponents(binary, options, directory, running, stop);
+    return await startComponents({ ...withoutNodes, ...options }, directory, running, stop);
   } catch (error) {
     await stop();
     throw error;
@@ -91,7 +95,6 @@ export async function startControlPlane(
 }
 
 async function startComponents(
-  binary: Pick<Binary, "path" | "kubectl">,
   options: ControlPlaneOptions,
   directory: string,
   running: Component[],
@@ -106,7 +109,7 @@ async function startComponents(
   await writeFiles(directory, server, options, authority, admin);
 
   const component = async (name: string, args: readonly string[]) => {
-    const started = await startComponent(binary.path, name, args, join(directory, `${name}.log`));
+    const started = await startComponent(name, [...options.kubernetes(name), ...args], join(directory, `${name}.log`));
     running.push(started);
     return started;
   };
@@ -137,7 +140,7 @@ async function startComponents(
     directory,
     stop,
     readAuditLog: () => readFileSync(join(directory, "audit.log"), "utf8").split("\n").flatMap(parseAuditLine),
-    kubectl: createKubectl(binary, directory),
+    kubectl: createKubectl(directory),
     async killApiServer() {
       await apiServer.kill("SIGKILL");
       running.splice(running.indexOf(apiServer), 1);
@@ -347,7 +350,8 @@ async function callEtcd(etcd: string, path: string, body: unknown): Promise<unkn
 }
 
 /** Runs kubectl with the `kubeconfig` of this directory. */
-export function createKubectl({ kubectl }: Pick<Tools, "kubectl">, directory: string): ApiServerAccess["kubectl"] {
+export function createKubectl(directory: string): ApiServerAccess["kubectl"] {
+  const kubectl = install("kubectl");
   const env = {
     ...process.env,
     KUBECONFIG: join(directory, "kubeconfig"),

@@ -1,11 +1,22 @@
-/** `node testkit/programs/main.ts [NAME…]`: builds the named programs, or all of them, and prints their paths. */
-import { buildPrograms, programNames } from "./build-third-party-binaries.ts";
+/** `node testkit/programs/main.ts [NAME…]`: installs the named programs and prints their paths, or prints the table. */
+import { install, type ProgramName, programs } from "../programs.ts";
+import { InstallError } from "./source.ts";
 
-const args = process.argv.slice(2);
-const unknown = args.filter((word) => !programNames.some((name) => name === word));
-if (unknown.length > 0) {
-  console.error(`There is no ${unknown.join(", ")}. There are ${programNames.join(", ")}.`);
+const isProgram = (name: string): name is ProgramName => Object.hasOwn(programs, name);
+
+const names = process.argv.slice(2);
+if (!names.every(isProgram)) {
+  const unknown = names.filter((name) => !isProgram(name));
+  console.error(`There is no ${unknown.join(", ")}. There are ${Object.keys(programs).join(", ")}.`);
   process.exit(2);
 }
-const wanted = args.length === 0 ? programNames : programNames.filter((name) => args.includes(name));
-for (const path of Object.values(await buildPrograms(wanted, console.error))) console.log(path);
+if (names.length === 0)
+  for (const [name, { source, origin }] of Object.entries(programs))
+    console.log(name.padEnd(25), source.registry.padEnd(14), source.version.padEnd(21), origin);
+try {
+  for (const name of names) console.log(install(name));
+} catch (error) {
+  if (!(error instanceof InstallError)) throw error;
+  console.error(error.message);
+  process.exitCode = 1;
+}

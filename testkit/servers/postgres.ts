@@ -11,8 +11,8 @@ import { obtainPostgres, prepareServerFolder } from "../programs/postgres.ts";
 export type PostgresServer = Awaited<ReturnType<typeof startPostgres>>;
 
 /** `secret` has the keys of an export's Secret, and `secretFolder` has them as files. */
-export async function startPostgres(port: number, progress: (line: string) => void = console.error) {
-  const installed = obtainPostgres(join(import.meta.dirname, "../../.cache"), progress);
+export async function startPostgres(port: number) {
+  const installed = obtainPostgres();
   const { own, password, programs, asUser, run } = prepareServerFolder(installed, "/var/tmp");
   run("initdb", "-D data -U books --pwfile password --auth scram-sha-256 --no-locale --no-sync");
   const authority = await makeAuthority();

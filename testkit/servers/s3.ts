@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { CreateBucketCommand, S3Client } from "@aws-sdk/client-s3";
 import { scaledNow } from "../../lib/testing/cpu-speed-clock.ts";
-import { buildPrograms } from "../programs/build-third-party-binaries.ts";
+import { install } from "../programs.ts";
 
 const region = "us-east-1";
 const startTimeoutMs = 20_000;
@@ -31,12 +31,7 @@ export interface ObjectStoreServer {
 }
 
 /** Listens on the loopback address; all data is below the directory. */
-export async function startObjectStore(
-  directory: string,
-  port: number,
-  progress: (line: string) => void,
-): Promise<ObjectStoreServer> {
-  const { versitygw } = await buildPrograms(["versitygw"], progress);
+export async function startObjectStore(directory: string, port: number): Promise<ObjectStoreServer> {
   const folder = (name: string) => {
     const path = join(directory, name);
     mkdirSync(path, { recursive: true });
@@ -46,7 +41,7 @@ export async function startObjectStore(
   const storageArgs = ["--sidecar", folder("meta"), "--versioning-dir", folder("versions"), folder("objects")];
   return startStoreProcess({
     directory,
-    program: versitygw,
+    program: install("versitygw"),
     args: ["--port", `127.0.0.1:${port}`, "--quiet", "posix", ...storageArgs],
     env: { ROOT_ACCESS_KEY: credentials.accessKeyId, ROOT_SECRET_KEY: credentials.secretAccessKey },
     port,

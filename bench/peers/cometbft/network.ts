@@ -5,10 +5,10 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { install, programs } from "../../../testkit/programs.ts";
 import type { Workload } from "../../load/generator-ipc-messages.ts";
 import type { Chain, StartOptions, System } from "../../system-under-test.ts";
 import { createWorkload, openingBalance } from "../workload.ts";
-import { buildCometBft, version } from "./build.ts";
 
 const nodes = 4;
 const startMs = 60_000;
@@ -82,9 +82,11 @@ const variants: readonly Variant[] = [
   },
 ];
 
+const { version } = programs.cometbft.source;
+
 /** Variants of CometBFT, each tuned for one purpose. Builds the program first if necessary. */
-export function prepareCometBft(directory: string, progress: (line: string) => void): readonly System[] {
-  const binary = buildCometBft(directory, progress);
+export function prepareCometBft(): readonly System[] {
+  const binary = install("cometbft");
   return variants.map(({ name, summary, figures, singlesTarget, settings: own }) => ({
     name,
     description: `CometBFT ${version}, four validator processes, ledger application, write-ahead log synced; ${summary}`,

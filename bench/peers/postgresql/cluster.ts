@@ -51,8 +51,8 @@ type ClientOptions = (typeof variants)[number]["client"];
 const startMs = 60_000;
 
 /** Variants of the PostgreSQL ledger. Downloads the server first if necessary. */
-export function preparePostgres(directory: string, progress: (line: string) => void): readonly System[] {
-  const root = obtainPostgres(directory, progress);
+export function preparePostgres(progress: (line: string) => void): readonly System[] {
+  const root = obtainPostgres();
   const version = execFileSync(`${findPrograms(root)}/postgres`, ["--version"], { env: environmentOf(root) });
   return variants.map(({ summary, client, ...variant }) => ({
     ...variant,

@@ -8,12 +8,11 @@ import { AclOperations, AclPermissionTypes, Admin, ResourcePatternTypes, Resourc
 import type { KafkaConfig } from "../../../exporter/kafka/config.ts";
 import type { BookingRecord } from "../../../exporter/kafka/record.ts";
 import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
+import { install } from "../../../testkit/programs.ts";
 import { startServer, writeFolder } from "./server-process.ts";
 
 const run = promisify(execFile);
-const sources = join(import.meta.dirname, "kafka");
-const jars = join(import.meta.dirname, "../../../.cache/kafka");
-const jvm = ["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", `${jars}/*:${jars}`];
+const reader = join(import.meta.dirname, "kafka/ReadTopic.java");
 const password = "password-for-tests";
 
 const brokerProperties = (folder: string, port: number) => `process.roles=broker,controller
@@ -63,9 +62,10 @@ export type Kafka = Awaited<ReturnType<typeof startKafka>>;
 
 /** Uses four ports from `port` on. */
 export async function startKafka(directory: string, port: number) {
-  await run("mvn", ["-B", "-q", "-f", sources, "dependency:copy-dependencies", `-DoutputDirectory=${jars}`]);
-  await run("javac", ["-proc:none", "-cp", `${jars}/*`, "-d", jars, join(sources, "ReadTopic.java")]);
   const folder = join(directory, "kafka");
+  const jars = install("kafka");
+  await run("javac", ["-proc:none", "-cp", jars, "-d", folder, reader]);
+  const jvm = ["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", `${jars}:${folder}`];
   const authority = await makeAuthority();
   const [broker, client] = [
     await issueCertificate(authority, "CN=broker"),
@@ -105,8 +105,8 @@ export async function startKafka(directory: string, port: number) {
       if (access === "mTLS") return { topic, brokers: [address(2)], tls: true, secretFolder: mtlsSecret };
       return { topic, brokers: [address(3)], tls: true, sasl: access, secretFolder: saslSecret };
     },
-    read: (topic: string, isolation?: "read_uncommitted") => readTopic(address(0), topic, isolation),
-    books: (topic: string) => addUp(readTopic(address(0), topic)),
+    read: (topic: string, isolation?: "read_uncommitted") => readTopic(jvm, address(0), topic, isolation),
+    books: (topic: string) => addUp(readTopic(jvm, address(0), topic)),
     kill: () => kill(),
     async start() {
       kill = await start();
@@ -115,7 +115,7 @@ export async function startKafka(directory: string, port: number) {
   };
 }
 
-async function* readTopic(broker: string, topic: string, isolation = "read_committed") {
+async function* readTopic(jvm: readonly string[], broker: string, topic: string, isolation = "read_committed") {
   const args = [...jvm, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "ReadTopic", broker, topic, isolation];
   const child = spawn("java", args, { stdio: ["ignore", "pipe", "inherit"] });
   const closed = once(child, "close");

@@ -5,6 +5,7 @@ import { beforeAll, expect } from "vitest";
 import { hybridSigner, verifySignature } from "../../../lib/keys/hybrid.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
+import { install } from "../../../testkit/programs.ts";
 import { scenario, useLogDirectory } from "../../../testkit/scenario.ts";
 
 const directory = useLogDirectory("bouncy-castle-");
@@ -18,13 +19,11 @@ async function run(program: string, ...args: string[]): Promise<string> {
 }
 
 const java = (command: string, ...args: Uint8Array[]) =>
-  run("java", "-cp", ".:*", "Hybrid", command, ...args.map(toHex));
+  run("java", "-cp", `.:${install("bouncy-castle")}`, "Hybrid", command, ...args.map(toHex));
 const damaged = (signature: Uint8Array) => signature.with(3_000, signature[3_000]! ^ 1);
 
 beforeAll(async () => {
-  const artifact = "-Dartifact=org.bouncycastle:bcprov-jdk18on:1.87";
-  await run("mvn", "--batch-mode", "--quiet", "dependency:copy", artifact, `-DoutputDirectory=${directory}`);
-  await run("javac", "-cp", "*", "-d", ".", join(import.meta.dirname, "Hybrid.java"));
+  await run("javac", "-cp", install("bouncy-castle"), "-d", ".", join(import.meta.dirname, "Hybrid.java"));
 });
 
 scenario("Bouncy Castle verifies our signatures", async () => {

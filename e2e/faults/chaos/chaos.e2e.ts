@@ -1,8 +1,3 @@
-/**
- * `npm run e2e:chaos`: runs experiments of `chaos/` on a swarm of their own, as a person would. Every hypothesis has to
- * hold.
- */
-import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -11,18 +6,10 @@ import { beforeEach } from "vitest";
 import { startStopwatch } from "../../../lib/testing/cpu-speed-clock.ts";
 import { assertSymptoms, copyExperiments, findExceededBounds } from "../../../testkit/faults/chaos-experiments.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
-import { checkSchemas } from "./chaos-mesh-schema-generator.ts";
 
 const root = join(import.meta.dirname, "../../..");
 /** One experiment of each kind that works on one machine; `e2e:crashes` kills processes, `e2e:rollouts` delays links. */
 const experiments = ["region-partition", "io-fault", "clock-skew", "pod-kill"];
-
-scenario("chaos/schemas.json matches the Chaos Mesh CRDs", async () => {
-  assert(
-    checkSchemas(false),
-    "chaos/schemas.json is not what Chaos Mesh defines: node e2e/faults/chaos/write-schemas.ts",
-  );
-});
 
 const defer = useCleanup();
 let results: AsyncIterator<string>;

@@ -60,7 +60,7 @@ const signal = new AbortController().signal;
 export const restore = { name: "restore", run };
 
 async function run({ directory, portBase }: Workspace): Promise<string> {
-  const server = await startObjectStore(join(directory, "store"), portBase + 990, console.log);
+  const server = await startObjectStore(join(directory, "store"), portBase + 990);
   try {
     await server.createBucket(bucket);
     const before = await backUpUnderLoad(server, join(directory, "before"), portBase);

@@ -3,8 +3,8 @@
  * kube-controller-manager, without nodes.
  */
 import { afterAll, beforeAll, describe } from "vitest";
-import { buildBinary } from "../../../testkit/control-plane/build-kubernetes-binary.ts";
 import { startControlPlane } from "../../../testkit/control-plane/control-plane.ts";
+import { install } from "../../../testkit/programs.ts";
 import { defineAdmissionScenarios } from "./admission.ts";
 import { createSuite, namespace } from "./api-clients-fixture.ts";
 import { defineContractScenarios } from "./contract.ts";
@@ -16,9 +16,8 @@ import { defineReconcileScenarios } from "./swarm-lifecycle-scenarios.ts";
 import { defineOrderAttributionScenarios } from "./user-attribution-policy.ts";
 import { defineWriteScenarios } from "./write-semantics.ts";
 
-const binary = await buildBinary(console.log);
 const started = performance.now();
-const plane = await startControlPlane(binary);
+const plane = await startControlPlane();
 console.log(`a control plane in ${((performance.now() - started) / 1_000).toFixed(1)} s`);
 const suite = createSuite(plane);
 beforeAll(async () => {
@@ -33,7 +32,7 @@ afterAll(async () => {
 const parts = {
   admission: defineAdmissionScenarios,
   orders: defineOrderAttributionScenarios,
-  embedded: () => defineDevnetScenarios(suite, binary.kubectl),
+  embedded: () => defineDevnetScenarios(suite, install("kubectl")),
   writing: defineWriteScenarios,
   nodes: definePodLifecycleScenarios,
   reconcile: defineReconcileScenarios,

@@ -1,14 +1,14 @@
-/** Installs Chaos Mesh in a cluster of this machine: its own chart and programs, in images that are built here. */
+/** Installs Chaos Mesh from its published chart, or, where nodes cannot pull images, from programs compiled here. */
 import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
-import type { Tools } from "../../../testkit/control-plane/build-kubernetes-binary.ts";
-import { buildPrograms, moduleDirectory } from "../../../testkit/programs/build-third-party-binaries.ts";
+import { createPlaneAuthority, issueServer } from "../../../testkit/control-plane/certificates.ts";
+import { install } from "../../../testkit/programs.ts";
 import type { ImageFile } from "../../../tools/image/config.ts";
 import { buildOciArchive } from "../../../tools/image/oci-archive.ts";
+import type { Suite } from "../api/api-clients-fixture.ts";
 import type { AnyCluster } from "./cluster.ts";
-import { pauseImage } from "./node-config.ts";
 
 /** Programs that the daemon runs in a pod's network, and those that start them there. */
 const tools = ["ip", "ipset", "iptables", "tc", "nsenter", "unshare", "sh"];
@@ -24,43 +24,66 @@ shift 3
 exec nsenter --net="$network" -- "$@"
 `;
 
-const registry = "localhost";
-const tag = "e2e";
-
-/** The chart's values for these images and nodes. */
-const values = {
-  images: { registry, tag },
-  controllerManager: {
-    image: { repository: "chaos-mesh" },
-    leaderElection: { enabled: false },
-    chaosdSecurityMode: false,
-    podChaos: { podFailure: { pauseImage } },
-  },
-  chaosDaemon: {
-    image: { repository: "chaos-daemon" },
-    runtime: "containerd",
-    socketPath: "/run/containerd/containerd.sock",
-  },
-  dashboard: { create: false, securityMode: false },
-  dnsServer: { create: false },
-  enableProfiling: false,
-};
-
-const networkChaos = "networkchaos.chaos-mesh.org";
-/** The webhook sets this field, which the slightly older definitions in the chart lack. */
-const partitionBehavior = {
-  op: "add",
-  path: "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/partitionBehavior",
-  value: { type: "string" },
-};
+const namespace = "chaos-mesh";
+const controller = "chaos-controller-manager";
+const chart = ["chaos-mesh", "--repo=https://charts.chaos-mesh.org", "--version=2.8.0"];
+const chartValues = [
+  "controllerManager.replicaCount=1",
+  "chaosDaemon.runtime=containerd",
+  "chaosDaemon.socketPath=/run/containerd/containerd.sock",
+  "dashboard.create=false",
+  "dnsServer.create=false",
+];
 
 /** Resolves when the controller, and a daemon on every node, are ready. */
-export async function installChaosMesh({ plane, load }: AnyCluster, { helm }: Tools): Promise<void> {
-  const { "chaos-controller-manager": controllerManager, "chaos-daemon": daemon } = await buildPrograms(
-    ["chaos-controller-manager", "chaos-daemon"],
-    console.log,
-  );
-  const chart = join(moduleDirectory("github.com/chaos-mesh/chaos-mesh"), "helm/chaos-mesh");
+export async function installChaosMeshChart({ plane }: Suite): Promise<void> {
+  const flags = ["--namespace", namespace, "--create-namespace", "--set", chartValues.join(), "--wait"];
+  const env = { ...process.env, HOME: plane.directory, KUBECONFIG: plane.kubeconfig };
+  await promisify(execFile)(install("helm"), ["install", "chaos-mesh", ...chart, ...flags], { env });
+}
+
+/** Resolves when the controller, and a daemon on every node, are ready. */
+export async function installCompiledChaosMesh({ kubectl }: Suite, cluster: AnyCluster): Promise<void> {
+  await loadImages(cluster);
+  await kubectl(["create", "namespace", namespace]);
+  await kubectl(["create", "-f", install("chaos-mesh-crds")]);
+  const create = ["create", "--namespace", namespace, "-f"];
+  for (const object of await buildWebhooks()) await kubectl([...create, "-"], JSON.stringify(object));
+  await kubectl([...create, join(import.meta.dirname, "chaos-mesh.yaml")]);
+  for (const workload of [`deployment/${controller}`, "daemonset/chaos-daemon"])
+    await kubectl(["rollout", "status", "--namespace", namespace, workload]);
+}
+
+/** The webhooks that fill in and refuse fields, and the Secret with their certificate. */
+async function buildWebhooks(): Promise<readonly object[]> {
+  const authority = await createPlaneAuthority();
+  const { certificate, key } = await issueServer(authority, controller, [`${controller}.${namespace}.svc`], []);
+  const configuration = (kind: string, action: string) => ({
+    apiVersion: "admissionregistration.k8s.io/v1",
+    kind,
+    metadata: { name: "chaos-mesh" },
+    webhooks: ["podchaos", "networkchaos"].map((resource) => ({
+      name: `${resource}.chaos-mesh.org`,
+      clientConfig: {
+        caBundle: btoa(authority.certificate),
+        service: { namespace, name: controller, path: `/${action}-chaos-mesh-org-v1alpha1-${resource}` },
+      },
+      rules: [{ apiGroups: ["chaos-mesh.org"], apiVersions: ["*"], operations: ["CREATE"], resources: [resource] }],
+      sideEffects: "None",
+      admissionReviewVersions: ["v1"],
+    })),
+  });
+  const stringData = { "tls.crt": certificate, "tls.key": key };
+  return [
+    { apiVersion: "v1", kind: "Secret", metadata: { name: "webhook" }, stringData },
+    configuration("MutatingWebhookConfiguration", "mutate"),
+    configuration("ValidatingWebhookConfiguration", "validate"),
+  ];
+}
+
+async function loadImages({ plane, load }: AnyCluster): Promise<void> {
+  const controllerManager = install(controller);
+  const daemon = install("chaos-daemon");
   const runCommand = (program: string, ...args: readonly string[]) => execFileSync(program, args, { encoding: "utf8" });
   const installed = [
     ...tools.map((tool) => runCommand("which", tool).trim()),
@@ -81,18 +104,10 @@ export async function installChaosMesh({ plane, load }: AnyCluster, { helm }: To
     const config = { User: "0:0", Entrypoint: [] };
     writeFileSync(
       archive,
-      buildOciArchive({ runtime: [], programs: files }, { name: `${registry}/${name}:${tag}`, config }).bytes,
+      buildOciArchive({ runtime: [], programs: files }, { name: `localhost/${name}:e2e`, config }).bytes,
     );
     await load(archive);
   }
-  const file = join(plane.directory, "chaos-mesh.json");
-  writeFileSync(file, JSON.stringify(values));
-  await promisify(execFile)(
-    helm,
-    ["install", "chaos-mesh", chart, "-n", "chaos-mesh", "--create-namespace", "-f", file, "--wait", "--timeout=120s"],
-    { env: { PATH: process.env["PATH"], HOME: plane.directory, KUBECONFIG: plane.kubeconfig } },
-  );
-  await plane.kubectl(["patch", "crd", networkChaos, "--type=json", "-p", JSON.stringify([partitionBehavior])]);
 }
 
 const asLocalBinary = (path: string): ImageFile => ({ ...asInstalled(path), path: `usr/local/bin/${basename(path)}` });

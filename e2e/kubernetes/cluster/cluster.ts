@@ -4,14 +4,13 @@
  */
 import { globSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Binary } from "../../../testkit/control-plane/build-kubernetes-binary.ts";
 import {
   type ApiServerAccess,
   type ControlPlane,
   startControlPlane,
 } from "../../../testkit/control-plane/control-plane.ts";
-import { installPackages, nodePackages } from "../../../testkit/programs/apt-packages.ts";
-import { buildPrograms } from "../../../testkit/programs/build-third-party-binaries.ts";
+import { compiledKubernetes } from "../../../testkit/control-plane/kubernetes.ts";
+import { install } from "../../../testkit/programs.ts";
 import { buildOciArchive } from "../../../tools/image/oci-archive.ts";
 import { closeNetwork, type Network, openNetwork, setLink } from "./network.ts";
 import { type ClusterNode, routerUser, startNode } from "./node.ts";
@@ -49,22 +48,22 @@ const provisioner = "validator-swarm/directories";
 /** Ten times as long as on an idle machine. */
 const readyTimeoutSeconds = 110;
 
+export function installClusterPrograms(): void {
+  for (const name of ["containerd", "cni-plugins", "hyper", "kube-router", "pause"] as const) install(name);
+}
+
 /** Resolves when every node is ready. */
-export async function startCluster(
-  binary: Binary,
-  { regions, labels = {} }: ClusterOptions,
-  progress: (line: string) => void,
-): Promise<Cluster> {
+export async function startCluster({ regions, labels = {} }: ClusterOptions): Promise<Cluster> {
   if (process.getuid?.() !== 0) throw new Error("nodes need namespaces, and those need root");
-  installPackages(nodePackages, progress);
-  const { "kube-router": router } = await buildPrograms(["kube-router"], progress);
+  installClusterPrograms();
   const network = openNetwork();
   const cleanups: (() => Promise<void> | void)[] = [() => closeNetwork(network)];
   const stop = async () => {
     for (const cleanup of cleanups.splice(0).toReversed()) await cleanup();
   };
   try {
-    const plane = await startControlPlane(binary, {
+    const plane = await startControlPlane({
+      kubernetes: compiledKubernetes(install("hyper")),
       address: network.host,
       services: network.services,
       // A node counts as lost after four missing reports, not after the default minute. Autoscalers check three times
@@ -77,15 +76,13 @@ export async function startCluster(
     cleanups.push(() => removeCgroups(network));
     cleanups.push(async () => void (await Promise.all(nodes.map((node) => node.kill()))));
     for (const [i, region] of regions.entries())
-      nodes.push(
-        await startNode({ index: i + 1, region, nodes: regions.length, labels, router }, binary, plane, network),
-      );
+      nodes.push(await startNode({ index: i + 1, region, nodes: regions.length, labels }, plane, network));
 
     const load = async (archive: string) => {
       await Promise.all(nodes.map((node) => node.run("ctr", "--namespace", "k8s.io", "images", "import", archive)));
     };
     const pause = join(plane.directory, "pause.tar");
-    writeFileSync(pause, buildPauseImage(binary));
+    writeFileSync(pause, buildPauseImage());
     await waitForNodesReady(plane, nodes);
     await load(pause);
     return {
@@ -162,8 +159,8 @@ const buildRoleBinding = (name: string, role: string, user: string) => ({
 });
 const readOnly = ["get", "list", "watch"];
 
-function buildPauseImage({ pause }: Binary): Uint8Array {
-  const program = { path: "pause", contents: readFileSync(pause), executable: true };
+function buildPauseImage(): Uint8Array {
+  const program = { path: "pause", contents: readFileSync(install("pause")), executable: true };
   const config = { User: "65535:65535", Entrypoint: ["/pause"] };
   return buildOciArchive({ runtime: [], programs: [program] }, { name: pauseImage, config }).bytes;
 }

@@ -5,12 +5,11 @@
  */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { buildBinary } from "../../../testkit/control-plane/build-kubernetes-binary.ts";
 import { commands, runDaemonCommand } from "../../../testkit/control-plane/daemon-up-down-commands.ts";
-import { buildPrograms } from "../../../testkit/programs/build-third-party-binaries.ts";
+import { install } from "../../../testkit/programs.ts";
 import { buildImageLayers } from "../../../tools/image/layers.ts";
 import { buildOciArchive } from "../../../tools/image/oci-archive.ts";
-import { startCluster } from "./cluster.ts";
+import { installClusterPrograms, startCluster } from "./cluster.ts";
 
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"];
 
@@ -20,21 +19,19 @@ if (command === undefined) {
   console.error("usage: node e2e/kubernetes/cluster/main.ts up | down");
   process.exit(2);
 }
-if (command === "up") {
-  await buildBinary(console.error);
-  await buildPrograms(["kube-router"], console.error);
-}
+if (command === "up") installClusterPrograms();
 await runDaemonCommand(command, {
   name: "cluster",
   async start() {
-    const binary = await buildBinary(console.error);
-    const { plane, nodes, load, stop } = await startCluster(binary, { regions }, console.error);
+    const { plane, nodes, load, stop } = await startCluster({ regions });
     const archive = join(plane.directory, "image.tar");
     writeFileSync(archive, buildOciArchive(await buildImageLayers()).bytes);
     await load(archive);
     const inside = nodes.map(({ name, pid }) => `# on ${name}: nsenter --target ${pid} --mount --net COMMAND`);
     return {
-      message: [...inside, `export KUBECONFIG=${plane.kubeconfig} PATH=${dirname(binary.kubectl)}:$PATH`].join("\n"),
+      message: [...inside, `export KUBECONFIG=${plane.kubeconfig} PATH=${dirname(install("kubectl"))}:$PATH`].join(
+        "\n",
+      ),
       stop,
     };
   },

@@ -1,6 +1,6 @@
 /** Configuration files of the programs on a node. */
 import { join } from "node:path";
-import { networkPlugins } from "../../../testkit/programs/apt-packages.ts";
+import { install } from "../../../testkit/programs.ts";
 
 export const pauseImage = "pause:e2e";
 
@@ -10,7 +10,7 @@ export const containerdConfig = (directory: string) => `version = 2
   restrict_oom_score_adj = true
   sandbox_image = "docker.io/library/${pauseImage}"
   [plugins."io.containerd.grpc.v1.cri".cni]
-    bin_dir = "${networkPlugins}"
+    bin_dir = "${install("cni-plugins")}"
     conf_dir = "${join(directory, "cni")}"
 `;
 

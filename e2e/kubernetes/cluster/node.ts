@@ -7,9 +7,9 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Binary } from "../../../testkit/control-plane/build-kubernetes-binary.ts";
 import { issueServer } from "../../../testkit/control-plane/certificates.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
+import { install } from "../../../testkit/programs.ts";
 import { connectNode, type Network } from "./network.ts";
 import { containerdConfig, kubeletConfig, podNetwork, proxyConfig } from "./node-config.ts";
 
@@ -35,8 +35,6 @@ export interface NodeOptions {
   /** Number of the cluster's nodes. */
   readonly nodes: number;
   readonly labels: Readonly<Record<string, string>>;
-  /** The program that enforces NetworkPolicies. */
-  readonly router: string;
 }
 
 /** The router's user name at the API server. */
@@ -45,12 +43,7 @@ export const routerUser = "kube-router";
 const init = join(import.meta.dirname, "node.sh");
 
 /** Resolves when the node's process runs; the API says when the node is ready. */
-export async function startNode(
-  options: NodeOptions,
-  binary: Binary,
-  plane: ControlPlane,
-  network: Network,
-): Promise<ClusterNode> {
+export async function startNode(options: NodeOptions, plane: ControlPlane, network: Network): Promise<ClusterNode> {
   const { index, region } = options;
   const name = `node${index}`;
   const { address } = network.node(index);
@@ -80,7 +73,7 @@ export async function startNode(
     "unshare",
     [
       ...["--net", "--mount", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", init],
-      ...[binary.path, options.router, await plane.kubeconfigFor(routerUser)],
+      ...[install("hyper"), install("kube-router"), await plane.kubeconfigFor(routerUser)],
       ...[cgroup, address, network.host, network.services],
       others.map((other) => `${network.node(other).pods}=${network.node(other).address}`).join(" "),
       `--kubeconfig=${await plane.kubeconfigFor(`system:node:${name}`, ["system:nodes"])}`,

@@ -5,15 +5,14 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writ
 import { join } from "node:path";
 import { beforeAll, expect } from "vitest";
 import { runProcess } from "../../../lib/testing/run-process.ts";
-import type { Tools } from "../../../testkit/control-plane/build-kubernetes-binary.ts";
 import { commitSources, copySources } from "../../../testkit/docs/clean-checkout.ts";
 import { runDocCommands, type Terminal } from "../../../testkit/docs/command-runner.ts";
-import { installPackages } from "../../../testkit/programs/apt-packages.ts";
+import { install } from "../../../testkit/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { noAdvisories, serveAdvisories } from "../../../tools/audit/testing/advisories.ts";
 import type { Suite } from "../api/api-clients-fixture.ts";
 
-export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tools): void {
+export function defineReleaseScenarios({ plane }: Suite): void {
   const home = join(plane.directory, "release-home");
   let clone: string;
   const bin = join(home, ".local/bin");
@@ -21,10 +20,10 @@ export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tool
   const files = join(home, "release");
   const bank: Terminal = { directory: files, env };
   beforeAll(() => {
-    installPackages(["minisign"], console.log);
+    install("minisign");
     clone = copySources();
     mkdirSync(bin, { recursive: true });
-    symlinkSync(kubectl, join(bin, "kubectl"));
+    symlinkSync(install("kubectl"), join(bin, "kubectl"));
     commitSources(clone);
     execFileSync("minisign", ["-G", "-W", "-p", join(home, "validator-swarm.pub"), "-s", join(home, "release.key")]);
   });
@@ -66,7 +65,7 @@ export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tool
 
   scenario("Helm accepts the packaged chart", async () => {
     const [chart = ""] = readdirSync(files).filter((name) => /^validator-swarm-[\d.]+\.tgz$/.test(name));
-    const { code, stdout, stderr } = await runProcess(helm, ["template", "x", join(files, chart)], { env });
+    const { code, stdout, stderr } = await runProcess(install("helm"), ["template", "x", join(files, chart)], { env });
     assert(code === 0 && stdout.includes("kind: CustomResourceDefinition"), stderr);
     return chart;
   });

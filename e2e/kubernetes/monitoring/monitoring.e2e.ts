@@ -9,7 +9,7 @@ import { beforeAll, describe } from "vitest";
 import type { Devnet } from "../../../devnet/devnet.ts";
 import { startLoad } from "../../../devnet/load/load-generator.ts";
 import { startProbes } from "../../../operator/kube/health-and-metrics-server.ts";
-import { buildPrograms } from "../../../testkit/programs/build-third-party-binaries.ts";
+import { install } from "../../../testkit/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { startQuickstart } from "../../faults/rollouts/harness.ts";
 import { startCanaryAndCheckpoint, waitUntilReconciled } from "./changes-without-alerts.ts";
@@ -25,13 +25,9 @@ const prometheusPort = 23_900;
 const loadIntervalMs = 250;
 
 const directory = useLogDirectory("swarm-monitoring-");
-let binaries: Readonly<Record<"prometheus" | "promtool", string>>;
-beforeAll(async () => {
-  binaries = await buildPrograms(["prometheus", "promtool"], console.log);
-});
 
 scenario("every alert fires in its fault, and not before", async () => {
-  const output = execFileSync(binaries.promtool, ["test", "rules", join(import.meta.dirname, "alerts.test.yaml")]);
+  const output = execFileSync(install("promtool"), ["test", "rules", join(import.meta.dirname, "alerts.test.yaml")]);
   return output.toString().trim().split("\n").at(-1)?.trim() ?? "";
 });
 
@@ -41,6 +37,7 @@ let pager: Awaited<ReturnType<typeof startFakeAlertmanager>>;
 let prometheus: Awaited<ReturnType<typeof startPrometheus>>;
 
 async function startMonitoredSwarm(): Promise<void> {
+  const binary = install("prometheus");
   devnet = await startQuickstart({ portBase, directory });
   defer(() => devnet.close());
   const { metrics } = devnet.cluster;
@@ -50,7 +47,7 @@ async function startMonitoredSwarm(): Promise<void> {
   pager = await startFakeAlertmanager();
   defer(() => pager.close());
   prometheus = await startPrometheus({
-    binary: binaries.prometheus,
+    binary,
     directory: join(directory, "prometheus"),
     port: prometheusPort,
     config: buildPrometheusConfig({

@@ -9,7 +9,7 @@ import { describe } from "vitest";
 import { seed as firstSeed } from "../../../lib/testing/property-seed.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { runOnAllCores } from "../../../operator/plan/model-checker/child-process.ts";
-import { installPackages } from "../../../testkit/programs/apt-packages.ts";
+import { install } from "../../../testkit/programs.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";
 import { type Check, checks } from "./tla-model-check-cases.ts";
@@ -80,7 +80,7 @@ async function refusesWrongVotes(seed: number): Promise<string> {
 }
 
 async function checkTheorems(): Promise<string> {
-  installPackages(["coq"], console.log);
+  install("coq");
   const folder = mkdtempSync(join(tmpdir(), "specs-"));
   try {
     const theorems = join(import.meta.dirname, "Quorums.v");

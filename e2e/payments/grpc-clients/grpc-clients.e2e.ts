@@ -4,18 +4,18 @@
  */
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { cpSync, existsSync, writeFileSync } from "node:fs";
+import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { beforeAll, expect } from "vitest";
 import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
+import { install } from "../../../testkit/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { root } from "../../../tools/image/bundle.ts";
 import { type Swarm, startSwarm } from "../../faults/attacks/mtls-swarm-fixture.ts";
 
-const grpcurlVersion = "1.9.3";
 const proto = join(root, "protocol/proto/gateway/v1/gateway.proto");
 const settled = /<GrpSts>ACSC<\/GrpSts>/;
 
@@ -68,10 +68,7 @@ scenario("grpc-java settles a payment", async () => {
 });
 
 scenario("grpcurl settles a payment after a bad document, and gets UNAVAILABLE when the gateway stops", async () => {
-  const prefix = join(root, `.cache/grpcurl-${grpcurlVersion}`);
-  const grpcurl = join(prefix, "bin/grpcurl");
-  if (!existsSync(grpcurl))
-    await run("micromamba", ["create", "-y", "-p", prefix, "-c", "conda-forge", `grpcurl=${grpcurlVersion}`]);
+  const grpcurl = install("grpcurl");
   const options = "-proto gateway.proto -cacert ca.crt -cert bank.crt -key bank.key".split(" ");
   const call = (method: string, data: string) => [
     ...options,

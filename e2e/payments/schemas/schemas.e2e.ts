@@ -5,7 +5,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { orderTypeOf } from "../../../gateway/iso20022/message-table.ts";
 import { parseCreditTransfer } from "../../../gateway/iso20022/pacs008-parser.ts";
 import { expectNoFaults, scenario } from "../../../testkit/scenario.ts";
@@ -16,12 +16,10 @@ import { supportedMessages } from "./official-schemas.ts";
 import { createSeededRandom } from "./random.ts";
 import { renderTables, tablesFile } from "./table-generator.ts";
 import { mutateDocument } from "./xml-document-mutator.ts";
-import { installXmllint, validateGatewayOutput, validateWithXmllint } from "./xmllint.ts";
+import { validateGatewayOutput, validateWithXmllint } from "./xmllint.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const documentCount = Number(process.env["DOCUMENTS"] ?? 2_000);
-
-beforeAll(() => void installXmllint());
 
 test("the tables are those of the schemas", () => {
   if (readFileSync(join(root, tablesFile), "utf8") !== renderTables())

@@ -3,9 +3,11 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { installPackages } from "../../../testkit/programs/apt-packages.ts";
+import { install } from "../../../testkit/programs.ts";
 import { findRuleViolations } from "./iso20022-cross-element-rules.ts";
 import { loadSchema } from "./official-schemas.ts";
+
+const xmllint = install("xmllint");
 
 /** Returns each document's first schema error; undefined for a valid one. */
 export function validateWithXmllint(
@@ -19,7 +21,7 @@ export function validateWithXmllint(
     const names = documents.map((_, at) => `${at}.xml`);
     for (const [at, document] of documents.entries()) writeFileSync(join(folder, names[at]!), document);
     const options = { cwd: folder, encoding: "utf8", maxBuffer: 1 << 30 } as const;
-    const { stderr, error } = spawnSync("xmllint", ["--noout", "--schema", "schema.xsd", ...names], options);
+    const { stderr, error } = spawnSync(xmllint, ["--noout", "--schema", "schema.xsd", ...names], options);
     if (error) throw error;
     const faults = new Map<string, string>();
     const verdicts = new Map<string, boolean>();
@@ -56,10 +58,4 @@ function withoutSupplements(xml: string): string {
     if (part.endsWith("</Envlp>")) depth--;
   }
   return kept.join("");
-}
-
-/** Installs the checker if it is missing. */
-export function installXmllint(): void {
-  if (spawnSync("xmllint", ["--version"]).error === undefined) return;
-  installPackages(["libxml2-utils"], console.log);
 }

@@ -7,7 +7,7 @@ import { runProcess } from "../../../lib/testing/run-process.ts";
 import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { root } from "../../../tools/image/bundle.ts";
 import { loadFedwireSchema } from "../schemas/official-schemas.ts";
-import { installXmllint, validateGatewayOutput, validateWithXmllint } from "../schemas/xmllint.ts";
+import { validateGatewayOutput, validateWithXmllint } from "../schemas/xmllint.ts";
 import { type Banks, instantSample, outcomeIn, patience, startBanks } from "./document-client.ts";
 import { fedwireSample, imad, ROUTING_NUMBERS } from "./fedwire-documents.ts";
 
@@ -26,7 +26,6 @@ const day = (offset: number) => new Date(Date.now() + offset * 86_400_000).toISO
 let banks: Banks;
 
 beforeAll(async () => {
-  installXmllint();
   banks = await startBanks(directory, 16_000, [
     ...[frankfurt, newYork, stockholm].map((bic) => ({ bic })),
     { bic: payer, profile: "Fedwire", reachableParties: [`USABA/${ROUTING_NUMBERS.payer}`] },

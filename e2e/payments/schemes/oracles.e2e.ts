@@ -21,7 +21,7 @@ test("gridlock resolution equals OR-Tools CP-SAT on 1,000 sets of queues", () =>
   ]);
   const partial = ours.filter((counts, at) => counts.some((n, bank) => n > 0 && n < cases[at]!.queues[bank]!.length));
   expect(partial.length).toBeGreaterThan(800);
-  expect(ours).toEqual(runPython("ortools==9.15.6755", "solve_queues.py", cases));
+  expect(ours).toEqual(runPython("ortools", "solve_queues.py", cases));
 });
 
 test("the opening days of T2 and Fedwire equal QuantLib's from 2026 to 2099", () => {
@@ -31,5 +31,5 @@ test("the opening days of T2 and Fedwire equal QuantLib's from 2026 to 2099", ()
   const [t2, fedwire] = [calendars.t2, calendars.fedwire].map(({ isOpen }) =>
     dates.filter((day) => isOpen(new Date(day))),
   );
-  expect({ t2, fedwire }).toEqual(runPython("QuantLib==1.44", "opening_days.py", dates));
+  expect({ t2, fedwire }).toEqual(runPython("quantlib", "opening_days.py", dates));
 });

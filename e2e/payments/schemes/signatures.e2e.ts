@@ -11,6 +11,7 @@ import { beforeAll, expect, vi } from "vitest";
 import { SIGNATURE_FORM_NAMES } from "../../../gateway/iso20022/signature/forms.ts";
 import { writeHeader } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { SAMPLE_UETR, sample } from "../../../gateway/testing/sample-documents.ts";
+import { install } from "../../../testkit/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { type Banks, instantSample, outcomeIn, patience, startBanks } from "./document-client.ts";
 
@@ -19,7 +20,7 @@ const defer = useCleanup();
 const folder = join(directory, "santuario");
 const run = (command: string) => execFileSync("sh", ["-c", command], { cwd: folder, encoding: "utf8", stdio: "pipe" });
 const signers = SIGNATURE_FORM_NAMES.map((form, at) => ({ form, bic: `SIG${"ABCDE"[at]}DEFFXXX` }));
-const sign = (files: string) => run(`java -cp '.:target/dependency/*' Sign ${files}`);
+const sign = (files: string) => run(`java -cp '.:${install("santuario")}' Sign ${files}`);
 let banks: Banks;
 
 /** Returns the response to the request with this MsgId. */
@@ -46,7 +47,6 @@ const ENVELOPES: readonly ((header: string, document: string) => string)[] = [
 
 beforeAll(async () => {
   cpSync(join(import.meta.dirname, "santuario"), folder, { recursive: true });
-  run("mvn --batch-mode --quiet dependency:copy-dependencies");
   const [retired, rsa, ec] = [
     ["old", "RSA"],
     ["RSA", "RSA"],
@@ -61,7 +61,7 @@ beforeAll(async () => {
       const xml = wrap(writeHeader(undefined, "<Sgntr></Sgntr>"), document).replaceAll("QSWADEFFXXX", bic);
       writeFileSync(join(folder, `${form}-${at}.xml`), xml);
     }
-  run("javac -cp 'target/dependency/*' Sign.java");
+  run(`javac -cp '${install("santuario")}' Sign.java`);
   sign("*-?.xml");
   await once(webhook.listen(0, "127.0.0.1"), "listening");
   defer(() => webhook.close());

@@ -10,7 +10,7 @@ import { readSeed } from "../../../operator/apply/read-key-secrets.ts";
 import { dateAt } from "../../../protocol/ledger/executed-keys/duplicate-window.ts";
 import { useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { quickstart, startQuickstart, waitForStatus } from "../../faults/rollouts/harness.ts";
-import { installXmllint, validateWithXmllint } from "../schemas/xmllint.ts";
+import { validateWithXmllint } from "../schemas/xmllint.ts";
 import { statementReaders } from "./statement-readers.ts";
 
 const [frankfurt, newYork, singapore, stockholm] = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"];
@@ -68,7 +68,6 @@ async function pay(from: string, given: readonly TestPayment[], edit = (xml: str
 }
 
 beforeAll(async () => {
-  installXmllint();
   defer(() => home[Symbol.dispose]());
   const seed = "09".repeat(32);
   writeFileSync(join(directory, "governor.hex"), seed);

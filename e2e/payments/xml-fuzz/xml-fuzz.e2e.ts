@@ -16,7 +16,7 @@ import { startQuickstart } from "../../faults/rollouts/harness.ts";
 import { supportedMessages } from "../schemas/official-schemas.ts";
 import { createSeededRandom } from "../schemas/random.ts";
 import { mutateDocument } from "../schemas/xml-document-mutator.ts";
-import { installXmllint, validateGatewayOutput, validateWithXmllint } from "../schemas/xmllint.ts";
+import { validateGatewayOutput, validateWithXmllint } from "../schemas/xmllint.ts";
 import { generatePaymentDocument, payee, payer } from "./payment-generator.ts";
 import { findChangedElements } from "./xml-diff.ts";
 
@@ -52,7 +52,6 @@ let base: Devnet["view"]["endpoints"]["gateway"];
 let turnsMs: readonly number[];
 
 beforeAll(async () => {
-  installXmllint();
   documents = generateDocuments(Number(process.env["DOCUMENTS"] ?? 10_000));
   const programs = { gateway: join(import.meta.dirname, "gateway-event-loop-monitor.ts") };
   const devnet = await startQuickstart({ portBase, directory, programs });

@@ -29,7 +29,7 @@ function signAgain({ method, url = "", headers: given }: IncomingMessage, { cred
 
 /** Uses this port and the next. `endpoint` accepts any credentials. */
 export async function startShiftedStore(port: number) {
-  const store = await startObjectStore(pathTo("store"), port + 1, console.log);
+  const store = await startObjectStore(pathTo("store"), port + 1);
   const proxy = createServer((incoming, outgoing) => {
     const { method, url: path } = incoming;
     const upstream = request(store.endpoint, { method, path, headers: signAgain(incoming, store) }, (response) => {

@@ -22,8 +22,8 @@ const { STORE_ENDPOINT, STORE_KEY = "", STORE_SECRET = "", STORE_PID } = process
 const stores: Readonly<Record<string, () => Promise<Server>>> =
   STORE_ENDPOINT === undefined
     ? {
-        versitygw: () => startObjectStore(join(directory, "versitygw"), port, console.log),
-        SeaweedFS: () => startSeaweedfs(join(directory, "seaweedfs"), port, console.log),
+        versitygw: () => startObjectStore(join(directory, "versitygw"), port),
+        SeaweedFS: () => startSeaweedfs(join(directory, "seaweedfs"), port),
       }
     : {
         [STORE_ENDPOINT]: async () => ({

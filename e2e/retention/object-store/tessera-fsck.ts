@@ -6,15 +6,9 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import { buildTrail, sampleRecord } from "../../../protocol/audit/testing/trails.ts";
-
-/** A separate Go module: the checker shares no packages with the other programs. */
-const checker = "github.com/transparency-dev/tessera/cmd/fsck@v1.0.4";
-const cache = join(import.meta.dirname, "../../../.cache/tessera-1.0.4");
+import { install } from "../../../testkit/programs.ts";
 
 export async function testTesseraFsck(directory: string): Promise<string> {
-  const env = { ...process.env, GOBIN: cache, CGO_ENABLED: "0" };
-  const built = await runProcess("go", ["install", checker], { env });
-  if (built.code !== 0) throw new Error(built.stderr);
   const folder = join(directory, "trail");
   const { files } = buildTrail(Array.from({ length: 70_000 }, (_, i) => sampleRecord(i)));
   for (const [path, bytes] of files) {
@@ -24,7 +18,7 @@ export async function testTesseraFsck(directory: string): Promise<string> {
   // The checker always exits with 0, so its output decides.
   const check = async () => {
     const options = [`--storage_url=${pathToFileURL(folder)}/`, `--public_key=${folder}/verifier`, "--ui=false"];
-    const { stdout, stderr } = await runProcess(join(cache, "fsck"), options, { timeout: 60_000 });
+    const { stdout, stderr } = await runProcess(install("tessera-fsck"), options, { timeout: 60_000 });
     return /Successfully fsck'd log with size \d+/.exec(stdout + stderr)?.[0];
   };
   const intact = await check();

@@ -8,9 +8,10 @@ import { type DevnetSite, startSite } from "../../../devnet/sites/site.ts";
 import { runProcess } from "../../../lib/testing/run-process.ts";
 import type { ValidatorSwarmStatus } from "../../../operator/api/status.ts";
 import type { ControlPlane } from "../../../testkit/control-plane/control-plane.ts";
+import { install } from "../../../testkit/programs.ts";
 import { waitForCondition } from "../../../testkit/wait.ts";
 import { root } from "../../../tools/image/bundle.ts";
-import { kubectl, startRealControlPlane } from "./real-control-plane.ts";
+import { startRealControlPlane } from "./real-control-plane.ts";
 
 export interface Site extends DevnetSite {
   /** Undefined for a site on the embedded API server. */
@@ -78,7 +79,7 @@ export async function openSite(context: SiteContext, index: number, api: "real" 
   const describe = () => observer.status()?.conditions.map(({ type, message }) => `\n${type}: ${message}`);
   return {
     ...{ ...site, plane, observer, node: manifest.spec.regions[0]!.name, key: `${name}/owner.hex` },
-    kubectl: (command) => run(kubectl, ...command.split(" ")),
+    kubectl: (command) => run(install("kubectl"), ...command.split(" ")),
     swarm: (command) =>
       run(process.execPath, join(root, "cli/main.ts"), ...command.split(" "), "--kubeconfig", env.KUBECONFIG),
     until(what, holds) {

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect } from "vitest";
 import { bundlePrograms } from "../../../devnet/devnet.ts";
 import { termsFor } from "../../../devnet/sites/manifests.ts";
-import { installPackages } from "../../../testkit/programs/apt-packages.ts";
+import { install } from "../../../testkit/programs.ts";
 import { scenario, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
 import { openSite, type Site, type SiteContext } from "./consortium-site.ts";
 import { listProcesses, type Maintenance, maintain, monitorChain, patchSpec, untilReconciled } from "./maintenance.ts";
@@ -33,7 +33,7 @@ const saveCard = async (site: Site) =>
 const seconds = (ms: number) => `${Math.round(ms / 1_000)} s`;
 
 beforeAll(async () => {
-  installPackages(["haproxy"], console.log);
+  install("haproxy");
   context = { directory, defer, programs: await bundlePrograms(directory) };
   frankfurt = await openSite(context, 0, "real");
   stockholm = await openSite(context, 1, "embedded");

@@ -1,6 +1,3 @@
-/** A site's real control plane: conda-forge's etcd, kube-apiserver and controllers, with the devnet's kubelet as node. */
-import { execFileSync } from "node:child_process";
-import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ApiClient, createApiClient } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
@@ -9,33 +6,12 @@ import { isRecord, textAt } from "../../../operator/kube/object-types-and-access
 import { type ControlPlane, startControlPlane } from "../../../testkit/control-plane/control-plane.ts";
 import { root } from "../../../tools/image/bundle.ts";
 
-const version = "1.34.3";
-const bin = join(root, `.cache/kubernetes-${version}/bin`);
-export const kubectl = join(bin, "kubectl");
-
-/** Returns a program that runs the component named by its first argument, which ends with this process. */
-function installKubernetes(): string {
-  const launcher = join(bin, "launch");
-  if (existsSync(launcher)) return launcher;
-  const packages = [`kubernetes-server=${version}`, `kubernetes-client=${version}`, "etcd=3.4.16"];
-  execFileSync("micromamba", ["create", "-qy", "-p", join(bin, ".."), "-c", "conda-forge", ...packages]);
-  writeFileSync(launcher, '#!/bin/sh\nPATH="$(dirname "$0"):$PATH" exec setpriv --pdeathsig KILL "$@"\n', {
-    mode: 0o755,
-  });
-  return launcher;
-}
-
 /** Resolves when the CRDs are served. */
 export async function startRealControlPlane(): Promise<ControlPlane & { readonly api: ApiClient }> {
-  const plane = await startControlPlane(
-    { path: installKubernetes(), kubectl },
-    {
-      address: "127.0.0.1",
-      services: "10.0.0.0/24",
-      // The devnet's kubelet does the work of the others.
-      controllerFlags: ["--controllers=disruption,garbagecollector,serviceaccount,root-ca-cert-publisher"],
-    },
-  );
+  const plane = await startControlPlane({
+    // The devnet's kubelet does the work of the others.
+    controllerFlags: ["--controllers=disruption,garbagecollector,serviceaccount,root-ca-cert-publisher"],
+  });
   for (const command of [
     ["create", "-f", join(root, "crds")],
     ["wait", "--for=condition=Established", "crd", "--all"],

@@ -1,14 +1,12 @@
 // Command hyper is everything of Kubernetes in one binary, hyper NAME [flags]: etcd, every component of a control plane
-// and of a node, CoreDNS, volumes on the nodes' disks, Prometheus' figures as metrics of the API, a receiver of
-// traces, kubectl and Helm.
+// and of a node, CoreDNS, volumes on the nodes' disks, Prometheus' figures as metrics of the API, and a receiver of
+// traces.
 package main
 
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
-	"path/filepath"
 
 	"github.com/coredns/coredns/coremain"
 	_ "github.com/coredns/coredns/plugin/bind"
@@ -20,7 +18,6 @@ import (
 	_ "k8s.io/component-base/logs/json/register"
 	_ "k8s.io/component-base/metrics/prometheus/clientgo"
 	_ "k8s.io/component-base/metrics/prometheus/version"
-	kubectl "k8s.io/kubectl/pkg/cmd"
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
 	kcm "k8s.io/kubernetes/cmd/kube-controller-manager/app"
 	proxy "k8s.io/kubernetes/cmd/kube-proxy/app"
@@ -39,20 +36,9 @@ var components = map[string]func(){
 	"volumes":                 provisionVolumes,
 	"prometheus-adapter":      adapt,
 	"otlp-receiver":           receiveTraces,
-	"helm":                    helm,
-	"kubectl": func() {
-		if err := cli.RunNoErrOutput(kubectl.NewDefaultKubectlCommand()); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
-	},
 }
 
 func main() {
-	// Called through a link that has a component's name.
-	if base := filepath.Base(os.Args[0]); components[base] != nil {
-		os.Args = append([]string{"hyper", base}, os.Args[1:]...)
-	}
 	if len(os.Args) < 2 || components[os.Args[1]] == nil {
 		fmt.Fprintln(os.Stderr, "usage: hyper NAME [flags], where NAME is one of:")
 		for name := range components {
@@ -60,17 +46,7 @@ func main() {
 		}
 		os.Exit(2)
 	}
-	if os.Getenv("HYPER_LIFELINE") != "" {
-		go endWithParent()
-	}
 	name := os.Args[1]
 	os.Args = os.Args[1:]
 	components[name]()
-}
-
-// The parent holds the other end of standard input and never writes to it: the kernel closes it with the parent, however
-// that ended.
-func endWithParent() {
-	_, _ = io.Copy(io.Discard, os.Stdin)
-	os.Exit(1)
 }
